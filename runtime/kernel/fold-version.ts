@@ -5,7 +5,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 6
+export const FOLD_VERSION = 7
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */
 export function assertFoldVersion(fold: number, what: string): void {
