@@ -4,7 +4,7 @@ import type { Leader } from '../engine/leader.ts'
 import type { AlertChange } from '../engine/routes/alerts.ts'
 import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
 import type { Logger } from '../ports/logger.ts'
-import { type Anomaly, type AnomalyKind, anomalyKey, WHY_OVER } from './anomalies/anomaly.ts'
+import { anomalyKey } from './anomalies/anomaly.ts'
 
 /** Changes that are said at once: an incident of thousands is told in parts. */
 export const ALERT_CHANGES_MAX = 50
@@ -14,6 +14,8 @@ export interface AlertDeskOptions {
   readonly logger: Logger
   /** Opaque ids of the webhooks that are told. */
   readonly targets: readonly string[]
+  /** The reason that a cleared alert gives, by kind. */
+  readonly whyOver: Readonly<Record<string, string>>
 }
 
 /**
@@ -37,7 +39,7 @@ export class AlertDesk {
   }
 
   /** Resolves when what differs was said, or could not be. */
-  async settle(raised: readonly Anomaly[]): Promise<void> {
+  async settle(raised: readonly AlertWords[]): Promise<void> {
     if (this.#saying) return
     this.#saying = true
     try {
@@ -48,15 +50,15 @@ export class AlertDesk {
     }
   }
 
-  #changes(raised: readonly Anomaly[]): AlertChange[] {
-    const { targets } = this.#options
+  #changes(raised: readonly AlertWords[]): AlertChange[] {
+    const { targets, whyOver } = this.#options
     const wanted = new Map(raised.map(anomaly => [anomalyKey(anomaly), anomaly]))
     const over: AlertChange[] = []
     for (const alert of this.open()) {
       if (wanted.delete(anomalyKey(alert))) continue
       const { kind, subject } = alert
       // A newer central may have raised what this one does not know.
-      const reason = WHY_OVER[kind as AnomalyKind] ?? 'nobody says it any more'
+      const reason = whyOver[kind] ?? 'nobody says it any more'
       over.push({ change: 'clear', kind, subject, reason, targets })
     }
     return [

@@ -1,3 +1,4 @@
+import type { AlertWords } from '../../actors/alert/chart.ts'
 import type { NodeContext } from '../../actors/node/chart.ts'
 import { nodeAddress, subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
 import { restOf } from '../../actors/vocabulary/address.ts'
@@ -7,7 +8,14 @@ import { contextOf, isDone, isIn, valueOf } from '../kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { AlertDesk } from './alert-desk.ts'
-import { ANOMALIES, type Anomaly, type AnomalyConfig, type AnomalyKind } from './anomalies/anomaly.ts'
+import {
+  ANOMALIES,
+  type Anomaly,
+  type AnomalyConfig,
+  type AnomalyKind,
+  WHY_OVER,
+} from './anomalies/anomaly.ts'
+import { type Condition, watchConditions } from './watch-conditions.ts'
 import { type GroupMember, GroupWatch } from './watch-groups.ts'
 import { NodeWatch } from './watch-nodes.ts'
 import { watchPrograms } from './watch-programs.ts'
@@ -27,6 +35,7 @@ export interface AnalyticsOptions {
   /** Opaque ids of the webhooks that are told of alerts. */
   readonly targets?: readonly string[]
   readonly anomalies?: AnomalyConfig
+  readonly conditions?: readonly Condition[]
   /** Nobody is called silent before central could have heard them. */
   readonly silenceFromMs: number
   /** Told when a stretch could not be stored. */
@@ -35,7 +44,7 @@ export interface AnalyticsOptions {
 
 export interface Analytics {
   /** What is raised now. */
-  readonly raised: readonly Anomaly[]
+  readonly raised: readonly AlertWords[]
   stop(): Promise<void>
 }
 
@@ -52,6 +61,7 @@ class RunningAnalytics implements Analytics {
   readonly #desk: AlertDesk
   #rollouts: readonly Anomaly[]
   #programs: readonly Anomaly[]
+  #conditions: readonly AlertWords[]
   readonly #startedAtMs: number
   readonly #unsubscribe: () => void
   #cancel: CancelTimer = () => {}
@@ -61,24 +71,32 @@ class RunningAnalytics implements Analytics {
   #stopped = false
 
   constructor(options: AnalyticsOptions) {
-    const { leader, logger, clock, anomalies = ANOMALIES, targets = [] } = options
+    const { leader, logger, clock, anomalies = ANOMALIES, targets = [], conditions = [] } = options
     this.#options = options
     this.#config = anomalies
     this.#startedAtMs = clock.monotonicMs()
     this.#nodes = new NodeWatch(anomalies, this.#startedAtMs)
     this.#groups = new GroupWatch(anomalies)
-    this.#desk = new AlertDesk({ leader, logger, targets })
+    const whyOver = { ...WHY_OVER, ...Object.fromEntries(conditions.map(one => [one.kind, one.whyOver])) }
+    this.#desk = new AlertDesk({ leader, logger, targets, whyOver })
     const open = this.#desk.open()
     for (const alert of open) this.#adopt(alert as Anomaly)
     this.#rollouts = watchRollouts(leader.view, open)
     // Until the first look they stay as they were raised.
     this.#programs = open.filter(({ kind }) => kind === 'missing-program') as Anomaly[]
+    this.#conditions = open.filter(alert => conditions.some(({ kind }) => kind === alert.kind))
     this.#unsubscribe = leader.onFolded(folded => this.#noteLiveness(folded))
     this.#next()
   }
 
-  get raised(): readonly Anomaly[] {
-    return [...this.#nodes.raised(), ...this.#groups.raised(), ...this.#rollouts, ...this.#programs]
+  get raised(): readonly AlertWords[] {
+    return [
+      ...this.#nodes.raised(),
+      ...this.#groups.raised(),
+      ...this.#rollouts,
+      ...this.#programs,
+      ...this.#conditions,
+    ]
   }
 
   async stop(): Promise<void> {
@@ -98,14 +116,16 @@ class RunningAnalytics implements Analytics {
   }
 
   #look(): void {
-    const { clock, leader, silenceFromMs } = this.#options
+    const { clock, leader, logger, silenceFromMs, conditions = [] } = this.#options
     const nowMs = clock.monotonicMs()
     const rows = this.#store()
     this.#nodes.stretch(rows, nowMs, node => this.#isThere(node))
     const listenedMs = nowMs - this.#startedAtMs
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)
     this.#groups.look(this.#members(nowMs), nowMs, canJudge)
-    this.#rollouts = watchRollouts(leader.view, this.#desk.open())
+    const open = this.#desk.open()
+    this.#rollouts = watchRollouts(leader.view, open)
+    this.#conditions = watchConditions(conditions, leader.view, open, logger)
     this.#programs = watchPrograms(leader.view, clock.wallMs())
     this.#settling = this.#desk.settle(this.raised)
   }

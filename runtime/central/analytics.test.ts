@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import test from 'ava'
 import type { AlertContext } from '../../actors/alert/chart.ts'
 import { encodeStatistics, type Statistics } from '../analytics/statistics-codec.ts'
+import type { Condition, Finding } from '../analytics/watch-conditions.ts'
 import { webhookOf } from '../webhooks/webhook.ts'
 import { postOverHttp } from '../webhooks/post-delivery.ts'
 import { ADMIN, declare, NODE, SYSTEM, TestEngine } from '../engine/engine.test.kit.ts'
@@ -36,7 +37,11 @@ const SELF: Statistics = {
 }
 
 /** A real engine with analytics, three nodes of one group, on a virtual clock. */
-async function start(analytics: CentralAnalyticsOptions = {}, journal = new MemoryJournal()) {
+async function start(
+  analytics: CentralAnalyticsOptions = {},
+  journal = new MemoryJournal(),
+  conditions: readonly Condition[] = [],
+) {
   const engine = await TestEngine.start(journal)
   const opened = openAnalytics({ clock: engine.clock, logger: silentLogger, analytics })
   if (engine.leader.view.count('group') === 0) {
@@ -44,7 +49,7 @@ async function start(analytics: CentralAnalyticsOptions = {}, journal = new Memo
     await engine.quiet()
     await engine.join('web', 'n1', 'n2', 'n3')
   }
-  const started = opened.start(engine.leader, 'c1', 0)
+  const started = opened.start(engine.leader, 'c1', 0, conditions)
   /** One look after each time that the named nodes were heard. */
   const hear = async (looks: number, nodes: readonly string[], changes: Partial<Statistics> = {}) => {
     for (let look = 0; look < looks; look++) {
@@ -195,6 +200,28 @@ test('a program that is gone is an alert until it runs again', async t => {
   await engine.applied('web', 1, 'n2')
   await hear(1, ALL)
   t.deepEqual(raised(), [])
+  await engine.stop()
+})
+
+test('a condition of central is an alert while it holds, and stays as it is while nothing is known', async t => {
+  let look = (): readonly Finding[] | undefined => undefined
+  const condition = { kind: 'low-disk', whyOver: 'there is room again', look: () => look() }
+  const { engine, hear, raised, reads } = await start({}, new MemoryJournal(), [condition])
+  const raisedAfter = async (answer: typeof look) => {
+    look = answer
+    await hear(1, ALL)
+    return raised()
+  }
+  const unreadable = (): never => {
+    throw new Error('unreadable')
+  }
+  const alert = ['low-disk cluster/main']
+  t.deepEqual(await raisedAfter(() => undefined), [])
+  t.deepEqual(await raisedAfter(() => [{ subject: 'cluster/main', summary: 'nearly full' }]), alert)
+  t.deepEqual(await raisedAfter(() => undefined), alert)
+  t.deepEqual(await raisedAfter(unreadable), alert)
+  t.deepEqual(await raisedAfter(() => []), [])
+  t.like(reads.alerts(PAGE, {}).items, [{ summary: 'nearly full', reason: 'there is room again' }])
   await engine.stop()
 })
 

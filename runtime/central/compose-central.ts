@@ -98,7 +98,7 @@ export async function composeLeader(
     reads,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
   })
-  const health = analytics.start(leader, clusterId, boundMs)
+  const health = analytics.start(leader, clusterId, boundMs, options.conditions)
   closers.push(() => health.stop())
   const control: Control = {
     ...reads,

@@ -1,4 +1,5 @@
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Condition } from '../analytics/watch-conditions.ts'
 import type { AskPrometheus } from '../checks/prometheus/prometheus.ts'
 import type { SealingLeader } from '../engine/leader.ts'
 import type { Appended } from '../engine/leader-options.ts'
@@ -46,6 +47,8 @@ export interface ComposeOptions {
   readonly readManifests?: ReadManifests
   /** How the health of nodes is kept and told; left out: in memory, to nobody but readers. */
   readonly analytics?: CentralAnalyticsOptions
+  /** What this central raises alerts for while it leads, beside what analytics finds. */
+  readonly conditions?: readonly Condition[]
   /** Where the checks of policies ask; left out: nobody. */
   readonly askPrometheus?: AskPrometheus
   /** Puts others around the executors of steps, by kind; left out, they are as they are. */

@@ -5,6 +5,7 @@ import { HealthFleet } from '../analytics/health-fleet.ts'
 import type { HealthStore } from '../analytics/health-store.ts'
 import { createMemoryHealthStore } from '../analytics/memory-health-store.ts'
 import { type Analytics, startAnalytics } from '../analytics/start-analytics.ts'
+import type { Condition } from '../analytics/watch-conditions.ts'
 import { type PostDelivery, postOverHttp } from '../webhooks/post-delivery.ts'
 import type { Webhook } from '../webhooks/webhook.ts'
 import { createNoticeStep, type NoticeStepOptions } from '../webhooks/notice-step.ts'
@@ -43,7 +44,12 @@ export interface OpenAnalytics {
   /** The same for what namespaces want to hear of requests. */
   noticeStepFor(leader: Pick<SealingLeader, 'view' | 'seals'>): WebhookStep
   readonly store: HealthStore
-  start(leader: Leader, clusterId: string, detectionBoundMs: number): StartedAnalytics
+  start(
+    leader: Leader,
+    clusterId: string,
+    detectionBoundMs: number,
+    conditions?: readonly Condition[],
+  ): StartedAnalytics
 }
 
 export function openAnalytics({
@@ -72,7 +78,7 @@ export function openAnalytics({
     webhookStep,
     noticeStepFor: ({ view, seals }) => createNoticeStep({ ...posting, ...notices, logger, view, seals }),
     store,
-    start(leader, clusterId, detectionBoundMs) {
+    start(leader, clusterId, detectionBoundMs, conditions = []) {
       cluster = clusterId
       const started = startAnalytics({
         leader,
@@ -81,6 +87,7 @@ export function openAnalytics({
         clock,
         logger,
         targets: webhooks?.targets.map(({ id }) => id) ?? [],
+        conditions,
         silenceFromMs: detectionBoundMs,
         ...(anomalies === undefined ? {} : { anomalies }),
         ...(onLost === undefined ? {} : { onLost }),
