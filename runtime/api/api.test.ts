@@ -88,6 +88,14 @@ test('validation names the place in the body', async t => {
   t.deepEqual(errors.map(({ pointer }) => pointer).sort(), ['/expires', '/uses'])
 })
 
+test('the only central refuses an index far ahead, and waits for no caller without a key', async t => {
+  const { url, call } = await startTestApi(t)
+  const ahead = await call('/api/v1/groups?index=1-999')
+  t.is(ahead.status, 422)
+  t.regex(await ahead.text(), /index 1-999 was never written: the only central is at 1-\d+/)
+  t.is((await fetch(`${url}/health?index=1-999`)).status, 200)
+})
+
 test('a write answers 202 with the job and its location; a read sees it at its index', async t => {
   const { send, call } = await startTestApi(t)
   const put = await send('PUT', '/api/v1/config/teams/payments/stripe/rate-limit', { value: 1000 })

@@ -1,6 +1,8 @@
 import type { FastifyInstance } from 'fastify'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from './api-context.ts'
 import { INDEX_WAIT_MS_MAX } from './api-limits.ts'
+import { sendProblem } from './error-handler.ts'
 
 interface ConsistencyQuery {
   readonly index?: string
@@ -12,18 +14,43 @@ interface ConsistencyQuery {
  * own; every answer says in `Konor-Index` how far the replica was when it was written, so a reader that passes it on
  * never reads backward.
  */
-export function keepConsistent(app: FastifyInstance, { control }: ApiContext): void {
-  app.addHook('preHandler', async request => {
-    // Without a schema it is a page and no route of the API: its query means something else, and callers without a key
-    // must not make central wait.
-    if (request.routeOptions.schema?.querystring === undefined) return
+export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiContext): void {
+  app.addHook('preHandler', async (request, reply) => {
+    const { querystring, security } = request.routeOptions.schema ?? {}
+    // The query of a page means something else, and callers without a key must not make central wait or write.
+    if (querystring === undefined || security?.length === 0) return undefined
     const { index, fresh } = (request.query ?? {}) as ConsistencyQuery
-    if (index !== undefined) await control.waitForIndex(index, INDEX_WAIT_MS_MAX)
+    if (index !== undefined) {
+      if (centrals === undefined) refuseUnwritten(index, control.index())
+      try {
+        await control.waitForIndex(index, INDEX_WAIT_MS_MAX)
+      } catch (thrown) {
+        // Any caller can name an index that never comes: that is no failure of central, and stays out of its log.
+        if (!isKonorError(thrown, 'KONOR_ENGINE_TIMEOUT')) throw thrown
+        return sendProblem(thrown, request, reply)
+      }
+    }
     if (fresh === true) await control.waitForIndex(await control.barrier(), INDEX_WAIT_MS_MAX)
+    return undefined
   })
   app.addHook('onSend', async (_request, reply, payload) => {
     // What the leader answered to a request that was passed on says it by itself.
     if (!reply.hasHeader('Konor-Index')) reply.header('Konor-Index', control.index())
     return payload
   })
+}
+
+/** The only central has folded every index that it gave out. A caller may wait for the next record, and no further. */
+function refuseUnwritten(index: string, at: string): void {
+  const [timeline, seq = 0] = index.split('-').map(Number)
+  const [ownTimeline, ownSeq = 0] = at.split('-').map(Number)
+  if (timeline !== ownTimeline || seq <= ownSeq + 1) return
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `index ${index} was never written: the only central is at ${at}`,
+    {
+      details: { index, at },
+      help: 'Pass on the `Konor-Index` of an answer of this cluster, or read without `?index=`.',
+    },
+  )
 }
