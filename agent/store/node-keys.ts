@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
 import { privateKeyOf, publicBytesOf } from '../../actors/vocabulary/raw-keys.ts'
 import type { KeyPair } from '../../runtime/links/link.ts'
 import type { Disk } from '../../runtime/ports/disk.ts'
@@ -7,6 +8,8 @@ import type { Random } from '../../runtime/ports/random.ts'
 import { SEAL_KEY_BYTES } from './seal.ts'
 
 const SEED_BYTES = 32
+/** Above the size of a folder, which Docker mounts where a file is missing: that is then told as a folder. */
+const KEY_FILE_BYTES_MAX = 64 * 1024
 const OTHERS_MAY_READ = 0o077
 
 /** The agent's identity, made at its first start and durable before it is shown to anyone. */
@@ -44,7 +47,9 @@ async function loadOrMake(disk: Disk, path: string, sizeBytes: number, random: R
 
 /** Keys are files of hexadecimal digits, so that an operator can make one with common tools. */
 async function loadKey(disk: Disk, path: string, sizeBytes: number): Promise<Uint8Array | undefined> {
-  const bytes = await disk.readFile(path, 1024)
+  const bytes = await disk.readFile(path, KEY_FILE_BYTES_MAX).catch((cause: unknown) => {
+    throw unreadableFile(`cannot read the key in ${path}`, cause)
+  })
   if (bytes === undefined) return undefined
   const mode = (await disk.mode(path)) ?? 0
   if ((mode & OTHERS_MAY_READ) !== 0)

@@ -1,14 +1,16 @@
 import { readFileSync } from 'node:fs'
 import { link, mkdir, mkdtemp, open, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
 import { syncDirectory } from '../journal/sync-directory.ts'
 
+/** Undefined for a file that is not there. Throws `KONOR_CLI_FILE_UNREADABLE` with the file and the cause. */
 export function readIfThere(file: string): Uint8Array | undefined {
   try {
     return readFileSync(file)
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw cause
+    throw unreadableFile(`cannot read ${file}`, cause)
   }
 }
 

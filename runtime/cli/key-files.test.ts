@@ -1,8 +1,9 @@
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { keysToBackUp } from './key-files.ts'
+import { runKonor } from './run-konor.test.kit.ts'
 
 test('the keys of the backup before may be there already, and others are never lost', t => {
   const dataDir = tempDir(t)
@@ -21,4 +22,21 @@ test('the keys of the backup before may be there already, and others are never l
     message: /monday\.backup\.keys is there already, with other keys/,
   })
   t.is(readFileSync(file, 'utf8'), before)
+})
+
+test('a key or secret that cannot be read is named, with the cause', async t => {
+  const home = tempDir(t)
+  // A folder, since root may read any file.
+  const file = join(home, 'mounted')
+  mkdirSync(file)
+  const up = ['up', '--data', join(home, 'central'), '--http', '127.0.0.1:0', '--link', '127.0.0.1:0']
+  for (const args of [
+    [...up, '--journal', 'nats://127.0.0.1:1', '--cluster-key', file],
+    [...up, '--value-keys', file],
+    ['agent', '--data', join(home, 'agent'), '--socket', join(home, 'socket'), '--seal-key-file', file],
+  ]) {
+    const { code, err } = await runKonor(home, args)
+    t.is(code, 2, err)
+    t.true(err.includes(`${file}: it is a folder`), err)
+  }
 })

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
 
 /** What a central's data directory holds beside its journal: without them its agents and callers do not know it. */
 const KEY_FILES = ['cluster.key', 'admin.key'] as const
@@ -22,12 +23,10 @@ export interface KeysToBackUp {
  */
 export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
   const found = KEY_FILES.filter(name => existsSync(join(dataDir, name)))
-  const keys = Object.fromEntries(
-    found.map(name => [name, readFileSync(join(dataDir, name)).toString('base64')]),
-  )
+  const keys = Object.fromEntries(found.map(name => [name, readKeys(join(dataDir, name)).toString('base64')]))
   const text = `${JSON.stringify(keys, null, 2)}\n`
   const isThere = existsSync(file)
-  if (isThere && found.length > 0 && readFileSync(file, 'utf8') !== text)
+  if (isThere && found.length > 0 && readKeys(file).toString('utf8') !== text)
     throw new KonorError(
       'KONOR_JOURNAL_TARGET_EXISTS',
       `${file} is there already, with other keys: they may belong to an older backup. Name a new file, or move it away`,
@@ -43,9 +42,10 @@ export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
 /** Puts the keys of a backup into a data directory that has none. Answers whether there were any. */
 export function restoreKeys(file: string, dataDir: string): boolean {
   if (!existsSync(file)) return false
+  const text = readKeys(file).toString('utf8')
   let keys: unknown
   try {
-    keys = JSON.parse(readFileSync(file, 'utf8'))
+    keys = JSON.parse(text)
   } catch (cause) {
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} does not hold the keys of a central`, {
       cause,
@@ -58,4 +58,12 @@ export function restoreKeys(file: string, dataDir: string): boolean {
       writeFileSync(join(dataDir, name), Buffer.from(encoded, 'base64'), { mode: 0o600, flag: 'wx' })
   }
   return true
+}
+
+function readKeys(file: string): Buffer {
+  try {
+    return readFileSync(file)
+  } catch (cause) {
+    throw unreadableFile(`cannot read ${file}`, cause)
+  }
 }
