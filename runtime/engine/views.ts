@@ -5,6 +5,7 @@ import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
 import type { Pins, Revision } from '../../actors/vocabulary/revision.ts'
 import type { Json } from '../journal/json-of.ts'
 import type { ProcessView } from './process-view.ts'
+import type { VersionSkew } from './version-skew.ts'
 
 /** The shapes that readers get: REST answers them, the CLI prints them. Times are ISO 8601 UTC. */
 
@@ -244,6 +245,10 @@ export interface NodeView {
   readonly since: string
   readonly labels: Readonly<Record<string, string>>
   readonly platform: Readonly<Record<string, string>>
+  /** Of its agent, when it last said hello; left out before the first. */
+  readonly version?: string
+  /** How that stands to the version of the central that answers; left out for the same, and in a past state. */
+  readonly versionSkew?: VersionSkew
   readonly groups: readonly {
     readonly group: string
     readonly staged: Revision | null

@@ -115,25 +115,34 @@ const problem = object(
   { details: mapOf(anyValue) },
 )
 
-const node = object({
-  name: text(),
-  id: text(),
-  lifecycle: oneOf('joining', 'syncing', 'operating', 'reacting', 'draining', 'left'),
-  liveness,
-  since: time,
-  labels: mapOf(text()),
-  platform: mapOf(text()),
-  groups: array(
-    object({
-      group: text(),
-      staged: nullable(integer),
-      active: nullable(integer),
-      digest: nullable(digest),
-      stale: boolean,
-    }),
-  ),
-  processes: array(object({ group: text(), ...processFields }, processSaid)),
-})
+const node = object(
+  {
+    name: text(),
+    id: text(),
+    lifecycle: oneOf('joining', 'syncing', 'operating', 'reacting', 'draining', 'left'),
+    liveness,
+    since: time,
+    labels: mapOf(text()),
+    platform: mapOf(text()),
+    groups: array(
+      object({
+        group: text(),
+        staged: nullable(integer),
+        active: nullable(integer),
+        digest: nullable(digest),
+        stale: boolean,
+      }),
+    ),
+    processes: array(object({ group: text(), ...processFields }, processSaid)),
+  },
+  {
+    version: text('of its agent'),
+    versionSkew: {
+      ...oneOf('behind', 'ahead', 'differs'),
+      description: 'to the version of this central, if it is another; builds of one release only differ',
+    },
+  },
+)
 
 const gossipStatus = oneOf('alive', 'suspect', 'dead', 'left')
 

@@ -52,16 +52,16 @@ export interface ReadsOptions {
 
 /** The reading half of `Control`: answers from the durable state, and from the journal for history. */
 export function createReads(options: ReadsOptions): ControlReads {
-  const { leader, journal, clock } = options
+  const { leader, journal, clock, version } = options
   const feed = new FoldedFeed(leader)
   const room = new WaitingRoom(feed, clock)
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
   const now = (): TimeReference => timeReference(leader, feed, clock)
   const kinds = options.kinds ?? KINDS
   const wallMs = (): number => clock.wallMs()
-  const present = createStateReads({ standing: leader, blobs, now, wallMs, kinds })
+  const present = createStateReads({ standing: leader, blobs, now, wallMs, kinds, version })
   const past = new PastStates(journal, clock, options.kernel)
-  const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now()) }
+  const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now(), version) }
   return {
     ...present,
     ...createKeyReads(leader, clock),
@@ -99,12 +99,16 @@ export function createReads(options: ReadsOptions): ControlReads {
   }
 }
 
-function snapshotOf({ view }: Leader, now: TimeReference): Pick<ResetView, 'groups' | 'nodes'> {
+function snapshotOf(
+  { view }: Leader,
+  now: TimeReference,
+  version: string,
+): Pick<ResetView, 'groups' | 'nodes'> {
   const groups = view.list('group').filter(record => !isDone(record))
   const nodes = view.list('node').filter(record => !isDone(record))
   return {
     groups: groups.map(record => groupView(view, record, now)),
-    nodes: nodes.map(record => nodeView(view, record)),
+    nodes: nodes.map(record => nodeView(view, record, version)),
   }
 }
 

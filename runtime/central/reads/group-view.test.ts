@@ -166,6 +166,7 @@ test('a node as it joins, works, goes offline and is removed', async t => {
   const cluster = await clusterOf(['n1'])
   const { reads } = cluster
   t.like(reads.node('n1'), { name: 'n1', lifecycle: 'syncing', liveness: 'alive', labels: { zone: 'a' } })
+  t.like(reads.node('n1'), { version: '1', versionSkew: 'differs' })
   await applyFully(cluster, ['n1'])
   t.like(reads.node('n1'), { lifecycle: 'operating' })
   t.like(reads.node('n1').groups[0], { group: 'g', staged: 1, active: 1, stale: false })

@@ -1,6 +1,7 @@
 import type { NodeContext } from '../../../actors/node/chart.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import { subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
+import { versionSkew } from '../../engine/version-skew.ts'
 import type { NodeView } from '../../engine/views.ts'
 import { type ActorRecord, contextOf, valueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -10,14 +11,15 @@ import { livenessOf } from './liveness-of.ts'
 import { processViews } from './known-programs.ts'
 import { isStale, stagedOf } from './subscription-standing.ts'
 
-/** A node as readers get it, its groups by name. */
-export function nodeView(view: StateView, record: ActorRecord): NodeView {
+/** A node as readers get it, its groups by name. Its version is compared with `centralVersion`, where that is known. */
+export function nodeView(view: StateView, record: ActorRecord, centralVersion?: string): NodeView {
   const node = contextOf<NodeContext>(record)
   const { lifecycle } = valueOf(record) as { readonly lifecycle: NodeView['lifecycle'] }
   const subscriptions = Object.keys(node.groups)
     .sort()
     // Of a group that was deleted the node only remembers that it was in it.
     .flatMap(group => contextAt<SubscriptionContext>(view, subscriptionAddress(group, node.name)) ?? [])
+  const skew = centralVersion === undefined ? undefined : versionSkew(node.version, centralVersion)
   return {
     name: node.name,
     id: node.key,
@@ -26,6 +28,8 @@ export function nodeView(view: StateView, record: ActorRecord): NodeView {
     since: isoTime(node.sinceMs),
     labels: node.labels,
     platform: node.platform,
+    ...(node.version === '' ? {} : { version: node.version }),
+    ...(skew === undefined ? {} : { versionSkew: skew }),
     groups: subscriptions.map(sub => {
       const { group, active, digest } = sub
       return { group, staged: stagedOf(sub), active, digest, stale: isStale(view, sub) }

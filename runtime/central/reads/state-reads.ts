@@ -28,16 +28,18 @@ export interface StateSources {
   /** The wall now: a quiet cluster may have written nothing for weeks. */
   wallMs(): number
   readonly kinds: readonly Kind[]
+  /** Of this central; left out for a past state, when it may have had another. */
+  readonly version?: string
 }
 
 /** All reads that need a state and nothing else: the same for the present one and for one that was. */
-export function createStateReads({ standing, blobs, now, wallMs, kinds }: StateSources): StateReads {
+export function createStateReads({ standing, blobs, now, wallMs, kinds, version }: StateSources): StateReads {
   return {
     ...createJobReads(standing, blobs),
     ...createConfigReads(standing, blobs, wallMs),
     ...createGroupReads(standing, now),
     ...createEffectiveReads(blobs, name => contextOf<GroupContext>(groupRecord(standing, name))),
-    ...nodeReads(standing),
+    ...nodeReads(standing, version),
     ...policyReads(standing),
     ...createDocumentReads(standing),
     ...createRequestReads(standing, blobs),
@@ -46,19 +48,19 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds }: StateS
 }
 
 /** A removed node can still be asked for by its name, for a while; lists show those that are there. */
-function nodeReads(standing: Standing): Pick<StateReads, 'node' | 'nodes'> {
+function nodeReads(standing: Standing, version: string | undefined): Pick<StateReads, 'node' | 'nodes'> {
   return {
     node(name) {
       const record = standing.view.get(nodeAddress(name))
       if (record === undefined) throw notFound('node', name)
-      return nodeView(standing.view, record)
+      return nodeView(standing.view, record, version)
     },
     nodes: page =>
       pageOf(
         {
           items: standing.view.list('node').filter(record => !isDone(record)),
           keyOf: record => contextOf<NodeContext>(record).name,
-          view: record => nodeView(standing.view, record),
+          view: record => nodeView(standing.view, record, version),
         },
         page,
       ),

@@ -22,6 +22,10 @@ export const nodeColumns: readonly Column<NodeView>[] = [
   { title: 'LIFECYCLE', cell: node => node.lifecycle },
   { title: 'LIVENESS', cell: node => node.liveness },
   { title: 'GROUPS', cell: node => node.groups.map(({ group }) => group).join(',') },
+  {
+    title: 'VERSION',
+    cell: ({ version, versionSkew }) => (versionSkew === undefined ? version : `${version} (${versionSkew})`),
+  },
   { title: 'LABELS', cell: node => pairs(node.labels), wide: true },
   { title: 'PLATFORM', cell: ({ platform }) => platformText(platform), wide: true },
   { title: 'SINCE', cell: node => node.since },

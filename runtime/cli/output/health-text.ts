@@ -25,7 +25,6 @@ export type NodeRow = NodeView & { readonly health?: VitalsView | undefined }
 
 const HEALTH_COLUMNS: readonly Column<NodeRow>[] = [
   { title: 'HEALTH', cell: ({ health }) => health?.state },
-  { title: 'VERSION', cell: ({ health }) => health?.version },
   { title: 'WHERE', cell: ({ health }) => health && whereText(health) },
   { title: 'RTT', cell: ({ health }) => msText(health?.roundTripMs ?? health?.centralRoundTripMs) },
   { title: 'LOSS', cell: ({ health }) => percentText(health?.loss) },

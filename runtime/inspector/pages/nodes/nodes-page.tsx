@@ -38,19 +38,32 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
         { title: 'Liveness', cell: ({ liveness }) => <Status is={liveness} /> },
         { title: 'Lifecycle', cell: ({ lifecycle }) => <Status is={lifecycle} /> },
         { title: 'Groups', cell: ({ groups }) => namesText(groups.map(({ group }) => group)) },
+        { title: 'Version', cell: versionText },
         { title: 'Since', cell: ({ since }) => <Time at={since} /> },
       ]}
     />
   )
 }
 
+function versionText({ version = '', versionSkew }: NodeView): string {
+  return versionSkew === undefined ? version : `${version} (${versionSkew})`
+}
+
 function isWell({ liveness, lifecycle }: NodeView): boolean {
   return liveness === 'alive' && lifecycle === 'operating'
 }
 
-function wordsOf({ name, liveness, lifecycle, groups, labels }: NodeView): string {
+function wordsOf(node: NodeView): string {
+  const { name, liveness, lifecycle, groups, labels } = node
   const labelled = Object.entries(labels).map(([label, value]) => `${label}=${value}`)
-  return [name, liveness, lifecycle, ...groups.map(({ group }) => group), ...labelled].join(' ')
+  return [
+    name,
+    liveness,
+    lifecycle,
+    versionText(node),
+    ...groups.map(({ group }) => group),
+    ...labelled,
+  ].join(' ')
 }
 
 function Maps({ nodes }: { readonly nodes: readonly NodeView[] }) {
