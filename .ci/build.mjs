@@ -7,6 +7,7 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildInspector } from './build-inspector.mjs'
+import { writeBuildVersion } from './build-version.mjs'
 import { bundlePrograms } from './bundle-programs.mjs'
 import { prepareGlobalInstall } from './prepare-global-install.mjs'
 
@@ -40,3 +41,4 @@ for (const project of ['tsconfig.json', 'runtime/inspector/tsconfig.json']) {
 }
 await buildInspector()
 await bundlePrograms()
+writeBuildVersion()

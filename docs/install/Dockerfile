@@ -2,9 +2,11 @@
 #   npm pack && docker build --tag konorkestra --file docs/install/Dockerfile .
 FROM node:22-slim
 
-COPY konorkestra-*.tgz /tmp/
-RUN npm install --global --no-audit --no-fund /tmp/konorkestra-*.tgz \
- && npm cache clean --force && rm /tmp/konorkestra-*.tgz \
+# By its whole name: the files of older versions may lie beside it.
+ARG PACKAGE=konorkestra-0.2.0.tgz
+COPY ${PACKAGE} /opt/konorkestra.tgz
+RUN npm install --global --no-audit --no-fund /opt/konorkestra.tgz \
+ && npm cache clean --force && rm /opt/konorkestra.tgz \
  && mkdir -p /data /run/konor && chown node:node /data /run/konor
 
 # Data and the socket of the agent are what outlives a container: volumes of their own.

@@ -17,6 +17,8 @@ export interface SourceFile extends ProjectFile, Blanked {
 
 /** Made by tools and kept out of the repository (see .gitignore), at any depth. */
 const IGNORED = new Set(['node_modules', 'build', '.git', 'data', 'target', 'dist', '__pycache__'])
+/** Logs, and what `npm pack` makes. */
+const IGNORED_FILES = /\.log$|^konorkestra-[^/]+\.tgz$/
 /** The one folder of tool configuration that holds programs. */
 const DOT_FOLDERS = new Set(['.ci'])
 
@@ -39,7 +41,7 @@ export function readProjectFiles(root: string): ProjectFile[] {
     const entries = readdirSync(join(root, folder), { withFileTypes: true })
     for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = folder === '' ? entry.name : `${folder}/${entry.name}`
-      if (IGNORED.has(entry.name) || path.endsWith('.log')) continue
+      if (IGNORED.has(entry.name) || IGNORED_FILES.test(path)) continue
       if (entry.isDirectory()) {
         if (!entry.name.startsWith('.') || DOT_FOLDERS.has(entry.name)) walk(path)
       } else if (entry.isFile()) {

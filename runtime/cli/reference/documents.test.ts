@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import test from 'ava'
 import { createKonor } from '../../../simulations/verbs/konor.ts'
+import { releaseVersion } from '../program-version.ts'
 
 const ROOT = new URL('../../../../', import.meta.url)
 const GUIDES = 'docs/guides/'
@@ -47,6 +48,20 @@ test('the units for systemd start programs that there are', t => {
     t.regex(line, /^konor [a-z]/, unit)
     t.is(objection(line), undefined, unit)
   }
+})
+
+test('the folder of the socket outlives the agent, for containers that have it mounted', t => {
+  t.regex(
+    readFileSync(new URL(`${UNITS}konor-agent.service`, ROOT), 'utf8'),
+    /^RuntimeDirectoryPreserve=yes$/m,
+  )
+})
+
+test('the guides and the image take the file that `npm pack` makes now, and no older one beside it', t => {
+  const named = [...DOCUMENTS, `${UNITS}Dockerfile`].flatMap(
+    document => readFileSync(new URL(document, ROOT), 'utf8').match(/konorkestra-\S+\.tgz/g) ?? [],
+  )
+  t.deepEqual([...new Set(named)], [`konorkestra-${releaseVersion()}.tgz`])
 })
 
 test('every command line in the guides is one that the program knows', t => {

@@ -4,7 +4,7 @@ import { errorPageName } from '../../api/problem.ts'
 import { KINDS } from '../../kinds/kinds.ts'
 import { manifestSchema } from '../../manifest/manifest-schema.ts'
 import type { Command } from '../program.ts'
-import { programVersion } from '../program-version.ts'
+import { releaseVersion } from '../program-version.ts'
 import { renderCliReference } from './render-cli-reference.ts'
 import { renderConfigReference } from './render-config-reference.ts'
 import { renderErrorIndex } from './render-error-index.ts'
@@ -19,7 +19,7 @@ export async function renderReference(program: Command): Promise<ReadonlyMap<str
     ['errors/README.md', renderErrorIndex()],
     ['metrics.md', renderMetricsReference()],
     ['manifest.schema.json', `${JSON.stringify(manifestSchema(KINDS), null, 2)}\n`],
-    ['openapi.json', await generateOpenApi(programVersion())],
+    ['openapi.json', await generateOpenApi(releaseVersion())],
     ...pages,
   ])
 }
