@@ -1,8 +1,13 @@
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 
 const LOOK_EVERY_MS = 1_000
-/** A server that led is replaced by another one within 6 s, where there are enough of them. */
-const LOST_AFTER_MS = 8_000
+/**
+ * Servers that have lost their leader begin an election within 9 s (nats-server, `maxElectionTimeoutDefault`). The rest
+ * is for the election itself, and for the new leader to take up the stream.
+ */
+const LEADERLESS_MS_MAX = 12_000
+/** A leader that was just elected has not heard of the other servers yet: one look without a quorum proves nothing. */
+const LOOKS_WITHOUT_QUORUM = 2
 
 /** How the servers of a log stand. */
 export interface LogStanding {
@@ -22,21 +27,20 @@ export class LogWatch {
   readonly #clock: Clock
   #cancel: CancelTimer = () => {}
   #isStopped = false
-  #quorumAtMs: number
+  /** The looks in a row that found no quorum: when the first one began, and how many a leader answered. */
+  #trouble: { readonly sinceMs: number; answered: number } | undefined
+  #isLost = false
   standing: LogStanding = { hasQuorum: true, detail: 'was opened' }
 
   constructor(service: Standings, clock: Clock) {
     this.#service = service
     this.#clock = clock
-    this.#quorumAtMs = clock.monotonicMs()
     void this.#look()
   }
 
   /** Nothing will be taken until somebody brings servers back: to wait is of no use. */
   get isLost(): boolean {
-    const { hasQuorum } = this.standing
-    if (hasQuorum !== undefined) return !hasQuorum
-    return this.#clock.monotonicMs() - this.#quorumAtMs > LOST_AFTER_MS
+    return this.#isLost
   }
 
   stop(): void {
@@ -45,8 +49,21 @@ export class LogWatch {
   }
 
   async #look(): Promise<void> {
+    const beganMs = this.#clock.monotonicMs()
     this.standing = await this.#service.standing()
-    if (this.standing.hasQuorum === true) this.#quorumAtMs = this.#clock.monotonicMs()
+    this.#isLost = this.#judge(beganMs)
     if (!this.#isStopped) this.#cancel = this.#clock.startTimer(LOOK_EVERY_MS, () => void this.#look())
+  }
+
+  /** A look tells how things stood when it began: one that waits for a dead server ends seconds after an election. */
+  #judge(beganMs: number): boolean {
+    const { hasQuorum } = this.standing
+    if (hasQuorum === true) {
+      this.#trouble = undefined
+      return false
+    }
+    const trouble = (this.#trouble ??= { sinceMs: beganMs, answered: 0 })
+    if (hasQuorum === false) trouble.answered++
+    return trouble.answered >= LOOKS_WITHOUT_QUORUM || beganMs - trouble.sinceMs >= LEADERLESS_MS_MAX
   }
 }

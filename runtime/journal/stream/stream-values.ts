@@ -6,10 +6,10 @@ import { full, unlessUnreachable, unreachable } from './service-error.ts'
 
 /**
  * How long a value that may not exist is looked for, at the leader after the first try, until it counts as missing. A
- * server that was cut off goes on believing that it leads, and knows nothing new: for 10 s with NATS (nats-server,
- * `lostQuorumIntervalDefault`).
+ * server that was cut off goes on believing that it leads, and knows nothing new: for up to 20 s with NATS, which
+ * looks every 10 s whether it has heard of a quorum in the last 10 s (`lostQuorumCheckIntervalDefault`).
  */
-const MISSING_AFTER_MS = 12_000
+const MISSING_AFTER_MS = 22_000
 
 /** How long storing is tried: the client that sent a write should hear of the failure before it gives up itself. */
 const STORE_PATIENCE_MS = 20_000
