@@ -1,6 +1,6 @@
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Control } from '../engine/control.ts'
-import type { CentralView } from '../engine/views.ts'
+import type { Caller, Control } from '../engine/control.ts'
+import type { CentralView, HandOverView } from '../engine/central-views.ts'
 import type { IdentityProvider } from '../identity/identity-provider.ts'
 import type { Kind } from '../kinds/kind.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -32,6 +32,8 @@ export interface Centrals {
   seal(text: string): string
   /** Why no central can write now, when that is known: better said at once than waited for. */
   refusal(): KonorError | undefined
+  /** At the leader: gives the lead to the central `to`, or to any other one, and resolves when that one leads. */
+  handOver(caller: Caller, to: string | undefined): Promise<HandOverView>
 }
 
 export interface ApiOptions {

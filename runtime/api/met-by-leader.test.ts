@@ -4,7 +4,7 @@ import type { Control } from '../engine/control.ts'
 import type { IdentityProvider } from '../identity/identity-provider.ts'
 import { nodeClock } from '../ports/node/node-clock.ts'
 import { createMemoryControl } from './memory-control.test.kit.ts'
-import { startTestApi } from './start-test-api.test.kit.ts'
+import { centralBeside, startTestApi } from './start-test-api.test.kit.ts'
 
 const TOKEN = 'eyJhbGciOiJub25lIn0.e30.c2ln'
 
@@ -25,14 +25,7 @@ test('a central that follows lets the leader meet somebody new, also for a read'
   const withMeet = (meet: Control['meet']): Control => ({ ...createMemoryControl().control, meet })
   const leader = await startTestApi(t, { identity }, nodeClock, { control: withMeet(async () => ana) })
   const refusing = withMeet(() => Promise.reject(new KonorError('KONOR_ENGINE_NO_LEADER', 'it follows')))
-  const centrals = {
-    list: () => [],
-    urls: () => [],
-    leads: () => false,
-    leaderUrl: () => leader.url,
-    seal: () => '',
-    refusal: () => undefined,
-  }
+  const centrals = centralBeside(leader.url)
   const follower = await startTestApi(t, { identity }, nodeClock, { control: refusing, centrals })
   const read = await fetch(`${follower.url}/api/v1/groups`, { headers: { authorization: `Bearer ${TOKEN}` } })
   t.is(read.status, 200)

@@ -51,5 +51,6 @@ export function centralBeside(leaderUrl?: string): Centrals {
     leaderUrl: () => leaderUrl,
     seal: text => Buffer.from(`secret ${text}`).toString('base64url'),
     refusal: () => undefined,
+    handOver: () => Promise.reject(new Error('not part of this test')),
   }
 }

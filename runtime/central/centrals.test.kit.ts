@@ -23,7 +23,7 @@ export class TestCentrals {
   readonly clock = new VirtualClock()
   readonly transport = createMemoryTransport()
 
-  start(name: string, onRole: ReplicaOptions['onRole'] = () => {}) {
+  start(name: string, onRole: ReplicaOptions['onRole'] = () => {}, own: Partial<ReplicaOptions> = {}) {
     const journal = this.log.open()
     const replica = composeReplica({
       journal,
@@ -38,6 +38,7 @@ export class TestCentrals {
       random: new SeededRandom(name),
       logger: silentLogger,
       faults: noFaults,
+      ...own,
     })
     return { journal, replica }
   }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { LEASE_MS } from '../engine/silence.ts'
 import { ADMIN, TestCentrals } from './centrals.test.kit.ts'
@@ -104,4 +104,42 @@ test('a leader that is cut off from the log is followed by another, and follows 
   t.regex(refusal?.message ?? '', /the leader is central-2/)
   await one.close()
   await two.close()
+})
+
+test('a central that cannot open its doors lets another one lead at once, and says why', async t => {
+  const centrals = new TestCentrals()
+  const one = centrals.start('central-1').replica
+  await centrals.until('the first leads', () => leads(one))
+  let tries = 0
+  const open = async (): Promise<never> => {
+    tries++
+    throw new KonorError('KONOR_GOSSIP_BIND', 'the port is taken')
+  }
+  const broken = centrals.start('central-2', undefined, { gossip: { preset: 'lan', open } }).replica
+  const mayClaim = (epoch: number): boolean => epoch > 1
+  const three = centrals.start('central-3', undefined, { mayClaim }).replica
+  await centrals.until('both follow', () => broken.role === 'follows' && three.role === 'follows')
+  await one.close()
+  centrals.clock.advanceBy(LEASE_MS / 4)
+  await pollUntil('the second has let go again', () => centrals.log.beats.filter(at => at === 2).length > 1)
+  t.is(broken.unable, 'the port is taken')
+  centrals.clock.advanceBy(LEASE_MS / 4)
+  await pollUntil('the third leads', () => leads(three))
+  await three.close()
+  await centrals.until('its pause is over', () => broken.unable === undefined || tries > 1)
+  t.true(centrals.clock.monotonicMs() > 10 * LEASE_MS, 'it left the lead to others for long')
+  await centrals.until('it tries again', () => tries > 1)
+  await broken.close()
+})
+
+test('a leader that steps down leads again when no other central does', async t => {
+  const centrals = new TestCentrals()
+  const one = centrals.start('central-1').replica
+  await centrals.until('it leads', () => leads(one))
+  await one.stepDown()
+  t.false(leads(one))
+  await centrals.until('it leads again', () => leads(one))
+  t.is(one.position?.epoch, 2)
+  await one.close()
+  t.is(centrals.clock.pending, 0)
 })

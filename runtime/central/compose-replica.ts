@@ -11,6 +11,9 @@ import { closeAll } from './close-all.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
 import { followerControl } from './follower-control.ts'
 
+/** A central that failed to take up the lead claims no more for so many leases: twice what the others need. */
+const STAND_BACK_LEASES = 10
+
 export interface ReplicaOptions extends Omit<ComposeOptions, 'journal' | 'onDeposed'> {
   /** Open; whoever opened it closes it, after `close`. */
   readonly journal: SharedJournal
@@ -18,6 +21,8 @@ export interface ReplicaOptions extends Omit<ComposeOptions, 'journal' | 'onDepo
   readonly name: string
   /** The same at every central of a log; default `LEASE_MS`. */
   readonly leaseMs?: number
+  /** Asked when nobody leads after `epoch`. False: this central waits for another silence, and asks again. */
+  mayClaim?(epoch: number): boolean
   /** This central began to follow or to lead; undefined: it does neither for now. */
   onRole?(role: ReplicaRole | undefined): void
   /** It can do neither any more: the log is damaged, or folds to something else than was recorded. It should end. */
@@ -43,10 +48,14 @@ export interface Replica {
   readonly position: Position | undefined
   /** What it has folded, while it has a role. */
   readonly view: StateView | undefined
+  /** Why it failed to take up the lead, for as long as it leaves the lead to the others because of that. */
+  readonly unable: string | undefined
   /**
    * If it leads, it ends what is under way, and tells the others that one of them may claim at once. It follows then,
-   * and claims no more: to close it later costs nobody a leader.
+   * and claims again only when none of them has.
    */
+  stepDown(): Promise<void>
+  /** As `stepDown`, and it claims no more: to close it later costs nobody a leader. */
   handOver(): Promise<void>
   /** Hands over as well, when that was not done before. */
   close(): Promise<void>
@@ -74,6 +83,7 @@ class RunningReplica implements Replica {
   #follower: Follower | undefined
   #isClosing = false
   #isHandingOver = false
+  #failed: { readonly reason: string; readonly untilMs: number } | undefined
   /** The claim that was last tried, and all that came of it. */
   #contending: Promise<unknown> = Promise.resolve()
   /** Ends the leadership that there is, or the wait. */
@@ -109,10 +119,21 @@ class RunningReplica implements Replica {
     return this.#role === undefined ? undefined : this.#follower?.view
   }
 
-  async handOver(): Promise<void> {
-    this.#isHandingOver = true
+  get unable(): string | undefined {
+    const failed = this.#failed
+    return failed !== undefined && this.#options.clock.monotonicMs() < failed.untilMs
+      ? failed.reason
+      : undefined
+  }
+
+  async stepDown(): Promise<void> {
     this.#interrupt()
     await this.#contending
+  }
+
+  handOver(): Promise<void> {
+    this.#isHandingOver = true
+    return this.stepDown()
   }
 
   async close(): Promise<void> {
@@ -155,8 +176,9 @@ class RunningReplica implements Replica {
     while (!this.#isClosing) {
       this.#enter('follows', control)
       await follower.untilSilent()
-      if (this.#isHandingOver) continue
-      const { seq } = kernel.position
+      const { epoch, seq } = kernel.position
+      if (this.#isHandingOver || this.unable !== undefined || this.#options.mayClaim?.(epoch) === false)
+        continue
       logger.info({ ...kernel.position }, 'nobody leads: this central claims')
       const contending = this.#contend(opened)
       this.#contending = contending
@@ -172,6 +194,7 @@ class RunningReplica implements Replica {
     const { journal, logger, name } = this.#options
     const closers: Closers = []
     const ending = new Promise<void>(resolve => (this.#interrupt = resolve))
+    const seqBefore = opened.kernel.position.seq
     let isDeposed = false
     const options: ComposeOptions = {
       ...this.#options,
@@ -187,20 +210,31 @@ class RunningReplica implements Replica {
       this.#enter('leads', composed.control)
       if (!this.#isClosing && !this.#isHandingOver) await ending
     } catch (cause) {
-      isDeposed = true
-      logger.warn({ err: cause }, 'this central does not lead')
+      if (!isDeposed && isOwnFault(cause)) this.#standBack(cause)
+      else {
+        isDeposed = true
+        logger.warn({ err: cause }, 'this central does not lead')
+      }
     } finally {
       // A leader that was deposed answers nobody. One that lets go answers what is under way first.
       if (isDeposed) this.#leave()
       await closeAll(closers)
       this.#leave()
     }
-    if (isDeposed) return false
     const { epoch, seq } = opened.kernel.position
+    if (isDeposed || seq === seqBefore) return false
     logger.info({ epoch, seq }, 'lets go of the lead')
     // A word may be lost: then the others wait for as long as after a crash.
     await journal.beat(epoch, seq).catch((cause: unknown) => logger.debug({ err: cause }, 'nobody heard it'))
     return true
+  }
+
+  #standBack(cause: unknown): void {
+    const { clock, logger } = this.#options
+    const forMs = STAND_BACK_LEASES * this.#leaseMs
+    const reason = cause instanceof Error ? cause.message : String(cause)
+    this.#failed = { reason, untilMs: clock.monotonicMs() + forMs }
+    logger.error({ err: cause, forMs }, 'this central cannot take up the lead, and leaves it to the others')
   }
 
   #enter(role: ReplicaRole, control: Control): void {
@@ -227,4 +261,9 @@ class RunningReplica implements Replica {
       }
     })
   }
+}
+
+/** A claim that was lost to another central, or to a log that is away, says nothing about this central. */
+function isOwnFault(cause: unknown): boolean {
+  return !isKonorError(cause) || !/^KONOR_(JOURNAL|ENGINE)_/.test(cause.code)
 }

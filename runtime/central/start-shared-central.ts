@@ -8,6 +8,8 @@ import { createMetrics, type Metrics } from '../api/metrics/create-metrics.ts'
 import { readPageFiles } from '../api/pages/read-page-files.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
 import { askOverHttp } from '../checks/prometheus/ask-over-http.ts'
+import type { SealingLeader } from '../engine/leader.ts'
+import type { GossipSockets } from '../gossip/udp/gossip-sockets.ts'
 import { awaitJetStream } from '../journal/jetstream/await-jetstream.ts'
 import type { JetStreamLogService } from '../journal/jetstream/jetstream-log-service.ts'
 import { LogWatch } from '../journal/jetstream/log-watch.ts'
@@ -18,7 +20,6 @@ import { KINDS } from '../kinds/kinds.ts'
 import { createTcpTransport } from '../links/tcp-link.ts'
 import type { KeyRing } from '../sealing/key-ring.ts'
 import { Seals } from '../sealing/seals.ts'
-import { adminKey, keepAdminKey, whenKeyRotated } from './admin-key.ts'
 import { centralAnalytics } from './central-analytics.ts'
 import { type ClusterKeys, givenClusterKeys } from './cluster-keys.ts'
 import { closeAll } from './close-all.ts'
@@ -31,14 +32,16 @@ import { openSharedRing } from './ring-file.ts'
 import { openRehearsals } from './open-rehearsals.ts'
 import { openSessions } from './open-sessions.ts'
 import { openSwarm } from './open-swarm.ts'
-import type { HealthCheck } from './reads/health-view.ts'
 import { answerWhenLost } from './several/answer-when-lost.ts'
-import { centralViews } from './several/central-views.ts'
+import { centralViews, leaderCheck } from './several/central-views.ts'
 import { CentralsBoard, type Standing } from './several/centrals-board.ts'
+import { HandOver } from './several/hand-over.ts'
+import { holdGossipPort } from './several/held-gossip-port.ts'
 import { LinkRelay } from './several/link-relay.ts'
 import { reachableLink } from './several/reachable-link.ts'
 import { reachableUrl } from './several/reachable-url.ts'
 import { feedRole } from './several/feed-role.ts'
+import { SharedAdminKey } from './several/shared-admin-key.ts'
 import { SharedSignOuts } from './several/shared-sign-outs.ts'
 import { SwitchingControl } from './several/switching-control.ts'
 import { apiOptionsOf, type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
@@ -47,9 +50,6 @@ import { WriteWatch } from './write-watch.ts'
 
 /** A new cluster is born by the first claim, after a silence: until then no key opens the doors. */
 const BIRTH_POLL_MS = 50
-/** The longest that a central which ends waits for another one to lead. It takes a tenth of that in good order. */
-const HAND_OVER_MS_MAX = 3_000
-const HAND_OVER_POLL_MS = 20
 
 export interface SharedCentralOptions extends CentralOptions {
   readonly log: NatsAddress
@@ -96,6 +96,11 @@ interface Parts {
   readonly closers: Closers
 }
 
+interface GossipPort {
+  readonly addresses: GossipAddresses
+  readonly sockets: GossipSockets
+}
+
 class SharedCentral {
   readonly #options: SharedCentralOptions
   readonly #parts: Parts
@@ -104,15 +109,14 @@ class SharedCentral {
   readonly #watch: LogWatch
   readonly #switching: SwitchingControl
   readonly #board: CentralsBoard
+  readonly #adminKey: SharedAdminKey
   #relay: LinkRelay | undefined
   #replica: Replica | undefined
   #roleSinceMs = 0
-  #isHandingOver = false
-  #keeping: Promise<void> = Promise.resolve()
+  #handOver: HandOver | undefined
   #url: string | undefined
   #failure: unknown
   #stopMetrics: () => void = () => {}
-  #stopKeeping: () => unknown = () => {}
 
   constructor(options: SharedCentralOptions, parts: Parts) {
     const { clock, version } = options
@@ -134,6 +138,8 @@ class SharedCentral {
       version,
       healthChecks: () => this.#healthChecks(),
     })
+    const { control } = this.#switching
+    this.#adminKey = new SharedAdminKey({ ...options, keys, control, replica: () => this.#replica })
     closers.push(() => {
       this.#writes.stop()
       this.#watch.stop()
@@ -149,15 +155,21 @@ class SharedCentral {
     closers.push(() => relay.close())
     closers.push(await openSwarm(this.#options, this.#parts.keys.keyPair.publicKey, relay.address))
     const addresses = await gossipAddresses(gossip, advertise)
+    const held = await holdGossipPort(addresses.bind)
+    closers.push(() => held.close())
     const api = await this.#openApi()
     closers.push(() => api.close())
     const httpUrl = await api.listen(this.#options.http, this.#options.tls)
     this.#url = this.#options.advertiseHttp ?? reachableUrl(httpUrl, this.#options.http, advertise)
-    const replica = await this.#compose(relay, addresses, new URL(this.#url).host)
+    const name = new URL(this.#url).host
+    const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, name)
     this.#replica = replica
+    const forPeople = (leader: SealingLeader): SealingLeader => this.#forPeople(leader)
+    const handOver = new HandOver({ name, replica, board: this.#board, clock, forPeople })
+    this.#handOver = handOver
     // What is under way is answered before the role ends.
     closers.push(async () => {
-      await this.#handOver(replica)
+      await handOver.beforeEnding()
       await api.close()
       await replica.close()
     })
@@ -167,7 +179,7 @@ class SharedCentral {
     }
     const { ring, journal } = this.#parts
     const { view } = replica
-    await this.#keepAdminKey()
+    await this.#adminKey.keep()
     void warnOfLost(
       { view, getBlob: digest => journal.getBlob(digest) },
       new Seals(ring),
@@ -176,7 +188,7 @@ class SharedCentral {
     return {
       httpUrl,
       linkAddress: advertise ?? relay.address,
-      gossipAddress: addresses.advertise ?? addresses.bind,
+      gossipAddress: addresses.advertise ?? held.address,
       adminKeyFile: join(dataDir, 'admin.key'),
       control: this.#switching.control,
       close,
@@ -204,6 +216,7 @@ class SharedCentral {
         leaderUrl: () => this.#board.leader()?.url,
         seal: text => sealOf(this.#parts.keys, text),
         refusal: () => refusalOf(this.#watch),
+        handOver: (caller, to) => this.#handOver?.asked(caller, to) ?? Promise.reject(noRole()),
       },
       ...(rehearsals === undefined ? {} : { rehearsals }),
       options: apiOptionsOf(this.#options),
@@ -222,27 +235,7 @@ class SharedCentral {
     })
   }
 
-  /** The same whenever it is asked for: it follows from the cluster's, where there is no file. */
-  #adminKey(): Promise<string> {
-    const { dataDir, random } = this.#options
-    return adminKey(dataDir, { random, shared: this.#parts.keys, isFirst: false })
-  }
-
-  /** One at a time: a role may begin while the start still writes the file. */
-  #keepAdminKey(): Promise<void> {
-    const kept = this.#keeping.then(() => this.#writeAdminKey())
-    this.#keeping = kept.catch(() => {})
-    return kept
-  }
-
-  async #writeAdminKey(): Promise<void> {
-    const { dataDir, logger } = this.#options
-    const { view, control = this.#switching.control } = this.#replica ?? {}
-    const secret = this.#parts.keys.tokenSecret
-    await keepAdminKey(dataDir, await this.#adminKey(), { control, view, secret, logger })
-  }
-
-  async #compose(relay: LinkRelay, addresses: GossipAddresses, name: string): Promise<Replica> {
+  async #compose(relay: LinkRelay, port: GossipPort, name: string): Promise<Replica> {
     const { advertise, clock, prometheus, gossipPreset: preset = 'lan' } = this.#options
     const { kinds = KINDS } = this.#options
     const { keys, ring, journal, closers } = this.#parts
@@ -252,18 +245,19 @@ class SharedCentral {
       name,
       keys,
       ring,
-      apiKey: await this.#adminKey(),
+      apiKey: await this.#adminKey.read(),
       ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
       transport: relay.lending(createTcpTransport()),
       link: relay.address,
       ...(advertise === undefined ? {} : { advertise }),
       addressesFor: own => this.#board.linkAddresses(own),
       ...(prometheus === undefined ? {} : { askPrometheus: askOverHttp(prometheus, clock) }),
-      gossip: { preset, open: boot => CentralMember.start({ ...boot, addresses, preset }) },
+      gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
       analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
-      leaderForPeople: leader => answerWhenLost(leader, { isLost: () => this.#watch.isLost, clock }),
+      leaderForPeople: leader => this.#forPeople(leader),
+      mayClaim: epoch => this.#mayClaim(name, epoch),
       healthChecks: () => this.#healthChecks(),
       onRole: role => this.#began(role),
       onFailed: cause => {
@@ -273,35 +267,20 @@ class SharedCentral {
     })
   }
 
-  /** Another central leads before these doors close: who writes here meanwhile waits, and is answered. */
-  async #handOver(replica: Replica): Promise<void> {
-    const { clock } = this.#options
-    const own = this.#standing()?.name
-    if (replica.role !== 'leads' || this.#board.list().length === 1) return
-    // From now on writes wait, here and at the others; those that are here already are answered first.
-    this.#isHandingOver = true
-    this.#board.tell()
-    await replica.handOver()
-    const untilMs = clock.monotonicMs() + HAND_OVER_MS_MAX
-    const isLed = (): boolean => ![undefined, own].includes(this.#board.leader()?.name)
-    while (!isLed() && clock.monotonicMs() < untilMs)
-      await new Promise<void>(resolve => void clock.startTimer(HAND_OVER_POLL_MS, resolve))
+  #forPeople(leader: SealingLeader): SealingLeader {
+    return answerWhenLost(leader, { isLost: () => this.#watch.isLost, clock: this.#options.clock })
+  }
+
+  /** A central that an admin did not name leaves the lead to the one that was named. */
+  #mayClaim(name: string, epoch: number): boolean {
+    return (this.#board.successorAfter(epoch) ?? name) === name
   }
 
   #began(role: ReplicaRole | undefined): void {
     const composed = role === 'leads' ? this.#replica?.composed : undefined
     this.#stopMetrics()
     this.#stopMetrics = feedRole(this.#metrics, composed, () => this.#replica?.position)
-    void this.#stopKeeping()
-    const folds = role && this.#replica?.folds
-    if (folds !== undefined) {
-      const { logger } = this.#options
-      const keep = (): Promise<void> => this.#keepAdminKey()
-      this.#stopKeeping = whenKeyRotated(folds, keep, logger)
-      // It may have been rotated between the two roles. At its first one a central looks by itself.
-      if (this.#roleSinceMs > 0)
-        void keep().catch((err: unknown) => logger.warn({ err }, 'admin.key may be old'))
-    }
+    this.#adminKey.watch(role && this.#replica?.folds)
     if (role === undefined) return
     this.#roleSinceMs = this.#options.clock.wallMs()
     this.#writes.forget()
@@ -321,12 +300,14 @@ class SharedCentral {
   }
 
   #leads(): boolean {
-    return this.#replica?.role === 'leads' && !this.#isHandingOver
+    return this.#replica?.role === 'leads' && this.#handOver?.isUnderWay !== true
   }
 
   #standing(): Standing | undefined {
     const position = this.#replica?.position
     if (position === undefined || this.#url === undefined || this.#relay === undefined) return undefined
+    const unable = this.#replica?.unable
+    const successor = this.#handOver?.successor
     return {
       name: new URL(this.#url).host,
       role: this.#leads() ? 'leading' : 'following',
@@ -336,14 +317,15 @@ class SharedCentral {
       link: this.#agentsLink(this.#relay),
       ownLink: reachableLink(this.#url, this.#relay.address),
       sinceMs: this.#roleSinceMs,
+      ...(unable === undefined ? {} : { unable }),
+      ...(successor === undefined ? {} : { successor }),
     }
   }
 
   #healthChecks() {
-    const { hasQuorum, detail } = this.#watch.standing
     return [
-      leaderCheck(this.#board.leader()),
-      { name: 'log', ok: hasQuorum === true, detail },
+      leaderCheck(this.#board),
+      { name: 'log', ok: !this.#watch.isLost, detail: this.#watch.standing.detail },
       this.#writes.check(),
     ]
   }
@@ -352,7 +334,7 @@ class SharedCentral {
   #view() {
     const state = (): NonNullable<Replica['view']> => {
       const view = this.#replica?.view
-      if (view === undefined) throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central takes up its role')
+      if (view === undefined) throw noRole()
       return view
     }
     return {
@@ -363,6 +345,10 @@ class SharedCentral {
   }
 }
 
+function noRole(): KonorError {
+  return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central takes up its role')
+}
+
 /** For what centrals say to one another over HTTP. */
 function sealOf({ tokenSecret }: ClusterKeys, text: string): string {
   return createHmac('sha256', tokenSecret).update(`konorkestra/passed-on/v1\n${text}`).digest('base64url')
@@ -371,15 +357,4 @@ function sealOf({ tokenSecret }: ClusterKeys, text: string): string {
 function refusalOf({ isLost, standing }: LogWatch): KonorError | undefined {
   if (!isLost) return undefined
   return new KonorError('KONOR_JOURNAL_UNREACHABLE', `nothing can be written now: ${standing.detail}`)
-}
-
-/** The epoch that a follower has folded does not tell whether anybody leads now: the board of centrals does. */
-function leaderCheck(leader: Standing | undefined): HealthCheck {
-  if (leader === undefined)
-    return {
-      name: 'leader',
-      ok: false,
-      detail: 'nobody leads now; another central takes over within seconds',
-    }
-  return { name: 'leader', ok: true, detail: `${leader.name} leads, epoch ${leader.epoch}` }
 }

@@ -259,19 +259,6 @@ export interface NodeView {
   readonly processes: readonly (ProcessView & { readonly group: string })[]
 }
 
-/** One of the centrals of a cluster. */
-export interface CentralView {
-  readonly name: string
-  readonly role: 'leading' | 'following'
-  readonly epoch: number
-  /** Where REST is. */
-  readonly url: string
-  /** Records that it has not folded yet. */
-  readonly behind: number
-  /** When it took its role. */
-  readonly since: string
-}
-
 export interface TokenView {
   readonly id: string
   readonly group: string

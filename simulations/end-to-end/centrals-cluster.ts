@@ -1,9 +1,9 @@
 import { join } from 'node:path'
-import type { CentralView } from '../../runtime/engine/views.ts'
+import type { CentralView } from '../../runtime/engine/central-views.ts'
 import { ControlClient } from '../crash/control-client.ts'
 import { konorArgs, Member } from '../crash/member.ts'
 import { freePort } from '../kit/free-port.ts'
-import { type NatsServer, startNats } from '../kit/nats-servers.ts'
+import { type NatsServer, type NatsServers, startNats } from '../kit/nats-servers.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { spawnKonor } from '../kit/spawn-konor.ts'
 import type { TeardownContext } from '../kit/teardown-context.ts'
@@ -18,7 +18,15 @@ export interface Central {
   readonly control: ControlClient
 }
 
-/** Three centrals on three servers of NATS, and agents, all processes on loopback. */
+interface Layout {
+  readonly count?: number
+  /** Further flags of `konor up`. */
+  readonly flags?: readonly string[]
+  readonly hostOf?: (number: number) => string
+  readonly isOneEach?: boolean
+}
+
+/** Centrals on servers of NATS, three of each unless said otherwise, and agents, all processes on loopback. */
 export class CentralsCluster {
   readonly servers: readonly NatsServer[]
   readonly centrals: readonly Central[]
@@ -51,19 +59,27 @@ export class CentralsCluster {
     hostOf: (number: number) => string = () => '127.0.0.1',
     isOneEach = false,
   ): Promise<CentralsCluster> {
+    return CentralsCluster.on(t, await startNats(t, natsProgram, COUNT), { hostOf, isOneEach })
+  }
+
+  /** As `start`, on servers that run already. */
+  static async on(
+    t: TeardownContext,
+    { servers, url }: NatsServers,
+    { count = COUNT, flags = [], hostOf = () => '127.0.0.1', isOneEach = false }: Layout = {},
+  ): Promise<CentralsCluster> {
     const directory = tempDir(t)
-    const { servers, url } = await startNats(t, natsProgram, COUNT)
     const keyFile = join(directory, 'cluster.key')
     await spawnKonor(t, ['cluster-key', keyFile]).exited
     const centrals: Central[] = []
-    for (let number = 1; number <= COUNT; number++) {
+    for (let number = 1; number <= count; number++) {
       const [http, link] = [await freePort(), await freePort()]
       const dataDir = join(directory, `central-${number}`)
       const host = hostOf(number)
       const at = ['--http', `${host}:${http}`, '--link', `127.0.0.1:${link}`]
       const journal = isOneEach ? (url.split(',')[number - 1] ?? url) : url
       const shared = ['--journal', journal, '--cluster-key', keyFile]
-      const args = konorArgs(['up', '--data', dataDir, ...at, ...shared])
+      const args = konorArgs(['up', '--data', dataDir, ...at, ...shared, ...flags])
       const member = new Member(t, `central-${number}`, 'central', () => args)
       centrals.push({
         member,
@@ -103,6 +119,14 @@ export class CentralsCluster {
     const agent = new Member(this.#t, name, 'agent', () => args)
     agent.start()
     return agent
+  }
+
+  /** Runs a verb of `konor` against one central, to its end. */
+  async konor({ control }: Central, ...args: readonly string[]) {
+    const env = { KONOR_URL: control.url, KONOR_API_KEY: control.apiKey() }
+    const program = spawnKonor(this.#t, args, { env })
+    const { code } = await program.exited
+    return { code, stdout: program.stdout, stderr: program.stderr }
   }
 
   async restart({ member }: Central): Promise<void> {

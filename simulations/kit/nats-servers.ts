@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChildProgram } from './child-program.ts'
 import { freePort } from './free-port.ts'
@@ -30,6 +30,12 @@ export class NatsServer {
     this.#child = this.#spawn()
   }
 
+  /** Changes the file of its settings, and has it read them anew. */
+  reconfigure(change: (settings: string) => string): void {
+    writeFileSync(this.#configFile, change(readFileSync(this.#configFile, 'utf8')))
+    this.#child.signal('SIGHUP')
+  }
+
   #spawn(): ChildProgram {
     return new ChildProgram(this.#t, this.#program, ['-c', this.#configFile])
   }
@@ -41,8 +47,19 @@ export interface NatsServers {
   readonly url: string
 }
 
+/** Further settings of each server: those inside `jetstream { … }`, and all others. */
+export interface NatsSettings {
+  readonly jetstream?: string
+  readonly others?: string
+}
+
 /** A cluster of servers on loopback, or one alone, that syncs whatever it acknowledges. */
-export async function startNats(t: TeardownContext, program: string, count: 1 | 3): Promise<NatsServers> {
+export async function startNats(
+  t: TeardownContext,
+  program: string,
+  count: 1 | 3,
+  { jetstream = '', others = '' }: NatsSettings = {},
+): Promise<NatsServers> {
   const directory = tempDir(t)
   const ports: { client: number; route: number }[] = []
   for (let at = 0; at < count; at++) ports.push({ client: await freePort(), route: await freePort() })
@@ -56,7 +73,8 @@ export async function startNats(t: TeardownContext, program: string, count: 1 | 
       file,
       `server_name: ${name}
 listen: "127.0.0.1:${client}"
-jetstream { store_dir: ${store}, sync_interval: always }
+jetstream { store_dir: ${store}, sync_interval: always, ${jetstream} }
+${others}
 ${count === 1 ? '' : cluster}
 `,
     )

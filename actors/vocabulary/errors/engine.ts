@@ -85,6 +85,13 @@ export const engineErrors = errorTable({
     title: 'No leader accepts writes now',
     help: 'The central is starting, stopping, or lost its journal. Repeat with the same idempotency key.',
   },
+  KONOR_ENGINE_NO_SUCCESSOR: {
+    status: 409,
+    exit: 4,
+    retryable: false,
+    title: 'The lead cannot go to that central',
+    help: '`konor centrals` lists the centrals that run, says which one leads, and why one of them cannot.',
+  },
   KONOR_ENGINE_UNDECIDED: {
     status: 503,
     exit: 6,

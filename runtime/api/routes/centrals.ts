@@ -1,10 +1,12 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { CentralView } from '../../engine/views.ts'
-import { array, object, ref } from '../../manifest/json-schema.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { CentralView } from '../../engine/central-views.ts'
+import { array, closed, integer, object, ref, text } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../caller-of.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 
-/** Who leads, who follows, and how far behind. */
+/** Who leads, who follows, and how far behind; and the way to another leader. */
 export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = centralsOf(context)
   const schema = routeSchema({
@@ -13,6 +15,26 @@ export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: object({ items: array(ref('Central')) }) },
   })
   app.get('/api/v1/centrals', { schema }, async request => ({ items: list(request) }))
+  handOverRoute(app, context)
+}
+
+function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
+  const schema = routeSchema({
+    tag: 'cluster',
+    summary: 'Give the lead to another central; answered when that one leads',
+    body: closed({}, { to: text('the name of a central; any other one, unless given') }),
+    answers: { 200: object({ from: text('the central that led'), leader: text(), epoch: integer }) },
+  })
+  app.post<{ Body: { readonly to?: string } }>('/api/v1/centrals/hand-over', { schema }, async request => {
+    if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
+    throw new KonorError(
+      'KONOR_ENGINE_NO_SUCCESSOR',
+      'this central is the only one: its journal is in its data directory, where no other central can lead',
+      {
+        help: 'Several centrals share a journal on NATS: see `konor up --help`, and the guide "Several centrals".',
+      },
+    )
+  })
 }
 
 /** The centrals that there are. One that is alone has led since it started. */

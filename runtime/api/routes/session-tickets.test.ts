@@ -7,7 +7,7 @@ import { PageFile } from '../pages/page-file.ts'
 import { EndedSessions } from '../sessions/ended-sessions.ts'
 import { Sessions } from '../sessions/sessions.ts'
 import { TICKET_MS } from '../sessions/session-tickets.ts'
-import { startTestApi } from '../start-test-api.test.kit.ts'
+import { centralBeside, startTestApi } from '../start-test-api.test.kit.ts'
 
 interface SessionView {
   readonly name: string
@@ -32,14 +32,7 @@ async function startTwo(t: ExecutionContext) {
     startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs, fire),
   }
   const [secret, ended] = [nodeRandom.bytes(32), new EndedSessions(clock)]
-  const centrals = {
-    list: () => [],
-    urls: () => [],
-    leads: () => isLed,
-    leaderUrl: () => undefined,
-    seal: () => '',
-    refusal: () => undefined,
-  }
+  const centrals = { ...centralBeside(), leads: () => isLed }
   const start = () => {
     const sessions = new Sessions({ secret, clock, random: nodeRandom, ended })
     return startTestApi(t, {}, clock, { sessions, centrals })
@@ -113,14 +106,7 @@ test('a page may ask the other centrals whether they are there, and is another p
     'http://a b',
     'https://[fd00::2]:7600',
   ]
-  const centrals = {
-    list: () => [],
-    urls: () => urls,
-    leads: () => true,
-    leaderUrl: () => undefined,
-    seal: () => '',
-    refusal: () => undefined,
-  }
+  const centrals = { ...centralBeside(), urls: () => urls }
   const pages = new Map([['index.html', new PageFile('index.html', Buffer.from('<!doctype html>'))]])
   const { url } = await startTestApi(t, {}, nodeClock, { centrals, pages })
   const page = await fetch(url)

@@ -290,14 +290,17 @@ const common: Readonly<Record<string, Schema>> = {
     services: array(object({ name: text(), health: text() })),
     heardAt: time,
   }),
-  Central: object({
-    name: text(),
-    role: oneOf('leading', 'following'),
-    epoch: integer,
-    url: text('where REST is'),
-    behind: integer,
-    since: time,
-  }),
+  Central: object(
+    {
+      name: text(),
+      role: oneOf('leading', 'following'),
+      epoch: integer,
+      url: text('where REST is'),
+      behind: integer,
+      since: time,
+    },
+    { unable: text('why it would not take the lead now') },
+  ),
   Diff: object(
     {
       changed: boolean,

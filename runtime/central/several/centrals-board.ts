@@ -8,6 +8,8 @@ export const TELL_EVERY_MS = 1_000
 export const FORGOTTEN_AFTER_MS = 3_000
 /** Addresses that are remembered, for tokens and for pages: those of centrals that are away, too. */
 const ADDRESSES_MAX = 8
+/** How long the others leave the lead to a named successor. Less than a silence: one that fails costs no more than a crash. */
+const SUCCESSOR_MS = 5_000
 
 /** What a central tells the others of itself. */
 export interface Standing {
@@ -24,6 +26,10 @@ export interface Standing {
   readonly ownLink?: string
   /** By its own wall clock: when it took its role. */
   readonly sinceMs: number
+  /** Why it would not take the lead now. */
+  readonly unable?: string
+  /** While it hands over: the central that is to lead after its epoch. */
+  readonly successor?: string
 }
 
 export interface BoardOptions {
@@ -52,6 +58,7 @@ export class CentralsBoard {
   readonly #urls = new Set<string>()
   readonly #stopListening: () => void
   #cancel: CancelTimer = () => {}
+  #naming: Heard | undefined
 
   constructor(options: BoardOptions) {
     this.#options = options
@@ -76,6 +83,15 @@ export class CentralsBoard {
     return this.list()
       .filter(({ role }) => role === 'leading')
       .toSorted((a, b) => b.epoch - a.epoch)[0]
+  }
+
+  /** The central that the leader of `epoch` has just named to lead after it. */
+  successorAfter(epoch: number): string | undefined {
+    const naming = this.#naming
+    if (naming?.standing.epoch !== epoch) return undefined
+    return this.#options.clock.monotonicMs() - naming.atMs < SUCCESSOR_MS
+      ? naming.standing.successor
+      : undefined
   }
 
   /**
@@ -121,7 +137,9 @@ export class CentralsBoard {
   #hear(word: Uint8Array): void {
     const standing = this.#words.decode(word) as Standing | undefined
     if (standing === undefined) return
-    this.#heard.set(standing.name, { standing, atMs: this.#options.clock.monotonicMs() })
+    const heard = { standing, atMs: this.#options.clock.monotonicMs() }
+    this.#heard.set(standing.name, heard)
+    if (standing.successor !== undefined) this.#naming = heard
     if (this.#links.size < ADDRESSES_MAX) this.#links.add(standing.link)
     if (this.#urls.size < ADDRESSES_MAX) this.#urls.add(standing.url)
   }

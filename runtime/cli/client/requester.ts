@@ -1,7 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { PROBLEM_MEDIA_TYPE, type Problem } from '../../api/problem.ts'
 import { continueTrace } from '../../api/trace-context.ts'
-import type { CentralView } from '../../engine/views.ts'
+import type { CentralView } from '../../engine/central-views.ts'
 import type { Random } from '../../ports/random.ts'
 import { KnownCentrals } from './known-centrals.ts'
 import { RemoteError } from './remote-error.ts'

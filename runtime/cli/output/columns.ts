@@ -3,11 +3,11 @@ import { isSealed } from '../../sealing/sealed-value.ts'
 import type { AppView } from '../../engine/app-view.ts'
 import type { GossipMemberView } from '../../engine/gossip-views.ts'
 import type { ApiKeyView } from '../../engine/key-views.ts'
+import type { CentralView } from '../../engine/central-views.ts'
 import type {
   ActorDetailView,
   ActorView,
   AuditView,
-  CentralView,
   JobView,
   NodeView,
   StepView,

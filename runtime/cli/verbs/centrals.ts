@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
-import type { CentralView } from '../../engine/views.ts'
+import type { CentralView, HandOverView } from '../../engine/central-views.ts'
+import { jsonBody } from '../client/client.ts'
 import { centralColumns } from '../output/columns.ts'
 import { renderTable } from '../output/table.ts'
 import { openSession } from '../session.ts'
@@ -16,7 +17,7 @@ export function declareCentrals(program: Command): void {
       await session.print({
         data,
         names: data.items.map(({ name }) => `central/${name}`),
-        text: isWide => renderTable(data.items, centralColumns, isWide),
+        text: isWide => renderTable(data.items, centralColumns, isWide) + data.items.map(unableLine).join(''),
       })
     })
   teach(verb, {
@@ -29,4 +30,43 @@ export function declareCentrals(program: Command): void {
     ],
     next: 'konor up --journal nats://HOST:PORT --cluster-key FILE, for another one.',
   })
+  declareHandOver(verb)
+}
+
+function declareHandOver(centrals: Command): void {
+  const verb = centrals
+    .command('hand-over')
+    .summary('give the lead to another central')
+    .description(
+      'The leader answers the writes that are under way, lets go, and follows. Ends when another central leads.',
+    )
+    .argument(
+      '[name]',
+      'the central that is to lead, as `konor centrals` names it; any other one, unless given',
+    )
+    .action(async (name: string | undefined, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const body = jsonBody(name === undefined ? {} : { to: name.replace(/^central\//, '') })
+      const data = await session.client().write<HandOverView>('POST', '/api/v1/centrals/hand-over', { body })
+      const { from, leader, epoch } = data
+      await session.print({
+        data,
+        names: [`central/${leader}`],
+        text: () =>
+          from === leader
+            ? `${leader} leads already, epoch ${epoch}\n`
+            : `${leader} leads now, epoch ${epoch}; ${from} follows\n`,
+      })
+    })
+  teach(verb, {
+    examples: [
+      ['konor centrals hand-over', "before work on the leader's machine"],
+      ['konor centrals hand-over konor-2:7600', 'to this one'],
+    ],
+    next: 'konor centrals.',
+  })
+}
+
+function unableLine({ name, unable }: CentralView): string {
+  return unable === undefined ? '' : `${name} cannot lead now: ${unable}\n`
 }

@@ -39,6 +39,7 @@ const NEEDED: Readonly<Record<string, Scope>> = {
   'seal-key': 'admin',
   freeze: 'admin',
   thaw: 'admin',
+  'hand-over': 'admin',
   barrier: 'admin',
   redeem: 'node',
   hello: 'node',

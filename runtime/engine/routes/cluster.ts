@@ -4,6 +4,7 @@ import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
 import { timerDueRoute } from '../../kernel/fold.ts'
 import type { Audit, Route } from '../../kernel/input.ts'
 import { freezeOf } from '../freeze-of.ts'
+import { remember, settledBefore } from './idempotency.ts'
 
 /** What decides about rollouts, and stands still while the cluster is frozen: nodes are offered nothing new then. */
 const POLICY_RUN = 'policy-run'
@@ -21,6 +22,19 @@ export const bootstrapRoute: Route = (view, input) => {
 export const claimRoute: Route = (_, __, ___, { timeline, epoch, foldVersion }) => {
   const claimed = emit('leader.claimed', { timeline, epoch, foldVersion })
   return { instructions: foldVersion < 5 ? [claimed] : [claimed, tell(CLUSTER, { type: 'CLAIMED' })] }
+}
+
+/** An admin asks the leader to let go. The record says who asked; the next claim says which central leads then. */
+export const handOverRoute: Route = (view, input, _, position) => {
+  const { from, to } = input.body as { readonly from: string; readonly to: string | null }
+  const answer = { from, epoch: position.epoch }
+  return (
+    settledBefore(view, input, position) ?? {
+      audit: { action: 'cluster.hand-over', resource: CLUSTER, detail: { from, to } },
+      reply: answer,
+      instructions: remember(view, input, position, answer),
+    }
+  )
 }
 
 /** Says what the state hashes to at a sequence: a checkpoint is believed only when its hash is in the chain. */

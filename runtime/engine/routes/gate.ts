@@ -81,6 +81,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'allow-person': operatorsOnly,
   'rotate-keyring': operatorsOnly,
   'seal-key': operatorsOnly,
+  'hand-over': operatorsOnly,
 }
 
 function checkDeclared(

@@ -10,6 +10,7 @@ import {
   checkpointRoute,
   claimRoute,
   freezeRoute,
+  handOverRoute,
   thawRoute,
   timerRoute,
 } from './cluster.ts'
@@ -57,6 +58,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     'drain-node': drainNodeRoute,
     effect: effectRoute,
     freeze: freezeRoute,
+    'hand-over': handOverRoute,
     hello: helloRoute,
     liveness: livenessRoute,
     meet: meetRoute,

@@ -1,0 +1,12 @@
+import test from 'ava'
+import { startTestApi } from '../start-test-api.test.kit.ts'
+
+test('a central that is alone says that there is none to hand over to', async t => {
+  const { send } = await startTestApi(t)
+  const answer = await send('POST', '/api/v1/centrals/hand-over', {})
+  t.is(answer.status, 409)
+  t.regex(
+    await answer.text(),
+    /KONOR_ENGINE_NO_SUCCESSOR.*the only one|the only one.*KONOR_ENGINE_NO_SUCCESSOR/s,
+  )
+})

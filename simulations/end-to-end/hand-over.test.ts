@@ -1,0 +1,69 @@
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import type { ExecutionContext } from 'ava'
+import type { CentralView, HandOverView } from '../../runtime/engine/central-views.ts'
+import type { AuditView } from '../../runtime/engine/views.ts'
+import { startNats } from '../kit/nats-servers.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { testWith } from '../kit/test-with.ts'
+import { type Central, CentralsCluster } from './centrals-cluster.ts'
+
+const ROUTE = '/api/v1/centrals/hand-over'
+
+function nameOf({ control }: Central): string {
+  return new URL(control.url).host
+}
+
+/** No other program can take the gossip port of this central, for UDP or for TCP. */
+async function checkPortIsHeld(t: ExecutionContext, { member }: Central): Promise<void> {
+  const port = Number(/^gossip +\S+:(\d+)/m.exec(member.program.stdout)?.[1])
+  const udp = createSocket('udp4').bind(port, '127.0.0.1')
+  const tcp = createServer().listen(port, '127.0.0.1')
+  const bindings = [udp, tcp].map(one => t.throwsAsync(once(one, 'listening'), { code: 'EADDRINUSE' }))
+  await Promise.all(bindings).finally(() => [udp.close(), tcp.close()])
+}
+
+const testWithNats = await testWith('nats-server')
+
+testWithNats(
+  'the lead goes where an admin sends it, once, and followers keep their ports',
+  async (t, program) => {
+    const cluster = await CentralsCluster.on(t, await startNats(t, program, 1))
+    const first = await cluster.leader()
+    const [second, third] = cluster.centrals.filter(central => central !== first)
+    if (second === undefined || third === undefined) return t.fail()
+    await checkPortIsHeld(t, second)
+    await pollUntil('the leader has heard of all', async () => {
+      const { items } = await first.control.get<{ items: readonly CentralView[] }>('/api/v1/centrals')
+      return items.length === 3
+    })
+
+    const unknown = await first.control.send<{ detail: string }>('POST', ROUTE, { to: 'nobody:1' })
+    t.like(unknown, { status: 409, body: { code: 'KONOR_ENGINE_NO_SUCCESSOR' } })
+    t.regex(unknown.body.detail, new RegExp(`no central nobody:1 .*${nameOf(second)}`))
+    const reader = { name: 'reader', readOnly: true }
+    const { key } = (await first.control.send<{ key: string }>('POST', '/api/v1/keys', reader)).body
+    const denied = await first.control.send('POST', ROUTE, {}, { 'X-API-Key': key })
+    t.like(denied, { status: 403, body: { code: 'KONOR_ENGINE_DENIED' } })
+
+    const named = await cluster.konor(second, 'centrals', 'hand-over', nameOf(third))
+    t.regex(
+      named.stdout,
+      new RegExp(`^${nameOf(third)} leads now, epoch \\d+; ${nameOf(first)} follows`),
+      named.stderr,
+    )
+    await checkPortIsHeld(t, first)
+
+    const ask = () => first.control.send<HandOverView>('POST', ROUTE, {}, { 'Idempotency-Key': 'once' })
+    const { status, body } = await ask()
+    t.is(status, 200, JSON.stringify(body))
+    t.is(body.from, nameOf(third))
+    t.not(body.leader, nameOf(third))
+    t.deepEqual((await ask()).body, body, 'sent again, it hands over no second time')
+
+    t.is((await third.control.put('web/colour', 'red'))?.state, 'succeeded')
+    const audit = await third.control.all<AuditView>('/api/v1/audit')
+    t.is(audit.filter(({ action }) => action === 'cluster.hand-over').length, 2)
+  },
+)
