@@ -1,6 +1,7 @@
 import { createSecureContext, type Server } from 'node:tls'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
+import type { Reloads } from '../ports/reloads.ts'
 
 /** A certificate chain and its private key, PEM. */
 export interface TlsPair {
@@ -11,6 +12,8 @@ export interface TlsPair {
 export interface TlsFiles extends TlsPair {
   /** What the files hold now; may throw. Left out: the pair is never renewed. */
   reread?(): TlsPair
+  /** A reload takes it up at once, and not only within a minute. */
+  readonly reloads?: Reloads
 }
 
 interface Ports {
@@ -25,22 +28,25 @@ const LOOK_EVERY_MS = 60_000
  * be read, or do not belong together since one of the two is written first, leave the pair that there was.
  */
 export function renewCertificate(server: Server, files: TlsFiles, { clock, logger }: Ports): () => void {
-  const { reread } = files
+  const { reread, reloads } = files
   if (reread === undefined) return () => {}
   let used = fingerprint(files)
   let warned = ''
+  const takeUp = (): boolean => {
+    const { cert, key } = reread()
+    const found = fingerprint({ cert, key })
+    if (found === used) return false
+    // Throws where the server would take them, and then refuse everybody.
+    createSecureContext({ cert, key })
+    server.setSecureContext({ cert, key })
+    used = found
+    warned = ''
+    return true
+  }
   const look = (): void => {
     cancel = clock.startTimer(LOOK_EVERY_MS, look)
     try {
-      const { cert, key } = reread()
-      const found = fingerprint({ cert, key })
-      if (found === used) return
-      // Throws where the server would take them, and then refuse everybody.
-      createSecureContext({ cert, key })
-      server.setSecureContext({ cert, key })
-      used = found
-      warned = ''
-      logger.info({}, 'took up the renewed certificate of REST')
+      if (takeUp()) logger.info({}, 'took up the renewed certificate of REST')
     } catch (err) {
       const why = String(err)
       if (why !== warned)
@@ -49,7 +55,11 @@ export function renewCertificate(server: Server, files: TlsFiles, { clock, logge
     }
   }
   let cancel = clock.startTimer(LOOK_EVERY_MS, look)
-  return () => cancel()
+  const leave = reloads?.add('the certificate of REST', takeUp)
+  return () => {
+    cancel()
+    leave?.()
+  }
 }
 
 function fingerprint({ cert, key }: TlsPair): string {

@@ -313,7 +313,7 @@ test('an alert survives a restart: it is neither raised again nor forgotten, and
     server.close()
   })
   const hook = webhookOf(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
-  const analytics = { webhooks: { targets: [hook], secrets: ['sixteen characters'] }, post: postOverHttp }
+  const analytics = { webhooks: { targets: [hook], secrets: () => ['sixteen characters'] }, post: postOverHttp }
   const journal = new MemoryJournal()
   // The engine of the kit runs no webhooks: what it owes waits, as if central had been killed here.
   const before = await start({ ...analytics, webhooks: { ...analytics.webhooks, targets: [] } }, journal)

@@ -12,7 +12,7 @@ import type { CentralAnalyticsOptions } from './open-analytics.ts'
 
 export interface AnalyticsSettings {
   readonly retention?: Retention
-  readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: readonly string[] }
+  readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
   /** Of what namespaces send. */
   readonly notices?: NonNullable<CentralAnalyticsOptions['notices']>
   /** Default: `ANOMALIES`. */
@@ -38,7 +38,7 @@ export async function centralAnalytics(
     onBegunAnew: () => metrics.count('konor_analytics_damaged_total', {}),
   })
   closers.push(() => store.close())
-  const webhooks = settings.webhooks ?? { targets: [], secrets: [await webhookSecret(dataDir, keys)] }
+  const webhooks = settings.webhooks ?? (await withOwnSecret(dataDir, keys))
   return {
     ...settings,
     webhooks,
@@ -65,4 +65,9 @@ export async function centralAnalytics(
       }
     },
   }
+}
+
+async function withOwnSecret(dataDir: string, keys: ClusterKeys) {
+  const secret = await webhookSecret(dataDir, keys)
+  return { targets: [], secrets: () => [secret] }
 }

@@ -20,7 +20,7 @@ export interface CentralAnalyticsOptions {
   /** Closed by whoever opened it; default: one in memory. */
   readonly store?: HealthStore
   /** Who is told of alerts, and the secrets that what they are told is signed with. */
-  readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: readonly string[] }
+  readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
   /** Of what namespaces send. */
   readonly notices?: Pick<NoticeStepOptions, 'publicUrl' | 'hosts'>
   readonly post?: PostDelivery
@@ -66,7 +66,7 @@ export function openAnalytics({
   const fleet = new HealthFleet(clock)
   let cluster = ''
   const posting = {
-    secrets: webhooks?.secrets ?? [],
+    secrets: webhooks?.secrets ?? (() => []),
     cluster: () => cluster,
     clock,
     post,

@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
+import type { Reloads } from '../ports/reloads.ts'
 import {
   derivedRing,
   derivedSecret,
@@ -26,6 +27,7 @@ export interface RingFileOptions {
   readonly file: string
   readonly clock: Clock
   readonly random: Random
+  readonly reloads?: Reloads | undefined
   /** The keys of a new file, the newest last; `fresh` is one that nobody else has. */
   first(fresh: RingSecret): readonly RingSecret[] | Promise<readonly RingSecret[]>
 }
@@ -36,6 +38,7 @@ export async function openRingFile(options: RingFileOptions): Promise<KeyRing> {
   if (readIfThere(options.file) === undefined)
     await ring.write(await options.first(ring.fresh()), writeFirstSecret)
   ring.read()
+  options.reloads?.add('the keys of sealed values', () => ring.reread())
   return ring
 }
 
@@ -48,7 +51,7 @@ export async function openSharedRing(
   dataDir: string,
   given: string | undefined,
   tokenSecret: Uint8Array,
-  ports: Pick<RingFileOptions, 'clock' | 'random'> & { isBorn(): Promise<boolean> },
+  ports: Pick<RingFileOptions, 'clock' | 'random' | 'reloads'> & { isBorn(): Promise<boolean> },
 ): Promise<KeyRing> {
   const own = join(dataDir, RING_FILE)
   // A central that had its journal to itself brings its keys along.
@@ -75,13 +78,18 @@ class RingFile implements KeyRing {
 
   refresh(): boolean {
     try {
-      if (stampOf(this.#options.file) === this.#stamp) return false
-      this.read()
-      return true
+      return this.reread()
     } catch {
       // Somebody is writing it, or took it away: what was read goes on to serve.
       return false
     }
+  }
+
+  /** Answers whether the file has changed. Throws for a bad one, and keeps the keys that it had. */
+  reread(): boolean {
+    if (stampOf(this.file) === this.#stamp) return false
+    this.read()
+    return true
   }
 
   async add(): Promise<RingSecret> {

@@ -28,6 +28,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Faults } from '../ports/fault-points.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
+import type { Reloads } from '../ports/reloads.ts'
 import { derivedSecret } from '../sealing/key-ring.ts'
 import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
 import { closeAll } from './close-all.ts'
@@ -69,6 +70,8 @@ export interface CentralOptions {
   /** Lets agents find this central through hyperswarm, too. */
   readonly swarm?: DhtOptions
   readonly tls?: TlsFiles
+  /** When the keys that seal values are read anew. */
+  readonly reloads?: Reloads
   readonly insecureHttp?: boolean
   /** Plays rehearsals; without it this central answers `KONOR_REHEARSAL_UNAVAILABLE`. */
   readonly rehearser?: Rehearser
@@ -196,14 +199,14 @@ async function openJournal({ dataDir, faults, logger }: CentralOptions, closers:
 
 /** What is made at the first start, beside the keys of the cluster. */
 async function ownSecrets(
-  { dataDir, valueKeysFile, clock, random }: CentralOptions,
+  { dataDir, valueKeysFile, clock, random, reloads }: CentralOptions,
   { tokenSecret }: ClusterKeys,
   isBorn: boolean,
 ) {
   const file = valueKeysFile ?? join(dataDir, RING_FILE)
   // A journal from elsewhere may be of several centrals that had no file: they sealed with the key of their cluster.
   const older = isBorn ? [] : [derivedSecret(tokenSecret)]
-  const ring = await openRingFile({ file, clock, random, first: fresh => [...older, fresh] })
+  const ring = await openRingFile({ file, clock, random, reloads, first: fresh => [...older, fresh] })
   return { apiKey: await adminKey(dataDir, { random, isFirst: isBorn }), ring }
 }
 

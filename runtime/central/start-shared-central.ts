@@ -79,6 +79,7 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
     const ring = await openSharedRing(options.dataDir, options.valueKeysFile, keys.tokenSecret, {
       clock,
       random,
+      reloads: options.reloads,
       isBorn,
     })
     return await new SharedCentral(options, { keys, ring, service, journal, closers }).start(close)

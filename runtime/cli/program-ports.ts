@@ -9,5 +9,12 @@ export async function programPorts(name: string, settings: Settings) {
   const { createPinoLogger } = await import('../ports/node/pino-logger.ts')
   const level = (settings.text('log-level') ?? 'info') as Parameters<typeof createPinoLogger>[0]['level']
   const logger = createPinoLogger({ level, pretty: process.stderr.isTTY === true, name })
-  return { logger, clock: nodeClock, random: nodeRandom, faults: createEnvFaults(process.env) }
+  // `rootLogger` is for reloads, which set its level and answer every signal.
+  return {
+    logger,
+    rootLogger: logger,
+    clock: nodeClock,
+    random: nodeRandom,
+    faults: createEnvFaults(process.env),
+  }
 }

@@ -59,3 +59,18 @@ test('keys rotate, and a provider that is away is asked again after a while', as
   const token = await at.token(ANA, clock.wallMs())
   await t.throwsAsync(lost.verify(token), { code: 'KONOR_API_PROVIDER_AWAY' })
 })
+
+test('each sign-in shows the secret that the client has then', async t => {
+  const at = await TestOidcProvider.start(t)
+  at.as = ANA
+  let secret = 'revoked'
+  const provider = new OidcProvider({ ...settingsFor(at.issuer), clientSecret: () => secret }, nodeClock)
+  const signIn = async () => {
+    const { url, memory } = await provider.begin('http://127.0.0.1/back')
+    const { headers } = await fetch(url, { redirect: 'manual' })
+    return provider.finish(new URL(headers.get('location') ?? '').search, memory)
+  }
+  await t.throwsAsync(signIn(), { code: 'KONOR_API_PROVIDER_AWAY' })
+  secret = CLIENT.clientSecret()
+  t.like(await signIn(), { name: 'ana@example.com' })
+})

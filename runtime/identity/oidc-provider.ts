@@ -128,7 +128,7 @@ export class OidcProvider implements IdentityProvider {
       clientId,
       // The client looks at the token by itself, before it is verified here, and would allow half of that.
       { [client.clockTolerance]: CLOCK_SKEW_SECONDS },
-      clientSecret === undefined ? client.None() : proof(clientSecret),
+      clientSecret === undefined ? client.None() : (...request) => proof(clientSecret())(...request),
     )
     config.timeout = TIMEOUT_SECONDS
     if (isPlain) client.allowInsecureRequests(config)

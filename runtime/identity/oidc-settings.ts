@@ -4,8 +4,8 @@ export interface OidcSettings {
   readonly issuer: URL
   /** As which the inspector signs in. */
   readonly clientId: string
-  /** Left out: a public client, which proves itself by PKCE alone. */
-  readonly clientSecret?: string
+  /** Asked at each sign-in. Left out: a public client, which proves itself by PKCE alone. */
+  readonly clientSecret?: () => string
   /** Whom a token may be for; the client is one of them. */
   readonly audiences: readonly string[]
   /** Which claim people are known by. */

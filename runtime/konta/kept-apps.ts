@@ -71,7 +71,7 @@ export class KeptApps {
   async #tell(): Promise<void> {
     const { dataDir, settings, say } = this.#options
     try {
-      const { apps } = await readStatus(dataDir, settings)
+      const { apps } = await readStatus(dataDir, settings())
       if (JSON.stringify(apps) === JSON.stringify(this.#told)) return
       this.#told = apps
       this.#listener()

@@ -19,7 +19,7 @@ function brokenServer(t: ExecutionContext, intervalMs: number) {
   writeFileSync(join(dataDir, 'repositories'), '')
   const repositories = [{ name: '', url: dataDir, branch: 'main', path: '' }]
   const settings = { repositories, intervalMs, healthTimeoutMs: 1, buildTimeoutMs: 1, ...SETTINGS }
-  return { settings, version: '1', dataDir, only: [] }
+  return { settings: () => settings, version: '1', dataDir, only: [] }
 }
 
 test('an error of the disk is a pass that failed, and the next one tries again', async t => {

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
+import type { KontaSettings } from './settings.ts'
 
 const BODY_BYTES_MAX = 1024 * 1024
 /** How much longer the wait becomes after each look that failed. */
@@ -13,7 +14,9 @@ const DELIVERIES_KEPT_MAX = 1_000
 /** How long a step may go on that is under way at the end. What is cut off then, the next pass brings to its end. */
 export const LEAVE_MS = 10_000
 
-export interface WatchOptions extends PassRequest {
+export interface WatchOptions extends Omit<PassRequest, 'settings'> {
+  /** Asked for each pass and each webhook, since a reload may bring others. */
+  readonly settings: () => KontaSettings
   /** `HOST:PORT` for webhooks and metrics; left out: none. */
   readonly listen?: { readonly host: string; readonly port: number }
   readonly signal: AbortSignal
@@ -31,7 +34,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
   let isBusy = false
   while (!signal.aborted) {
     try {
-      const { failed, notRead } = await runPass({ ...options, isPatient: true })
+      const { failed, notRead } = await runPass({ ...options, settings: settings(), isPatient: true })
       if (notRead !== undefined) throw notRead
       told.lastGoodMs = failed.length === 0 ? Date.now() : told.lastGoodMs
       failures = 0
@@ -55,7 +58,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
     isBusy = false
     told.passes++
     // A little of chance: many servers with one repository do not ask in the same second.
-    const waitMs = settings.intervalMs * Math.min(failures + 1, BACKOFF_MAX) * (0.9 + Math.random() * 0.2)
+    const waitMs = settings().intervalMs * Math.min(failures + 1, BACKOFF_MAX) * (0.9 + Math.random() * 0.2)
     await bell.wait(waitMs)
   }
   server?.close()
@@ -95,14 +98,14 @@ async function serve(
     if (request.method !== 'POST' || request.url !== '/hooks/git') return answer(response, 404, 'not found\n')
     const take = (body: Buffer | undefined): void => {
       if (body === undefined) return answer(response, 413, 'too large\n')
-      if (!isSigned(request, body, settings.webhookSecret))
+      if (!isSigned(request, body, settings().webhookSecret))
         return answer(response, 401, 'the signature is not right\n')
       const delivery = String(
         request.headers['x-github-delivery'] ?? request.headers['x-gitea-delivery'] ?? '',
       )
       const ref = refIn(body)
       const isOurs =
-        ref === undefined || settings.repositories.some(one => ref === `refs/heads/${one.branch}`)
+        ref === undefined || settings().repositories.some(one => ref === `refs/heads/${one.branch}`)
       if (!isOurs || seen.has(delivery)) return answer(response, 200, 'nothing to do\n')
       if (delivery !== '') seen.add(delivery)
       for (const oldest of seen) if (seen.size > DELIVERIES_KEPT_MAX) seen.delete(oldest)
@@ -115,7 +118,7 @@ async function serve(
   })
   server.listen(listen?.port, listen?.host)
   await once(server, 'listening')
-  if (settings.webhookSecret === undefined)
+  if (settings().webhookSecret === undefined)
     say('webhooks are refused: there is no secret to check them with', 'warn')
   return server
 }

@@ -34,7 +34,7 @@ test('an address from before addresses were sealed serves on, also for what was 
     view,
     seals,
     logger: silentLogger,
-    secrets: ['a secret of sixteen or more'],
+    secrets: () => ['a secret of sixteen or more'],
     clock: nodeClock,
     cluster: () => 'c1',
     post: async ({ url }) => {
@@ -74,7 +74,7 @@ test('after a restore word of requests waits until the key of its webhook is bac
     view: leader.view,
     seals: new Seals(ring),
     logger: { ...silentLogger, warn: (_, message) => warnings.push(message) },
-    secrets: ['a secret of sixteen or more'],
+    secrets: () => ['a secret of sixteen or more'],
     clock,
     cluster: () => 'c1',
     post: async ({ url }) => {

@@ -26,8 +26,8 @@ export interface Letter {
 export interface PostingOptions {
   /** What an effect says, and to whom. Throws `KONOR_ANALYTICS_WEBHOOK_GONE` where nobody wants it any more. */
   letterFor(effect: Effect, deliveryId: string): Letter
-  /** Each of them signs. */
-  readonly secrets: readonly string[]
+  /** Each of them signs. Asked at each attempt, since a reload may bring others. */
+  readonly secrets: () => readonly string[]
   readonly clock: Clock
   readonly post: PostDelivery
   /** Told of each attempt. */
@@ -81,7 +81,7 @@ async function deliver(
     const headers = {
       'content-type': 'application/json',
       'user-agent': 'konorkestra',
-      ...signedHeaders(secrets, deliveryId, body, clock.wallMs()),
+      ...signedHeaders(secrets(), deliveryId, body, clock.wallMs()),
     }
     const { status, retryAfter } = await post({ url: webhook.url, headers, body, signal: attempt.signal })
     if (status === 410) {

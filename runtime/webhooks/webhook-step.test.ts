@@ -66,11 +66,11 @@ function effectTo(target: string, key = 'webhook/1'): Effect {
   return { key, kind: 'webhook', data, from: 'alert/flapping/node/n1' as Address, sinceSeq: 7 }
 }
 
-function stepTo(url: string, post = postOverHttp) {
+function stepTo(url: string, post = postOverHttp, secrets = () => [SECRET]) {
   const webhook = webhookOf(url)
   const step = createWebhookStep({
     webhooks: [webhook],
-    secrets: [SECRET],
+    secrets,
     cluster: () => 'c1',
     clock: nodeClock,
     post,
@@ -80,7 +80,9 @@ function stepTo(url: string, post = postOverHttp) {
 
 test('a receiver can tell who speaks: the signature covers time and body', async t => {
   const { got, url } = await receive(t, [204])
-  const { step, effect } = stepTo(url)
+  let secret = 'the one before a reload'
+  const { step, effect } = stepTo(url, postOverHttp, () => [secret])
+  secret = SECRET
   await step.perform(effect)
   const [{ headers, body } = { headers: {}, body: '' }] = got
   const [, seconds, hex] = /^t=(\d+),v1=([0-9a-f]{64})$/.exec(String(headers['konor-signature'])) ?? []
@@ -140,7 +142,13 @@ test('410 ends what a webhook gets, and Retry-After is heeded', async t => {
   const answers = [{ status: 429, retryAfter: '120' }, { status: 410 }]
   let asked = 0
   const post = () => Promise.resolve(answers[asked++] ?? { status: 200 })
-  const step = createWebhookStep({ webhooks: [webhook], secrets: [SECRET], cluster: () => 'c1', clock, post })
+  const step = createWebhookStep({
+    webhooks: [webhook],
+    secrets: () => [SECRET],
+    cluster: () => 'c1',
+    clock,
+    post,
+  })
   const busy = await t.throwsAsync(step.perform(effectTo(webhook.id)))
   t.like(busy, { details: { retryAfterMs: 120_000 } })
   for (const key of ['webhook/1', 'webhook/2'])
@@ -163,7 +171,7 @@ test('a receiver that never answers is cut off; only a few are talked to at once
   let under = 0
   const step = createWebhookStep({
     webhooks: [webhook],
-    secrets: [SECRET],
+    secrets: () => [SECRET],
     cluster: () => 'c1',
     clock,
     post: ({ signal }) =>
@@ -200,6 +208,6 @@ test('only what stays on the machine may go without TLS, and nothing carries cre
     'no url',
   ])
     t.throws(() => webhookOf(url), { code: 'KONOR_CLI_USAGE' })
-  t.throws(() => webhookSecrets('short\n'), { code: 'KONOR_CLI_USAGE' })
-  t.deepEqual(webhookSecrets(`${SECRET}\n`), [SECRET])
+  t.throws(() => webhookSecrets('short\n', 'secrets'), { code: 'KONOR_CLI_USAGE' })
+  t.deepEqual(webhookSecrets(`${SECRET}\n`, 'secrets'), [SECRET])
 })

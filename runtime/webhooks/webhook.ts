@@ -37,12 +37,12 @@ export function webhookOf(text: string): Webhook {
 }
 
 /** The secrets in a file, one a line: all of them sign. Throws `KONOR_CLI_USAGE` when one is too short. */
-export function webhookSecrets(text: string): readonly string[] {
+export function webhookSecrets(text: string, file: string): readonly string[] {
   const lines = text.split(/\r\n?|\n/).map(line => line.trim())
   const secrets = lines.filter(line => line !== '')
   if (secrets.length > 0 && secrets.every(secret => secret.length >= WEBHOOK_SECRET_LENGTH_MIN))
     return secrets
-  throw usage(`--alert-webhook-secret-file: expected ${WEBHOOK_SECRET_LENGTH_MIN} characters or more`)
+  throw usage(`--alert-webhook-secret-file ${file}: expected ${WEBHOOK_SECRET_LENGTH_MIN} characters or more`)
 }
 
 function usage(message: string): KonorError {

@@ -269,7 +269,7 @@ export class SimulatedCentral {
     const { receiver } = alerts
     return {
       analytics: {
-        webhooks: { targets: webhooksOf(alerts.targets), secrets: [WEBHOOK_SECRET] },
+        webhooks: { targets: webhooksOf(alerts.targets), secrets: () => [WEBHOOK_SECRET] },
         post: receiver.postFrom(program),
         anomalies: ALERTED_SOON,
       },

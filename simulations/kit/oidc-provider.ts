@@ -15,7 +15,7 @@ interface Asked {
   readonly claims: TestClaims
 }
 
-export const CLIENT = { clientId: 'konor', clientSecret: 'of-the-client' }
+export const CLIENT = { clientId: 'konor', clientSecret: (): string => 'of-the-client' }
 
 /**
  * An identity provider on loopback for one test: it signs tokens, and lets a browser in as whoever `as` says. It
@@ -126,7 +126,7 @@ export class TestOidcProvider {
       .update(form.get('code_verifier') ?? '')
       .digest('base64url')
     const proof = atob(request.headers.authorization?.replace('Basic ', '') ?? '')
-    if (decodeURIComponent(proof) !== `${CLIENT.clientId}:${CLIENT.clientSecret}`)
+    if (decodeURIComponent(proof) !== `${CLIENT.clientId}:${CLIENT.clientSecret()}`)
       return [401, { error: 'invalid_client' }]
     if (asked?.challenge !== verifier || asked.redirect !== form.get('redirect_uri'))
       return [400, { error: 'invalid_grant' }]

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { createHmac } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
@@ -36,7 +36,7 @@ function konta(t: ExecutionContext, settings: string, env: Readonly<Record<strin
   }
 }
 
-test('a webhook wakes it when it is signed, for its branch, and new', async t => {
+test('a webhook wakes it when it is signed, for its branch, and new; SIGHUP reads its secret anew', async t => {
   const repository = tempDir(t)
   execFileSync('git', ['init', '--quiet', '-b', 'main', repository])
   const secret = join(tempDir(t), 'secret')
@@ -69,6 +69,15 @@ test('a webhook wakes it when it is signed, for its branch, and new', async t =>
   t.is(await post('main', 'c'), 202)
   await pollUntil('it looked again', async () => (await passes()) === '2')
   t.is(await post('main', 'c'), 200)
+
+  rmSync(secret)
+  watching.signal('SIGHUP')
+  await watching.waitForOutput(/cannot reload .*secret: there is no such file/)
+  t.is(await post('main', 'd'), 202)
+  writeFileSync(secret, 'renewed\n')
+  watching.signal('SIGHUP')
+  await watching.waitForOutput(/took up the settings/)
+  t.deepEqual([await post('main', 'e'), await post('main', 'f', 'renewed')], [401, 202])
 })
 
 test('the token goes to its host alone, and is in no error and no file', async t => {

@@ -5,13 +5,15 @@ import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/kono
 import { ExitWith } from '../exit-with.ts'
 import { renderTable } from '../output/table.ts'
 import { programVersion } from '../program-version.ts'
+import { SignalledReloads } from '../signalled-reloads.ts'
 import type { Column } from '../../kinds/column.ts'
 import { printableText } from '../../ports/printable-text.ts'
 import type { AppAction, AppReport } from '../../links/protocol.ts'
 import { lookAtRepositories } from '../../konta/look.ts'
 import type { Step } from '../../konta/plan-pass.ts'
 import { type PassReport, type PassRequest, runPass } from '../../konta/run-pass.ts'
-import { readSettings } from './read-settings.ts'
+import type { Say } from '../../konta/settings.ts'
+import { readSettings, reloadedSettings } from './read-settings.ts'
 import { refuseSecretsOfShell, unitOf } from './service-unit.ts'
 import type { HistoryEntry } from '../../konta/state.ts'
 import { readState } from '../../konta/state-file.ts'
@@ -74,9 +76,10 @@ function declarePasses(program: Command): void {
     })
   program
     .command('watch')
-    .summary('stay, and follow the repository')
+    .summary('stay, and follow the repository; SIGHUP reads the settings anew')
     .option('--listen <host:port>', 'for webhooks (POST /hooks/git) and metrics (GET /metrics)')
     .action(async (options: Common & { readonly listen?: string }) => {
+      const reloads = new SignalledReloads()
       const ended = new AbortController()
       for (const name of ['SIGINT', 'SIGTERM'] as const)
         process.once(name, () => {
@@ -86,8 +89,11 @@ function declarePasses(program: Command): void {
       const listen = options.listen === undefined ? {} : { listen: addressOf(options.listen) }
       const bell = new Bell()
       const values = new FollowedGroups({ onChanged: () => bell.ring() })
-      const request = { ...(await requestOf(options)), ...listen, values, bell }
-      await watchRepository({ ...request, signal: ended.signal })
+      const settings = await reloadedSettings(options.config, process.env, reloads, () => bell.ring())
+      const say: Say = (line, level) => createSay(settings().logging, note)(line, level)
+      reloads.begin(say)
+      const request = { settings, version: programVersion(), dataDir: options.data, only: [], say }
+      await watchRepository({ ...request, ...listen, values, bell, signal: ended.signal })
       await values.close()
     })
   program

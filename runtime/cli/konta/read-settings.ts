@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import {
   HOOK_NAMES,
@@ -8,6 +9,7 @@ import {
   LOG_LEVELS,
   type RepositorySettings,
 } from '../../konta/settings.ts'
+import type { Reloads } from '../../ports/reloads.ts'
 import { readText } from '../text-file.ts'
 import { type Fields, Reading } from './read-fields.ts'
 
@@ -66,6 +68,24 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
     ...(secret === undefined ? {} : { webhookSecret: secret }),
     ...(ageKeyFile === '' ? {} : { ageKeyFile }),
   }
+}
+
+/** The settings as they were at the start, or at the last reload that found them good. New ones call `onChanged`. */
+export async function reloadedSettings(
+  file: string,
+  env: Environment,
+  reloads: Reloads,
+  onChanged: () => void,
+): Promise<() => KontaSettings> {
+  let settings = await readSettings(file, env)
+  reloads.add('the settings of applications', async () => {
+    const before = settings
+    settings = await readSettings(file, env)
+    if (isDeepStrictEqual(settings, before)) return false
+    onChanged()
+    return true
+  })
+  return () => settings
 }
 
 function repositoriesIn(root: Fields, reading: Reading): readonly (readonly [Fields, string])[] {

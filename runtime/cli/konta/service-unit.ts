@@ -46,6 +46,7 @@ Wants=network-online.target
 
 [Service]
 ExecStart="${node}" "${script}" watch --config "${resolve(config)}" --data "${resolve(data)}"
+ExecReload=kill -HUP $MAINPID
 ${engine === undefined ? '' : `Environment="DOCKER_HOST=${engine}"\n`}Restart=always
 RestartSec=5
 # Compose does not hear the signal: konta lets the step under way come to its end.

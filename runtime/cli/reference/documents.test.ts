@@ -40,11 +40,13 @@ test('the check itself finds what is wrong', t => {
   t.is(objection('konor apply --fast'), '--fast is no flag of it')
 })
 
-test('the units for systemd start programs that there are', t => {
+test('the units for systemd start programs that there are, and reload them', t => {
   const units = readdirSync(new URL(UNITS, ROOT)).filter(name => name.endsWith('.service'))
   t.true(units.length > 1)
   for (const unit of units) {
-    const [, line = ''] = /^ExecStart=(.*)$/m.exec(readFileSync(new URL(UNITS + unit, ROOT), 'utf8')) ?? []
+    const text = readFileSync(new URL(UNITS + unit, ROOT), 'utf8')
+    const [, line = ''] = /^ExecStart=(.*)$/m.exec(text) ?? []
+    t.regex(text, /^ExecReload=kill -HUP \$MAINPID$/m, unit)
     t.regex(line, /^konor [a-z]/, unit)
     t.is(objection(line), undefined, unit)
   }

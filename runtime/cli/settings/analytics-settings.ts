@@ -2,11 +2,13 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { RETENTION_MS } from '../../analytics/health-store.ts'
 import { type Webhook, webhookOf, WEBHOOKS_MAX, webhookSecrets } from '../../webhooks/webhook.ts'
 import type { AnalyticsSettings } from '../../central/central-analytics.ts'
+import type { Reloads } from '../../ports/reloads.ts'
+import { reloadedSecret } from './reload-settings.ts'
 import type { Settings } from './resolve-settings.ts'
 import { readText } from '../text-file.ts'
 
 /** What `konor up` was told of analytics and alerts, checked: a webhook that cannot work is an error at the start. */
-export function analyticsSettings(settings: Settings): AnalyticsSettings {
+export function analyticsSettings(settings: Settings, reloads: Reloads): AnalyticsSettings {
   const retention = {
     '10s': settings.durationMs('analytics-keep-fine') ?? RETENTION_MS['10s'],
     '1m': settings.durationMs('analytics-keep-minutes') ?? RETENTION_MS['1m'],
@@ -21,7 +23,10 @@ export function analyticsSettings(settings: Settings): AnalyticsSettings {
       'KONOR_CLI_USAGE',
       '--alert-webhook needs --alert-webhook-secret-file: receivers must be able to tell who speaks',
     )
-  return { retention, notices, webhooks: { targets, secrets: webhookSecrets(readText(file, 'the secret')) } }
+  const secrets = reloadedSecret(reloads, 'the secrets of webhooks', () =>
+    webhookSecrets(readText(file, 'the secret'), file),
+  )
+  return { retention, notices, webhooks: { targets, secrets } }
 }
 
 function noticeSettings(settings: Settings): NonNullable<AnalyticsSettings['notices']> {

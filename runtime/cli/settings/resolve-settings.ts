@@ -20,6 +20,8 @@ export interface Settings {
   isOn(name: string): boolean
   count(name: string): number | undefined
   durationMs(name: string): number | undefined
+  /** Whatever its type is: for comparing. */
+  value(name: string): unknown
   /** Where the value comes from; undefined when there is none. */
   origin(name: string): SettingOrigin | undefined
 }
@@ -45,6 +47,7 @@ export function resolveSettings(section: SettingSection, sources: SettingSources
     isOn: name => get(name) === true,
     count: name => asType(get(name), 'number'),
     durationMs: name => asType(get(name), 'number'),
+    value: get,
     origin: name => found.get(name)?.origin,
   }
 }

@@ -4,16 +4,19 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { readCloudMetadata } from '../../ports/node/cloud-metadata.ts'
 import { platformFacts } from '../../ports/node/platform-facts.ts'
 import type { Logger } from '../../ports/logger.ts'
+import type { Reloads } from '../../ports/reloads.ts'
 import { programPorts } from '../program-ports.ts'
 import { programVersion } from '../program-version.ts'
 import { runUntilSignalled } from '../run-until-signalled.ts'
 import { socketAccess } from '../settings/socket-access.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
+import { beginReloads } from '../settings/reload-settings.ts'
 import type { Settings } from '../settings/resolve-settings.ts'
 import { declareSettings } from '../settings/setting-options.ts'
 import { swarmSettings } from '../settings/swarm-settings.ts'
 import { withTokensOf } from '../settings/token-files.ts'
+import { SignalledReloads } from '../signalled-reloads.ts'
 import { teach } from '../teach.ts'
 
 export function declareAgent(program: Command): void {
@@ -21,13 +24,14 @@ export function declareAgent(program: Command): void {
     .command('agent')
     .summary('run the agent of a node')
     .description(
-      'Runs the agent of a node: it keeps what its groups committed and serves it to local processes.',
+      'Runs the agent of a node: it keeps what its groups committed and serves it to local processes. SIGHUP reads the log level and the file of --apps anew.',
     )
     .action(async (_options: object, command: Command) => {
+      const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'agent')
       const options = agentOptions(settings)
-      const ports = await programPorts('konor-agent', settings)
+      const { rootLogger, ...ports } = await programPorts('konor-agent', settings)
       const { startAgent } = await import('../../../agent/agent.ts')
       const { chosenSocketPath, thisSocketHost } =
         await import('../../../agent/socket/default-socket-path.ts')
@@ -37,7 +41,7 @@ export function declareAgent(program: Command): void {
       const listen = unixSocketListener(socketAccess(settings))
       const { transport, leave } = await wayToCentral(settings, ports.logger)
       const platform = await cloudFacts(settings, ports)
-      const kept = await keptApps(settings, socketPath, ports.logger)
+      const kept = await keptApps(settings, socketPath, ports.logger, reloads)
       const start = (tokens: readonly string[]) =>
         startAgent({
           ...options,
@@ -66,6 +70,9 @@ export function declareAgent(program: Command): void {
         await agent.stop()
         await leave()
       }
+      beginReloads({ section: 'agent', settings, logger: rootLogger, reloads }, () =>
+        sectionSettings(command, 'agent'),
+      )
       await runUntilSignalled({ logger: ports.logger, close, ended: agent.ended })
     })
   declareSettings(verb, 'agent')
@@ -96,12 +103,12 @@ function agentOptions(settings: Settings) {
   }
 }
 
-async function keptApps(settings: Settings, socket: string, logger: Logger) {
+async function keptApps(settings: Settings, socket: string, logger: Logger, reloads: Reloads) {
   const file = settings.text('apps')
   if (file === undefined) return undefined
   const { openApps } = await import('../konta/open-apps.ts')
   const dataDir = writableDataDir(settings.text('apps-data') ?? '/var/lib/konta', process.env)
-  return openApps({ file, dataDir, socket, env: process.env, logger })
+  return openApps({ file, dataDir, socket, env: process.env, logger, reloads })
 }
 
 /** TCP to the addresses in its token, or through hyperswarm, whose packages are loaded for who asks for it. */

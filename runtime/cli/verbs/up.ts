@@ -1,11 +1,7 @@
-import { readFileSync } from 'node:fs'
 import process from 'node:process'
-import { createSecureContext } from 'node:tls'
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import type { Environment } from '../../api/api-context.ts'
-import type { TlsFiles } from '../../api/renew-certificate.ts'
 import type { CentralOptions, RunningCentral } from '../../central/start-central.ts'
 import type { SharedCentralOptions } from '../../central/start-shared-central.ts'
 import { prometheusAddressOf } from '../../checks/prometheus/prometheus-address.ts'
@@ -13,6 +9,7 @@ import type { PresetName } from '../../gossip/core/presets.ts'
 import type { IdentityProvider } from '../../identity/identity-provider.ts'
 import { isNatsUrl, natsAddressOf } from '../../journal/jetstream/nats-address.ts'
 import type { Clock } from '../../ports/clock.ts'
+import type { Reloads } from '../../ports/reloads.ts'
 import { REHEARSALS_RUNNING_MAX } from '../../rehearsals/rehearsals.ts'
 import type { ProgramParts } from '../program-parts.ts'
 import { programPorts } from '../program-ports.ts'
@@ -22,9 +19,12 @@ import { openSession, sectionSettings } from '../session.ts'
 import { analyticsSettings } from '../settings/analytics-settings.ts'
 import { identitySettings } from '../settings/identity-settings.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
+import { beginReloads, reloadedSecret } from '../settings/reload-settings.ts'
 import type { Settings } from '../settings/resolve-settings.ts'
 import { declareSettings } from '../settings/setting-options.ts'
 import { swarmSettings } from '../settings/swarm-settings.ts'
+import { tlsSettings } from '../settings/tls-settings.ts'
+import { SignalledReloads } from '../signalled-reloads.ts'
 import { teach } from '../teach.ts'
 
 export function declareUp(program: Command, { simulator }: ProgramParts): void {
@@ -32,17 +32,18 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
     .command('up')
     .summary('run a central')
     .description(
-      'Runs a central. The first start makes its keys and writes the first API key to DIR/admin.key.',
+      'Runs a central. The first start makes its keys and writes the first API key to DIR/admin.key. SIGHUP reads certificates, secrets and the log level anew.',
     )
     .action(async (_options: object, command: Command) => {
+      const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'up')
-      const options = centralOptions(settings)
-      const ports = await programPorts('konor', settings)
+      const options = centralOptions(settings, reloads)
+      const { rootLogger, ...ports } = await programPorts('konor', settings)
       const shared = sharedJournal(settings)
       let depose: (cause: unknown) => void = () => undefined
       const ended = new Promise<unknown>(resolve => (depose = resolve))
-      const identity = await identityProvider(settings, ports.clock)
+      const identity = await identityProvider(settings, ports.clock, reloads)
       const all = {
         ...options,
         ...(identity === undefined ? {} : { identity }),
@@ -51,6 +52,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
         version: programVersion(),
         onDeposed: depose,
       }
+      if (shared !== undefined) await checkNatsFilesAtReloads(shared.log, reloads)
       const central = await start(all, shared)
       const { httpUrl, linkAddress, gossipAddress, adminKeyFile } = central
       await session.print({
@@ -60,6 +62,9 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
           `http   ${httpUrl}\nlink   ${linkAddress}\ngossip ${gossipAddress}\nkey    ${adminKeyFile}\n`,
       })
       session.io.note('next: konor apply -f FILE, then konor token create GROUP')
+      beginReloads({ section: 'up', settings, logger: rootLogger, reloads }, () =>
+        sectionSettings(command, 'up'),
+      )
       await runUntilSignalled({ logger: ports.logger, close: central.close, ended })
     })
   declareSettings(verb, 'up')
@@ -89,9 +94,25 @@ async function start(options: CentralOptions, shared: SharedJournal | undefined)
   return startSharedCentral({ ...options, ...shared })
 }
 
+/** The client reads them by itself for each connection, and is silent about a bad one: a reload names it. */
+async function checkNatsFilesAtReloads(
+  { credsFile, tlsCaFile }: SharedJournal['log'],
+  reloads: Reloads,
+): Promise<void> {
+  const { readAuthority, readCredentials } = await import('../../journal/jetstream/nats-files.ts')
+  if (credsFile !== undefined)
+    reloadedSecret(reloads, 'the credentials for NATS', () => readCredentials(credsFile))
+  if (tlsCaFile !== undefined)
+    reloadedSecret(reloads, 'the authority of NATS', () => readAuthority(tlsCaFile))
+}
+
 /** What speaks with the provider is loaded for who has one. */
-async function identityProvider(settings: Settings, clock: Clock): Promise<IdentityProvider | undefined> {
-  const said = identitySettings(settings)
+async function identityProvider(
+  settings: Settings,
+  clock: Clock,
+  reloads: Reloads,
+): Promise<IdentityProvider | undefined> {
+  const said = identitySettings(settings, reloads)
   if (said === undefined) return undefined
   const { OidcProvider } = await import('../../identity/oidc-provider.ts')
   return new OidcProvider(said, clock)
@@ -134,12 +155,13 @@ function originOf(url: string): string {
   throw new KonorError('KONOR_CLI_USAGE', `--advertise-http: expected http[s]://HOST:PORT, got ${got}`)
 }
 
-function centralOptions(settings: Settings) {
+function centralOptions(settings: Settings, reloads: Reloads) {
   const advertise = settings.text('advertise')
   const rateLimitPerSecond = settings.count('rate-limit')
   const keepHistoryMs = settings.durationMs('keep-history')
   const prometheus = settings.text('prometheus')
   const label = settings.text('label')
+  const tls = tlsSettings(settings, reloads)
   const swarm = swarmSettings(settings)
   const valueKeysFile = settings.text('value-keys')
   return {
@@ -149,7 +171,8 @@ function centralOptions(settings: Settings) {
     gossip: addressOf(settings, 'gossip'),
     gossipPreset: settings.text('gossip-preset') as PresetName,
     insecureHttp: settings.isOn('insecure-http'),
-    analytics: analyticsSettings(settings),
+    analytics: analyticsSettings(settings, reloads),
+    reloads,
     ...(swarm === undefined ? {} : { swarm }),
     ...(valueKeysFile === undefined ? {} : { valueKeysFile }),
     ...(label === undefined ? {} : { environment: environmentOf(label) }),
@@ -157,7 +180,7 @@ function centralOptions(settings: Settings) {
     ...(prometheus === undefined ? {} : { prometheus: prometheusAddressOf(prometheus) }),
     ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
     ...(advertise === undefined ? {} : { advertise: addressOf(settings, 'advertise') }),
-    ...tlsOf(settings),
+    ...(tls === undefined ? {} : { tls }),
   }
 }
 
@@ -172,34 +195,4 @@ function environmentOf(given: string): Environment {
   if (label !== undefined) return colour === undefined ? { label } : { label, colour }
   const expected = '--label: expected NAME or NAME=COLOUR, as production=crimson or staging=#2a6f97'
   throw new KonorError('KONOR_CLI_USAGE', `${expected}, got ${JSON.stringify(given)}`)
-}
-
-function tlsOf(settings: Settings): { readonly tls?: TlsFiles } {
-  const [cert, key] = [settings.text('tls-cert'), settings.text('tls-key')]
-  if (cert === undefined && key === undefined) return {}
-  if (cert === undefined || key === undefined)
-    throw new KonorError('KONOR_CLI_USAGE', '--tls-cert and --tls-key belong together')
-  const reread = () => ({ cert: readPem(cert), key: readPem(key) })
-  const pair = reread()
-  try {
-    createSecureContext(pair)
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `--tls-cert ${cert}, --tls-key ${key}: not a pair in PEM: ${why}`,
-      {
-        cause,
-      },
-    )
-  }
-  return { tls: { ...pair, reread } }
-}
-
-function readPem(file: string): Buffer {
-  try {
-    return readFileSync(file)
-  } catch (cause) {
-    throw unreadableFile(`cannot read ${file}`, cause)
-  }
 }

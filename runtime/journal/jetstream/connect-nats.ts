@@ -1,15 +1,8 @@
-import { readFileSync } from 'node:fs'
-import {
-  type Authenticator,
-  AuthorizationError,
-  connect,
-  credsAuthenticator,
-  type NatsConnection,
-} from '@nats-io/transport-node'
+import { AuthorizationError, connect, credsAuthenticator, type NatsConnection } from '@nats-io/transport-node'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import { unreachable } from '../stream/service-error.ts'
 import type { NatsAddress } from './nats-address.ts'
+import { lastGood, readAuthority, readCredentials } from './nats-files.ts'
 
 /** A server that answers no ping for two of these is given up for another: a cut network says nothing by itself. */
 const PING_EVERY_MS = 2_000
@@ -19,8 +12,8 @@ const CONNECT_TIMEOUT_MS = 3_000
 /** Connects to any of the servers, and from then on by itself to another one whenever that is lost. */
 export async function connectNats(address: NatsAddress, clientName: string): Promise<NatsConnection> {
   const { servers, credsFile, tlsCaFile } = address
-  const authenticator = credsFile === undefined ? undefined : renewedCredentials(credsFile)
-  const authority = tlsCaFile === undefined ? undefined : readGiven(tlsCaFile).toString('utf8')
+  const credentials = credsFile === undefined ? undefined : lastGood(() => readCredentials(credsFile))
+  const authority = tlsCaFile === undefined ? undefined : lastGood(() => readAuthority(tlsCaFile))
   try {
     return await connect({
       servers: [...servers],
@@ -33,8 +26,19 @@ export async function connectNats(address: NatsAddress, clientName: string): Pro
       // Otherwise the second refusal since the start ends the connection for good, however long ago the first one was.
       ignoreAuthErrorAbort: true,
       noAsyncTraces: true,
-      ...(authenticator === undefined ? {} : { authenticator }),
-      ...(authority === undefined ? {} : { tls: { ca: authority } }),
+      ...(credentials === undefined
+        ? {}
+        : { authenticator: nonce => credsAuthenticator(credentials())(nonce) }),
+      // The client looks at `ca` for each connection.
+      ...(authority === undefined
+        ? {}
+        : {
+            tls: {
+              get ca() {
+                return authority()
+              },
+            },
+          }),
     })
   } catch (cause) {
     const at = servers.join(', ')
@@ -47,33 +51,5 @@ export async function connectNats(address: NatsAddress, clientName: string): Pro
         { cause },
       )
     throw unreachable(`no server of the log service answers at ${at}: ${reason}`, cause)
-  }
-}
-
-/** Reads the file for each connection, since credentials are renewed. One half written leaves the last good ones. */
-function renewedCredentials(file: string): Authenticator {
-  let last = credsAuthenticator(readGiven(file))
-  try {
-    last()
-  } catch (cause) {
-    throw new KonorError('KONOR_JOURNAL_DENIED', `${file} holds no credentials of NATS`, { cause })
-  }
-  return nonce => {
-    try {
-      const renewed = credsAuthenticator(readFileSync(file))
-      const answer = renewed(nonce)
-      last = renewed
-      return answer
-    } catch {
-      return last(nonce)
-    }
-  }
-}
-
-function readGiven(file: string): Buffer {
-  try {
-    return readFileSync(file)
-  } catch (cause) {
-    throw unreadableFile(`cannot read ${file}`, cause)
   }
 }

@@ -51,3 +51,13 @@ test('pretty lines are read by a person', t => {
     /^\d\d:\d\d:\d\d\.\d{3} WARN {2}slow peer name=konor-test group=payments count=3\n$/,
   )
 })
+
+test('a new level holds for the children that there are already', t => {
+  const { lines, logger } = collecting(false, 'warn')
+  const child = logger.child({ part: 'links' }).child({ node: 'n1' })
+  logger.level = 'debug'
+  child.debug({}, 'written')
+  logger.level = 'error'
+  child.warn({}, 'left out')
+  t.regex(lines.join(''), /^[^\n]*"written"}\n$/)
+})

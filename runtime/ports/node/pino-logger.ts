@@ -4,6 +4,11 @@ import { prettyLogLine } from './pretty-log-line.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
+/** A logger whose level can be changed, with that of its children. */
+export interface LevelledLogger extends Logger {
+  level: string
+}
+
 export interface PinoLoggerOptions {
   readonly level: LogLevel
   /** Lines for a person at a terminal instead of JSON. */
@@ -37,7 +42,7 @@ const SECRET_NAMES = [
 /**
  * Structured logs: one JSON line an event, written at once so that a crash loses none. Secrets are censored.
  */
-export function createPinoLogger(options: PinoLoggerOptions): Logger {
+export function createPinoLogger(options: PinoLoggerOptions): LevelledLogger {
   const lines = options.destination ?? pino.destination({ dest: 2, sync: true })
   const destination = options.pretty
     ? { write: (line: string) => void lines.write(prettyLogLine(line)) }
