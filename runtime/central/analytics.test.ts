@@ -3,6 +3,8 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import test from 'ava'
 import type { AlertContext } from '../../actors/alert/chart.ts'
+import { SKEW } from '../analytics/anomalies/skewed-versions.ts'
+import { otherVersions } from '../analytics/other-versions.ts'
 import { encodeStatistics, type Statistics } from '../analytics/statistics-codec.ts'
 import type { Condition, Finding } from '../analytics/watch-conditions.ts'
 import { webhookOf } from '../webhooks/webhook.ts'
@@ -225,6 +227,26 @@ test('a condition of central is an alert while it holds, and stays as it is whil
   await engine.stop()
 })
 
+test('living nodes of another version than central are one alert, once an upgrade should be over', async t => {
+  let nowMs = 0
+  const condition = otherVersions('0.2.0', { monotonicMs: () => nowMs })
+  const { engine, hear, raised, reads } = await start({}, new MemoryJournal(), [condition])
+  await engine.liveness('offline', 'n3')
+  await hear(1, ALL)
+  t.deepEqual(raised(), [])
+  nowMs += SKEW.graceMs
+  await hear(1, ALL)
+  t.deepEqual(raised(), ['other-versions cluster/main'])
+  t.regex(
+    reads.alerts(PAGE, {}).items[0]?.summary ?? '',
+    /runs 0\.2\.0, .*: n1 1 \(differs\), n2 1 \(differs\);/,
+  )
+  await engine.liveness('offline', 'n1', 'n2')
+  await hear(1, ALL)
+  t.deepEqual(raised(), [])
+  await engine.stop()
+})
+
 test('a group is an alert while it is degraded', async t => {
   const { engine, hear, raised, reads } = await start()
   await engine.apply(declare('two'))
@@ -313,7 +335,10 @@ test('an alert survives a restart: it is neither raised again nor forgotten, and
     server.close()
   })
   const hook = webhookOf(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
-  const analytics = { webhooks: { targets: [hook], secrets: () => ['sixteen characters'] }, post: postOverHttp }
+  const analytics = {
+    webhooks: { targets: [hook], secrets: () => ['sixteen characters'] },
+    post: postOverHttp,
+  }
   const journal = new MemoryJournal()
   // The engine of the kit runs no webhooks: what it owes waits, as if central had been killed here.
   const before = await start({ ...analytics, webhooks: { ...analytics.webhooks, targets: [] } }, journal)

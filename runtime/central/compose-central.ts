@@ -1,3 +1,4 @@
+import { otherVersions } from '../analytics/other-versions.ts'
 import type { Control } from '../engine/control.ts'
 import type { RunningLeader } from '../engine/leader-options.ts'
 import { type OpenedKernel, openKernel } from '../engine/open-kernel.ts'
@@ -98,7 +99,8 @@ export async function composeLeader(
     reads,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
   })
-  const health = analytics.start(leader, clusterId, boundMs, options.conditions)
+  const conditions = [otherVersions(options.version, options.clock), ...(options.conditions ?? [])]
+  const health = analytics.start(leader, clusterId, boundMs, conditions)
   closers.push(() => health.stop())
   const control: Control = {
     ...reads,
