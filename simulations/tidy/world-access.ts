@@ -59,7 +59,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/inspector': 'runs in browsers',
   'runtime/journal/backup.ts': 'copies of the journal on a disk',
   'runtime/journal/compact.ts': 'archived segments on a disk',
-  'runtime/journal/jetstream/nats-files.ts': 'the connection to the servers of a log',
+  'runtime/journal/jetstream/nats-files.ts': 'the credentials and the authority for the servers of a log',
   'runtime/journal/restore.ts': 'copies of the journal on a disk',
   'runtime/journal/segment-file.ts': 'archived segments on a disk',
   'runtime/journal/sqlite': 'the journal on a disk',
