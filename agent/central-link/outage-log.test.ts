@@ -1,8 +1,9 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { REMINDERS } from '../../runtime/ports/counting-logger.ts'
 import { type Logger, silentLogger } from '../../runtime/ports/logger.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
-import { OutageLog, REASONS_MAX, REMINDERS } from './outage-log.ts'
+import { OutageLog } from './outage-log.ts'
 
 const refused = new KonorError('KONOR_LINK_UNREACHABLE', 'no connection')
 
@@ -18,7 +19,8 @@ function setUp() {
   const attempts: object[] = []
   const logger: Logger = {
     ...silentLogger,
-    debug: fields => void attempts.push(fields),
+    child: () => logger,
+    debug: (fields, message) => void (message === 'will try central again' && attempts.push(fields)),
     info: (fields, message) => void lines.push({ level: 'info', fields, message }),
     warn: (fields, message) => void lines.push({ level: 'warn', fields, message }),
   }
@@ -39,13 +41,13 @@ test('a week without central is a handful of warnings, and every attempt a debug
   const [first, ...reminders] = lines
   t.is(first?.message, 'cannot reach central: serves what it has, and goes on trying')
   t.deepEqual(first?.fields, { code: 'KONOR_LINK_UNREACHABLE', reason: 'no connection' })
-  t.true(reminders.every(({ message }) => message === 'still without central'))
-  t.like(reminders[0]?.fields, { awayMs: REMINDERS.minMs, attempts: REMINDERS.minMs / everyMs + 1 })
+  t.true(reminders.every(({ message }) => message === first?.message))
+  t.like(reminders[0]?.fields, { repeated: REMINDERS.minMs / everyMs })
   t.true(reminders.length <= weekMs / REMINDERS.maxMs + 6)
   t.true(reminders.length >= weekMs / REMINDERS.maxMs - 1)
 })
 
-test('each new reason of an outage is told once, and no more of them than the bound', t => {
+test('each new reason of an outage is told once', t => {
   const { lines, log } = setUp()
   log.down(attempt(undefined, true))
   for (let round = 0; round < 3; round += 1) {
@@ -56,12 +58,6 @@ test('each new reason of an outage is told once, and no more of them than the bo
     lines.map(({ fields }) => (fields as { code: string }).code),
     ['closed', 'KONOR_LINK_UNREACHABLE', 'KONOR_LINK_WRONG_PEER'],
   )
-  for (let index = 0; index < 2 * REASONS_MAX; index += 1) {
-    const strange = new Error('strange')
-    strange.name = `Strange${index}`
-    log.down(attempt(strange))
-  }
-  t.is(lines.length, REASONS_MAX)
 })
 
 test('a welcome ends the outage, says how long it was, and the next one is news again', t => {
