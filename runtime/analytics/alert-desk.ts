@@ -8,6 +8,8 @@ import { anomalyKey } from './anomalies/anomaly.ts'
 
 /** Changes that are said at once: an incident of thousands is told in parts. */
 export const ALERT_CHANGES_MAX = 50
+/** Changes of one kind that have a line each in the log; more of them at once share one. */
+export const ALERT_LINES_MAX = 5
 
 export interface AlertDeskOptions {
   readonly leader: Leader
@@ -25,6 +27,9 @@ export interface AlertDeskOptions {
 export class AlertDesk {
   readonly #options: AlertDeskOptions
   #saying = false
+  #looks = 0
+  /** The look at which each change that is still to be said was first wanted. */
+  #wantedSince = new Map<string, number>()
 
   constructor(options: AlertDeskOptions) {
     this.#options = options
@@ -43,8 +48,9 @@ export class AlertDesk {
     if (this.#saying) return
     this.#saying = true
     try {
-      const changes = this.#changes(raised).slice(0, ALERT_CHANGES_MAX)
-      await Promise.all(changes.map(change => this.#say(change)))
+      const changes = this.#inTurn(this.#changes(raised)).slice(0, ALERT_CHANGES_MAX)
+      const said = await Promise.all(changes.map(change => this.#say(change)))
+      for (const alike of bySort(said.flat())) logSaid(alike, this.#options.logger)
     } finally {
       this.#saying = false
     }
@@ -67,17 +73,58 @@ export class AlertDesk {
     ]
   }
 
-  async #say(change: AlertChange): Promise<void> {
+  /** The kinds take turns, each with its newest change first: what is new does not wait behind a storm. */
+  #inTurn(changes: readonly AlertChange[]): AlertChange[] {
+    const look = ++this.#looks
+    const aged = changes.map(change => ({ change, since: this.#wantedSince.get(anomalyKey(change)) ?? look }))
+    this.#wantedSince = new Map(aged.map(({ change, since }) => [anomalyKey(change), since]))
+    return bySort(aged.sort((a, b) => b.since - a.since).map(({ change }) => change))
+      .flatMap(alike => alike.map((change, turn) => ({ change, turn })))
+      .sort((a, b) => a.turn - b.turn)
+      .map(({ change }) => change)
+  }
+
+  /** Answers the change when it was recorded. */
+  async #say(change: AlertChange): Promise<AlertChange[]> {
     const { leader, logger } = this.#options
     const { kind, subject } = change
     try {
       const body = change as unknown as CborValue
       await leader.submitFact({ route: 'alert', by: 'system', scopes: ['system'], body })
-      logger.info({ kind, subject }, change.change === 'raise' ? 'an alert is raised' : 'an alert is cleared')
+      return [change]
     } catch (err) {
       logger.warn({ err, kind, subject }, 'an alert was not recorded; it is said again')
+      return []
     }
   }
+}
+
+/** Changes that do the same to alerts of the same kind, together and in their order. */
+function bySort(changes: readonly AlertChange[]): AlertChange[][] {
+  const sorts = new Map<string, AlertChange[]>()
+  for (const change of changes) {
+    const sort = `${change.change} ${change.kind}`
+    if (sorts.get(sort)?.push(change) === undefined) sorts.set(sort, [change])
+  }
+  return [...sorts.values()]
+}
+
+function logSaid(alike: readonly AlertChange[], logger: Logger): void {
+  const [first] = alike
+  const done = first?.change === 'raise' ? 'raised' : 'cleared'
+  if (alike.length > ALERT_LINES_MAX) {
+    const subjects = alike.slice(0, ALERT_LINES_MAX).map(({ subject }) => subject)
+    return logger.info({ kind: first?.kind, count: alike.length, subjects }, `many alerts are ${done}`)
+  }
+  for (const change of alike)
+    logger.info({ kind: change.kind, subject: change.subject, ...wordsOf(change) }, `an alert is ${done}`)
+}
+
+/** A summary with reasons holds the words of programs, which may quote a value: it stays out of the log. */
+function wordsOf(change: AlertChange): object {
+  if (change.change === 'clear') return { reason: change.reason }
+  const { severity, summary, evidence } = change
+  return 'reason' in evidence || 'reasons' in evidence ? { severity } : { severity, summary }
 }
 
 function isRaised(record: ActorRecord): boolean {

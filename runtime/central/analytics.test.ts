@@ -247,6 +247,29 @@ test('living nodes of another version than central are one alert, once an upgrad
   await engine.stop()
 })
 
+test('a thousand alerts neither stop nor delay the next one', async t => {
+  const storm = Array.from({ length: 1_200 }, (_, index) => ({ subject: `group/g${index}`, summary: 'x' }))
+  const others: Finding[] = []
+  const { engine, hear, raised } = await start({}, new MemoryJournal(), [
+    { kind: 'storm', whyOver: '', look: () => storm },
+    { kind: 'other', whyOver: '', look: () => others },
+  ])
+  for (const [looks, name] of [
+    [2, 'during'],
+    [22, 'after'],
+  ] as const) {
+    await hear(looks, ALL)
+    for (const findings of [storm, others]) findings.push({ subject: `group/${name}`, summary: 'x' })
+    await hear(1, ALL)
+    t.deepEqual(
+      raised().filter(alert => alert.endsWith(name)),
+      [`other group/${name}`, `storm group/${name}`],
+    )
+  }
+  t.is(raised().length, storm.length + others.length)
+  await engine.stop()
+})
+
 test('a group is an alert while it is degraded', async t => {
   const { engine, hear, raised, reads } = await start()
   await engine.apply(declare('two'))

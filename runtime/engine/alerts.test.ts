@@ -49,10 +49,10 @@ async function lead(journal = new MemoryJournal()) {
     kernel,
     leader,
     journal,
-    raise: (targets: readonly string[], subject = SUBJECT) =>
+    raise: (targets: readonly string[], subject = SUBJECT, kind = 'flapping') =>
       submit('alert', {
         change: 'raise',
-        kind: 'flapping',
+        kind,
         subject,
         severity: 'warning',
         summary: 'it comes and goes',
@@ -131,6 +131,8 @@ test('past the bound of deliveries alerts are raised all the same, and say that 
   await Promise.all(raised)
   t.is(engine.owed().length, DELIVERIES_WAITING_MAX)
   t.is((await engine.told()).filter(type => type === 'alert.undelivered').length, targets.length)
+  await engine.raise(targets, 'group/web', 'degraded-group')
+  t.is(engine.owed().length, DELIVERIES_WAITING_MAX + targets.length, 'another kind is still delivered')
 })
 
 test('nobody but the leader raises one; replay gives the same bytes, with what is owed', async t => {

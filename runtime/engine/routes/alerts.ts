@@ -1,16 +1,21 @@
 import { alertAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { emit, type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
-import type { AlertWords } from '../../../actors/alert/chart.ts'
+import type { AlertWords, Delivery } from '../../../actors/alert/chart.ts'
 import { isDone, isIn } from '../../kernel/actor-record.ts'
-import type { Audit, Route } from '../../kernel/input.ts'
+import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
 
-/** Alerts that may be raised at once: past that, more of them tell nobody anything. */
-export const ALERTS_OPEN_MAX = 1_000
+/** Alerts of one kind that may be raised at once: one for every node or group of the largest fleet. */
+export const ALERTS_OF_KIND_MAX = 20_000
+/** The bound on all kinds together, before fold version 7. */
+const ALERTS_OPEN_MAX = 1_000
 /** Deliveries to webhooks that may wait: a receiver that is away must not fill the outbox of everybody else. */
 export const DELIVERIES_WAITING_MAX = 1_000
+
+/** Past that bound a kind of alert still has room for so many: a storm of one kind must not silence the others. */
+export const DELIVERIES_OF_KIND_MIN = 100
 
 export type AlertChange = { readonly targets: readonly string[] } & (
   | ({ readonly change: 'raise' } & AlertWords)
@@ -18,7 +23,7 @@ export type AlertChange = { readonly targets: readonly string[] } & (
 )
 
 /** Raises or clears an alert. Saying again what is known changes nothing. */
-export const alertRoute: Route = (view, input) => {
+export const alertRoute: Route = (view, input, _, { foldVersion }) => {
   const body = input.body as unknown as AlertChange
   const { kind, subject } = body
   const address = alertAddress(kind, subject)
@@ -27,15 +32,13 @@ export const alertRoute: Route = (view, input) => {
   const isRaised = isOpen && isIn(record, 'raised')
   if (isRaised === (body.change === 'raise')) return { reply: null, instructions: [] }
   const audit: Audit = { action: `alert.${body.change}`, resource: address, detail: { kind, subject } }
-  const { targets, dropped } = deliverable(view, body.targets)
+  const { targets, dropped } = deliverable(view, body, foldVersion)
   if (body.change === 'clear') {
     const clear = { type: 'CLEAR', reason: body.reason, targets }
     return { audit, reply: null, instructions: [tell(address, clear), ...dropped.map(lost(body))] }
   }
-  if (!isOpen && view.count('alert') - view.ended('alert').length >= ALERTS_OPEN_MAX) {
-    const message = `${ALERTS_OPEN_MAX} alerts are raised already`
-    return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'ALERTS_OPEN_MAX', max: ALERTS_OPEN_MAX })
-  }
+  const refused = isOpen ? undefined : tooMany(view, kind, foldVersion)
+  if (refused !== undefined) return refused
   const { severity, summary, evidence } = body
   const raise = isOpen
     ? tell(address, { type: 'RAISE', severity, summary, evidence: evidence as CborValue, targets })
@@ -43,13 +46,28 @@ export const alertRoute: Route = (view, input) => {
   return { audit, reply: null, instructions: [raise, ...dropped.map(lost(body))] }
 }
 
+function tooMany(view: StateView, kind: string, foldVersion: number): Routed | undefined {
+  const open = view.count('alert') - view.ended('alert').length
+  if (foldVersion < 7) {
+    if (open < ALERTS_OPEN_MAX) return undefined
+    const message = `${ALERTS_OPEN_MAX} alerts are raised already`
+    return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'ALERTS_OPEN_MAX', max: ALERTS_OPEN_MAX })
+  }
+  const max = ALERTS_OF_KIND_MAX
+  if (open < max || view.listBelow(`alert/${kind}/`).filter(one => !isDone(one)).length < max)
+    return undefined
+  const message = `${max} alerts of the kind ${kind} are raised already`
+  return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'ALERTS_OF_KIND_MAX', max })
+}
+
 /** All targets, or none of them when too many deliveries wait already. */
-function deliverable(view: StateView, targets: readonly string[]) {
-  let waiting = 0
-  for (const { kind } of view.effects().values()) if (kind === 'webhook') waiting++
-  return waiting + targets.length > DELIVERIES_WAITING_MAX
-    ? { targets: [], dropped: targets }
-    : { targets, dropped: [] }
+function deliverable(view: StateView, { kind, targets }: AlertChange, foldVersion: number) {
+  const waiting = [...view.effects().values()].filter(effect => effect.kind === 'webhook')
+  const ofKind = waiting.filter(({ data }) => (data as unknown as Delivery).kind === kind)
+  const hasRoom =
+    waiting.length + targets.length <= DELIVERIES_WAITING_MAX ||
+    (foldVersion >= 7 && ofKind.length + targets.length <= DELIVERIES_OF_KIND_MIN)
+  return hasRoom ? { targets, dropped: [] } : { targets: [], dropped: targets }
 }
 
 function lost({ kind, subject }: { readonly kind: string; readonly subject: string }) {
