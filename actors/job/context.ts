@@ -52,6 +52,8 @@ export interface JobContext {
   readonly kind: JobKind
   readonly by: string
   readonly trace: string | null
+  /** Why it was asked for, in the words of the caller. */
+  readonly message?: string
   /** Paths that it declared, or that it brings to their heads: only their pins advance. */
   readonly touched: readonly string[]
   /** Groups that it made, or whose list of sets it changed. */
@@ -109,6 +111,7 @@ export interface JobInput extends Pick<
   | 'kind'
   | 'by'
   | 'trace'
+  | 'message'
   | 'touched'
   | 'relayered'
   | 'documents'

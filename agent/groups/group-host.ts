@@ -342,7 +342,9 @@ export class GroupHost implements GroupService {
       fallback,
       traceparent,
     }
-    logger.info(fields, 'the state of a group changed')
+    // Bookkeeping changes nothing that a process sees.
+    const level = ['reserve', 'proved', 'programs'].includes(cause) ? 'debug' : 'info'
+    logger[level](fields, 'the state of a group changed')
     try {
       if (cause === 'activate') faults.hit('agent.after-activate')
     } catch (error) {

@@ -30,5 +30,7 @@ export const DENIED_PER_MINUTE_MAX = 120
 export const REQUEST_RECEIVE_MS_MAX = 60_000
 /** Longest percent-encoded ConfigSet path in a URL. */
 export const URL_PATH_LENGTH_MAX = 3 * 1024
+/** Longest Konor-Message, decoded. */
+export const MESSAGE_LENGTH_MAX = 200
 /** Longest Idempotency-Key. */
 export const IDEMPOTENCY_KEY_LENGTH_MAX = 255

@@ -1,8 +1,9 @@
+import { unescape } from 'node:querystring'
 import type { FastifyRequest } from 'fastify'
 import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Admitted, Caller, Holder } from '../engine/control.ts'
-import { IDEMPOTENCY_KEY_LENGTH_MAX } from './api-limits.ts'
+import { IDEMPOTENCY_KEY_LENGTH_MAX, MESSAGE_LENGTH_MAX } from './api-limits.ts'
 import type { Session } from './sessions/session.ts'
 
 declare module 'fastify' {
@@ -39,6 +40,7 @@ export function callerOf(request: FastifyRequest): Caller {
     scopes,
     traceparent: request.traceparent,
     ip: request.askedFrom ?? request.ip,
+    ...messageOf(request),
     ...(idempotencyKey === undefined ? {} : { idempotencyKey, ...digestsOf(request, idempotencyKey) }),
   }
 }
@@ -61,6 +63,15 @@ function idempotencyKeyOf(request: FastifyRequest): string | undefined {
   if (typeof key === 'string' && key.length <= IDEMPOTENCY_KEY_LENGTH_MAX && /^[\x21-\x7e]+$/.test(key))
     return key
   const expected = `header Idempotency-Key: expected 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} visible ASCII characters`
+  throw new KonorError('KONOR_API_INVALID_REQUEST', expected, { errors: [{ message: expected }] })
+}
+
+/** A header holds ASCII alone, so the rest comes percent-encoded. A `%` that encodes nothing, as in `50% more`, stays. */
+function messageOf({ headers }: FastifyRequest): Pick<Caller, 'message'> {
+  const message = unescape(String(headers['konor-message'] ?? '')).trim()
+  if (message === '') return {}
+  if (message.length <= MESSAGE_LENGTH_MAX && !/\p{Cc}/u.test(message)) return { message }
+  const expected = `header Konor-Message (--message): expected one line of at most ${MESSAGE_LENGTH_MAX} characters`
   throw new KonorError('KONOR_API_INVALID_REQUEST', expected, { errors: [{ message: expected }] })
 }
 

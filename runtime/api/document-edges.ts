@@ -59,6 +59,7 @@ function requestHeaders(method: string, path: string, operation: Operation): obj
   const writes = [
     header('Prefer', '`wait=SECONDS`: answer when the job has ended, or when the time is up'),
     header('Idempotency-Key', 'makes a repeated write one write, for 24 hours'),
+    header('Konor-Message', 'why, in one line, percent-encoded: for the job, the audit and the log'),
   ]
   if (!VERSIONED.test(path) && method !== 'delete') return writes
   return [

@@ -74,7 +74,7 @@ test('clients can be generated from it: each operation has a name of its own, an
   t.is(new Set(operations.map(({ operationId }) => operationId)).size, operations.length)
   const put = paths['/api/v1/config/{path}/{key}']?.['put']
   const headers = put?.parameters.filter(one => one.in === 'header').map(({ name }) => name)
-  t.deepEqual(headers, ['Prefer', 'Idempotency-Key', 'If-Match', 'If-None-Match'])
+  t.deepEqual(headers, ['Prefer', 'Idempotency-Key', 'Konor-Message', 'If-Match', 'If-None-Match'])
   t.true('Location' in (put?.responses['202']?.headers ?? {}))
   t.deepEqual(Object.keys(paths['/api/v1/apply']?.['post']?.requestBody?.content ?? {}), [
     'application/json',

@@ -18,6 +18,7 @@ import type { WebhookStep } from '../webhooks/posting-step.ts'
 import { FIRST_KEY } from './admin-key.ts'
 import { startCheckpointer } from './checkpointer.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
+import { logChanges } from './log-changes.ts'
 import type { CentralMember } from './membership/central-member.ts'
 import { groupKeys } from './membership/derive-keys.ts'
 import { detectionBoundMs } from './membership/detection-bound.ts'
@@ -103,7 +104,7 @@ export async function takeLead({
       options.onDeposed?.(cause)
     },
   })
-  closers.push(() => leader.stop())
+  closers.push(logChanges(leader, logger), () => leader.stop())
   await claim(leader, clusterId, options.apiKey, shared?.name)
   if (shared !== undefined) {
     const release = holdLease({ leader, clock, random, logger, ...shared })

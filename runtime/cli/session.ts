@@ -47,7 +47,15 @@ export async function openSession(command: Command): Promise<Session> {
     client() {
       const { url, apiKey } = endpoint(settings)
       const requestTimeoutMs = timeoutMs ?? REQUEST_TIMEOUT_MS
-      return createClient({ url, apiKey, timeoutMs: requestTimeoutMs, random: nodeRandom, trace: io.detail })
+      const message = settings.text('message')
+      return createClient({
+        url,
+        apiKey,
+        message,
+        timeoutMs: requestTimeoutMs,
+        random: nodeRandom,
+        trace: io.detail,
+      })
     },
     print: printable => print(io, format, printable),
   }

@@ -52,6 +52,8 @@ export interface Caller {
   readonly traceparent?: string
   /** From where it came; left out where another central passed it on. */
   readonly ip?: string
+  /** Why they ask, in their own words. */
+  readonly message?: string
 }
 
 /** What somebody showed: an API key, by its digest, or that the identity provider vouches for them, by their name. */

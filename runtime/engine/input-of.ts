@@ -15,6 +15,7 @@ export function inputOf(caller: Caller, route: string, body: object): Input {
     body: body as CborValue,
     ...(trace === undefined ? {} : { trace }),
     ...(caller.ip === undefined ? {} : { ip: caller.ip }),
+    ...(caller.message === undefined ? {} : { message: caller.message }),
   }
 }
 

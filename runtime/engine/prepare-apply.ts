@@ -302,6 +302,7 @@ function jobOf(
     kind,
     by: caller.principal,
     trace: traceIdOf(caller.traceparent) ?? null,
+    ...(caller.message === undefined ? {} : { message: caller.message }),
     ...moved,
     groups,
     planDigest: options.planDigest ?? null,

@@ -43,6 +43,8 @@ export interface JobView {
   readonly createdAt: string
   readonly finishedAt?: string
   readonly by: string
+  /** Why it was asked for. */
+  readonly message?: string
   readonly traceId?: string
   /** `TIMELINE-SEQ` of the record that accepted it. */
   readonly index: string
@@ -318,6 +320,8 @@ export interface AuditView {
   readonly traceId?: string
   /** From where somebody asked. */
   readonly ip?: string
+  /** Why they asked. */
+  readonly message?: string
 }
 
 /** One public event. `id` is `TIMELINE-SEQ.K`: K counts the events of one record. */

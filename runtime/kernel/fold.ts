@@ -116,7 +116,8 @@ class Fold {
     const outcome = reply.ok ? { outcome: 'accepted' } : { outcome: 'refused', code: reply.refusal.code }
     const trace = input.trace === undefined ? {} : { trace: input.trace }
     const ip = input.ip === undefined ? {} : { ip: input.ip }
-    const data = { actor: input.by, action, resource, ...outcome, ...trace, ...ip, detail }
+    const why = input.message === undefined ? {} : { message: input.message }
+    const data = { actor: input.by, action, resource, ...outcome, ...trace, ...ip, ...why, detail }
     return [{ type: 'audit', address: resource as Address, data }]
   }
 

@@ -16,6 +16,8 @@ export interface Input {
   readonly trace?: string
   /** From where somebody asked, for the audit. */
   readonly ip?: string
+  /** Why they asked, for the audit. No record before fold version 7 has one. */
+  readonly message?: string
 }
 
 /** What a route decides: to refuse (nothing changes), or the messages that carry the input out. */

@@ -15,13 +15,14 @@ export interface Batch {
 export function encodeInputs(inputs: readonly Input[]): Uint8Array {
   return encodeCanonical({
     fold: FOLD_VERSION,
-    inputs: inputs.map(({ route, by, scopes, body, trace, ip }) => ({
+    inputs: inputs.map(({ route, by, scopes, body, trace, ip, message }) => ({
       route,
       by,
       scopes,
       body,
       ...(trace === undefined ? {} : { trace }),
       ...(ip === undefined ? {} : { ip }),
+      ...(message === undefined ? {} : { message }),
     })),
   })
 }

@@ -93,6 +93,7 @@ const job = object(
     },
     supersededBy: text('a job'),
     finishedAt: time,
+    message: text('why it was asked for'),
     traceId: text('W3C trace id'),
     warnings,
   },
@@ -237,7 +238,7 @@ const audit = object(
     outcome: oneOf('accepted', 'refused'),
     detail: mapOf(anyValue),
   },
-  { code: text(), traceId: text(), ip: text('from where somebody asked') },
+  { code: text(), traceId: text(), ip: text('from where somebody asked'), message: text('why they asked') },
 )
 
 const actor = {

@@ -45,6 +45,7 @@ export function jobView(view: StateView, record: ActorRecord, timeline: number):
     createdAt: isoTime(job.createdAtMs),
     ...(job.finishedAtMs === null ? {} : { finishedAt: isoTime(job.finishedAtMs) }),
     by: job.by,
+    ...(job.message === undefined ? {} : { message: job.message }),
     ...(job.trace === null ? {} : { traceId: job.trace }),
     index: indexText({ timeline, seq: job.createdSeq }),
   }

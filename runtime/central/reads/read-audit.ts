@@ -39,7 +39,7 @@ function matches({ type, data }: Output, { actor, action, resource, keep }: Audi
 }
 
 function auditView({ id, epoch, wallMs, output }: FoundOutput): AuditView {
-  const { actor, action, resource, outcome, code, trace, ip, detail } = output.data
+  const { actor, action, resource, outcome, code, trace, ip, message, detail } = output.data
   return {
     id: outputIdText(id),
     epoch,
@@ -52,6 +52,7 @@ function auditView({ id, epoch, wallMs, output }: FoundOutput): AuditView {
     detail: detail as Readonly<Record<string, CborValue>>,
     ...(trace === undefined ? {} : { traceId: String(trace) }),
     ...(ip === undefined ? {} : { ip: String(ip) }),
+    ...(message === undefined ? {} : { message: String(message) }),
   }
 }
 

@@ -60,6 +60,7 @@ export function createClient(options: RequesterOptions): Client {
         method,
         headers: {
           'idempotency-key': idempotencyKey,
+          ...(options.message ? { 'konor-message': encodeURIComponent(options.message) } : {}),
           ...(body === undefined ? {} : { 'content-type': body.type }),
           ...headers,
         },

@@ -12,6 +12,8 @@ export interface RequesterOptions {
   /** One central, or several with commas between: one that does not answer is passed over. */
   readonly url: string
   readonly apiKey: string | undefined
+  /** Why its writes are made. */
+  readonly message?: string | undefined
   readonly timeoutMs: number
   readonly random: Random
   /** Told of each request, for `-v`. */

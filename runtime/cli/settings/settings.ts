@@ -66,6 +66,14 @@ export const SETTINGS: readonly Setting[] = [
     help: 'How long to wait, as in 90s or 10m. Unless given: 30s for a request; a rollout is followed to its end, or for 15m where only a person lets it go on.',
   },
   {
+    name: 'message',
+    section: 'client',
+    type: 'text',
+    value: 'text',
+    inFile: false,
+    help: 'Why a change is made, in one line: it stands in the job, the audit and the log of central.',
+  },
+  {
     name: 'no-color',
     section: 'client',
     type: 'switch',
