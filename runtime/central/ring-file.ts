@@ -36,7 +36,9 @@ export interface RingFileOptions {
 export async function openRingFile(options: RingFileOptions): Promise<KeyRing> {
   const ring = new RingFile(options)
   if (readIfThere(options.file) === undefined)
-    await ring.write(await options.first(ring.fresh()), writeFirstSecret)
+    await ring.write(await options.first(ring.fresh()), writeFirstSecret).catch((cause: unknown) => {
+      throw notMade(options.file, cause)
+    })
   ring.read()
   options.reloads?.add('the keys of sealed values', () => ring.reread())
   return ring
@@ -142,6 +144,17 @@ class RingFile implements KeyRing {
     )
     await put(dirname(file), basename(file), Buffer.from(HEAD + lines.join('')))
   }
+}
+
+/** A mistyped `--value-keys` mostly leads to a folder that central may not write to. */
+function notMade(file: string, cause: unknown): unknown {
+  const { code = '' } = cause as NodeJS.ErrnoException
+  if (!['EACCES', 'EPERM', 'EROFS'].includes(code)) return cause
+  const message = `there is no ${file} with the keys of sealed values, and central may not make it (${code})`
+  return new KonorError('KONOR_CLI_FILE_UNREADABLE', message, {
+    cause,
+    help: 'Check the path. For a new file, central must be able to write to its folder.',
+  })
 }
 
 /** The line is not shown: it holds a key. */

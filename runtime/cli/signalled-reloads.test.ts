@@ -52,7 +52,7 @@ testWithOpenssl(
     }
 
     writeFileSync(at('konor.yaml'), 'up: { log-level: info, rate-limit: 7 }')
-    t.regex(await reload(central), /at the next start: rate-limit".*took up the settings"/s)
+    t.regex(await reload(central), /at the next start: rate-limit".*took up the settings of konor\.yaml"/s)
 
     const ring = readFileSync(at('values.keys'))
     execFileSync(openssl, ['genpkey', '-algorithm', 'ed25519', '-out', old.keyFile])

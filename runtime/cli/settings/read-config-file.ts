@@ -7,7 +7,7 @@ import type { SettingSection } from './setting.ts'
 
 export type FileSettings = Readonly<Record<string, unknown>>
 
-const DEFAULT_FILE = 'konor.yaml'
+export const DEFAULT_FILE = 'konor.yaml'
 const SECTIONS: readonly string[] = ['up', 'agent']
 
 /**

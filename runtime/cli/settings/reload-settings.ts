@@ -2,12 +2,15 @@ import { isDeepStrictEqual } from 'node:util'
 import type { LevelledLogger } from '../../ports/node/pino-logger.ts'
 import type { Reloads } from '../../ports/reloads.ts'
 import type { SignalledReloads } from '../signalled-reloads.ts'
+import { DEFAULT_FILE } from './read-config-file.ts'
 import type { Settings } from './resolve-settings.ts'
 import type { SettingSection } from './setting.ts'
 import { SETTINGS } from './settings.ts'
 
 interface Running {
   readonly section: SettingSection
+  /** What `--config` says. */
+  readonly file: string | undefined
   /** What the program was started with. */
   readonly settings: Settings
   readonly logger: LevelledLogger
@@ -19,8 +22,8 @@ interface Running {
  * ones that have changed.
  */
 export function beginReloads(running: Running, reread: () => Promise<Settings>): void {
-  const { section, settings, logger, reloads } = running
-  reloads.add('the settings', async () => {
+  const { section, file = DEFAULT_FILE, settings, logger, reloads } = running
+  reloads.add(`the settings of ${file}`, async () => {
     const now = await reread()
     const level = now.text('log-level') ?? 'info'
     const isNew = level !== logger.level

@@ -70,7 +70,8 @@ export function declareAgent(program: Command): void {
         await agent.stop()
         await leave()
       }
-      beginReloads({ section: 'agent', settings, logger: rootLogger, reloads }, () =>
+      const file = session.settings.text('config')
+      beginReloads({ section: 'agent', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'agent'),
       )
       await runUntilSignalled({ logger: ports.logger, close, ended: agent.ended })

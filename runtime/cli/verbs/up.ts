@@ -62,7 +62,8 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
           `http   ${httpUrl}\nlink   ${linkAddress}\ngossip ${gossipAddress}\nkey    ${adminKeyFile}\n`,
       })
       session.io.note('next: konor apply -f FILE, then konor token create GROUP')
-      beginReloads({ section: 'up', settings, logger: rootLogger, reloads }, () =>
+      const file = session.settings.text('config')
+      beginReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'up'),
       )
       await runUntilSignalled({ logger: ports.logger, close: central.close, ended })
