@@ -12,7 +12,6 @@ import type { SealingLeader } from '../engine/leader.ts'
 import type { GossipSockets } from '../gossip/udp/gossip-sockets.ts'
 import { awaitJetStream } from '../journal/jetstream/await-jetstream.ts'
 import type { JetStreamLogService } from '../journal/jetstream/jetstream-log-service.ts'
-import { LogWatch } from '../journal/jetstream/log-watch.ts'
 import type { NatsAddress } from '../journal/jetstream/nats-address.ts'
 import type { SharedJournal } from '../journal/shared-journal.ts'
 import { StreamJournal } from '../journal/stream/stream-journal.ts'
@@ -38,6 +37,7 @@ import { CentralsBoard, type Standing } from './several/centrals-board.ts'
 import { HandOver } from './several/hand-over.ts'
 import { holdGossipPort } from './several/held-gossip-port.ts'
 import { LinkRelay } from './several/link-relay.ts'
+import { demandPermissions, LogHealth } from './several/log-health.ts'
 import { reachableLink } from './several/reachable-link.ts'
 import { reachableUrl } from './several/reachable-url.ts'
 import { feedRole } from './several/feed-role.ts'
@@ -53,6 +53,8 @@ const BIRTH_POLL_MS = 50
 
 export interface SharedCentralOptions extends CentralOptions {
   readonly log: NatsAddress
+  /** What each server of the log may store. */
+  readonly serverBytesMax?: number
   readonly clusterKeyFile: string
   /** Where other centrals reach REST; default: what was bound. */
   readonly advertiseHttp?: string
@@ -61,7 +63,7 @@ export interface SharedCentralOptions extends CentralOptions {
 /**
  * Starts one of several centrals on one log. Its doors are open whatever its role is: reads and events come from what
  * it has folded, writes and agents are passed on to who leads. Resolves when the cluster is there and this central has
- * a role in it. Throws as `startCentral`, and `KONOR_JOURNAL_UNREACHABLE`, `…_UNSAFE`.
+ * a role in it. Throws as `startCentral`, and `KONOR_JOURNAL_UNREACHABLE`, `…_DENIED`, `…_UNSAFE`.
  */
 export async function startSharedCentral(options: SharedCentralOptions): Promise<RunningCentral> {
   refuseUnreachable(options)
@@ -72,7 +74,9 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
     await mkdir(options.dataDir, { recursive: true, mode: 0o700 })
     const keys = givenClusterKeys(options.clusterKeyFile)
     const service = await awaitJetStream(options.log, `konor ${options.http}`, { clock, random, logger })
+    closers.push(() => service.close())
     service.watchLoss(cause => options.onDeposed?.(cause))
+    await demandPermissions(service, clock)
     const journal = new StreamJournal({ service, clock, random, logger, faults })
     closers.push(() => journal.close())
     const isBorn = async (): Promise<boolean> => (await journal.head()).seq > 0
@@ -107,7 +111,7 @@ class SharedCentral {
   readonly #parts: Parts
   readonly #metrics: Metrics
   readonly #writes: WriteWatch
-  readonly #watch: LogWatch
+  readonly #log: LogHealth
   readonly #switching: SwitchingControl
   readonly #board: CentralsBoard
   readonly #adminKey: SharedAdminKey
@@ -120,13 +124,23 @@ class SharedCentral {
   #stopMetrics: () => void = () => {}
 
   constructor(options: SharedCentralOptions, parts: Parts) {
-    const { clock, version } = options
+    const { clock, logger, version, serverBytesMax } = options
     const { closers, service, keys } = parts
     this.#options = options
     this.#parts = parts
     this.#metrics = createMetrics(version)
-    this.#watch = new LogWatch(service, clock)
-    this.#writes = new WriteWatch(clock, this.#metrics, () => this.#watch.isLost)
+    this.#log = new LogHealth({
+      service,
+      serverBytesMax,
+      clock,
+      logger,
+      metrics: this.#metrics,
+      onDenied: () =>
+        void this.#handOver
+          ?.stepDown()
+          .catch((err: unknown) => logger.warn({ err }, 'the lead was not let go in good order')),
+    })
+    this.#writes = new WriteWatch(clock, this.#metrics, () => this.#log.refusal() !== undefined)
     this.#board = new CentralsBoard({
       service,
       secret: keys.tokenSecret,
@@ -143,7 +157,7 @@ class SharedCentral {
     this.#adminKey = new SharedAdminKey({ ...options, keys, control, replica: () => this.#replica })
     closers.push(() => {
       this.#writes.stop()
-      this.#watch.stop()
+      this.#log.stop()
       this.#board.stop()
     })
   }
@@ -216,7 +230,7 @@ class SharedCentral {
         leads: () => this.#leads(),
         leaderUrl: () => this.#board.leader()?.url,
         seal: text => sealOf(this.#parts.keys, text),
-        refusal: () => refusalOf(this.#watch),
+        refusal: () => this.#log.refusal(),
         handOver: (caller, to) => this.#handOver?.asked(caller, to) ?? Promise.reject(noRole()),
       },
       ...(rehearsals === undefined ? {} : { rehearsals }),
@@ -255,6 +269,7 @@ class SharedCentral {
       ...(prometheus === undefined ? {} : { askPrometheus: askOverHttp(prometheus, clock) }),
       gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
       analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
+      conditions: this.#log.conditions,
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
       leaderForPeople: leader => this.#forPeople(leader),
@@ -269,12 +284,15 @@ class SharedCentral {
   }
 
   #forPeople(leader: SealingLeader): SealingLeader {
-    return answerWhenLost(leader, { isLost: () => this.#watch.isLost, clock: this.#options.clock })
+    return answerWhenLost(leader, {
+      isLost: () => this.#log.refusal() !== undefined,
+      clock: this.#options.clock,
+    })
   }
 
   /** A central that an admin did not name leaves the lead to the one that was named. */
   #mayClaim(name: string, epoch: number): boolean {
-    return (this.#board.successorAfter(epoch) ?? name) === name
+    return this.#log.unable === undefined && (this.#board.successorAfter(epoch) ?? name) === name
   }
 
   #began(role: ReplicaRole | undefined): void {
@@ -307,7 +325,7 @@ class SharedCentral {
   #standing(): Standing | undefined {
     const position = this.#replica?.position
     if (position === undefined || this.#url === undefined || this.#relay === undefined) return undefined
-    const unable = this.#replica?.unable
+    const unable = this.#log.unable ?? this.#replica?.unable
     const successor = this.#handOver?.successor
     return {
       name: new URL(this.#url).host,
@@ -324,11 +342,8 @@ class SharedCentral {
   }
 
   #healthChecks() {
-    return [
-      leaderCheck(this.#board),
-      { name: 'log', ok: !this.#watch.isLost, detail: this.#watch.standing.detail },
-      this.#writes.check(),
-    ]
+    const writes = this.#writes.check()
+    return [leaderCheck(this.#board), ...this.#log.checks(writes.ok), writes]
   }
 
   /** What rehearsals begin from: only who leads is asked for one. */
@@ -353,9 +368,4 @@ function noRole(): KonorError {
 /** For what centrals say to one another over HTTP. */
 function sealOf({ tokenSecret }: ClusterKeys, text: string): string {
   return createHmac('sha256', tokenSecret).update(`konorkestra/passed-on/v1\n${text}`).digest('base64url')
-}
-
-function refusalOf({ isLost, standing }: LogWatch): KonorError | undefined {
-  if (!isLost) return undefined
-  return new KonorError('KONOR_JOURNAL_UNREACHABLE', `nothing can be written now: ${standing.detail}`)
 }

@@ -90,14 +90,14 @@ export const journalErrors = errorTable({
     exit: 6,
     retryable: true,
     title: 'The log service does not answer',
-    help: 'Nothing was written, and what is stored is not in doubt. Look at the servers of the log service, and at the network between them and this central; it goes on by itself when they answer.',
+    help: 'Nothing was written, and what is stored is not in doubt. Look at the servers of the log service, and at the network between them and this central; it goes on by itself when they answer. A server of NATS whose disk was full must be started again.',
   },
   KONOR_JOURNAL_DENIED: {
     status: 503,
     exit: 5,
     retryable: false,
     title: 'The log service refuses this client',
-    help: 'Nothing was written. Check the credentials in the file of `--nats-creds`, and that the servers let them use JetStream.',
+    help: 'Nothing was written. Check the credentials in the file of `--nats-creds`, that the servers let them use JetStream, and the permissions of their user.',
   },
   KONOR_JOURNAL_UNSAFE: {
     status: 503,

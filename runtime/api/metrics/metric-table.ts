@@ -116,6 +116,14 @@ export const GAUGES = table({
   },
   konor_leader: { help: '1 when this central leads.', labels: [] },
   konor_links: { help: 'Authenticated agent links open.', labels: [] },
+  konor_log_storage_bytes: {
+    help: 'Bytes stored on NATS; server: this journal on each server; account: all of it, where it has a limit.',
+    labels: ['of'],
+  },
+  konor_log_storage_max_bytes: {
+    help: 'The limit of the account on NATS, and --nats-max-file-store; absent where none is known.',
+    labels: ['of'],
+  },
   konor_frozen: { help: '1 while `konor freeze` holds up all rollouts.', labels: [] },
   konor_locks_held: { help: 'Resource locks held by jobs.', labels: [] },
   konor_nodes: {

@@ -29,10 +29,7 @@ function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
     if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
     throw new KonorError(
       'KONOR_ENGINE_NO_SUCCESSOR',
-      'this central is the only one: its journal is in its data directory, where no other central can lead',
-      {
-        help: 'Several centrals share a journal on NATS: see `konor up --help`, and the guide "Several centrals".',
-      },
+      'this central is the only one: others can take the lead only where the journal is on NATS (konor up --journal)',
     )
   })
 }

@@ -8,7 +8,7 @@ export const TELL_EVERY_MS = 1_000
 export const FORGOTTEN_AFTER_MS = 3_000
 /** Addresses that are remembered, for tokens and for pages: those of centrals that are away, too. */
 const ADDRESSES_MAX = 8
-/** How long the others leave the lead to a named successor. Less than a silence: one that fails costs no more than a crash. */
+/** How long the others wait for a named successor. Less than a silence: one that fails costs what a crash does. */
 const SUCCESSOR_MS = 5_000
 
 /** What a central tells the others of itself. */

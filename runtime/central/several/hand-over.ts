@@ -119,8 +119,7 @@ function outcomeOf(from: string, to: string | undefined, leader: Standing | unde
   if (leader === undefined)
     throw new KonorError(
       'KONOR_ENGINE_TIMEOUT',
-      `${from} let go of the lead, and no central has taken it within ${ASKED_MS_MAX / 1_000} s`,
-      { help: '`konor centrals` and `/health/ready` of each central say what keeps them from leading.' },
+      `${from} let go of the lead, and no central has taken it within ${ASKED_MS_MAX / 1_000} s: see \`konor centrals\``,
     )
   const { name, epoch } = leader
   if (to === undefined ? name !== from : name === to) return { from, leader: name, epoch }

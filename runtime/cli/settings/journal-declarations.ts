@@ -47,6 +47,13 @@ export const JOURNAL_SETTINGS: readonly Setting[] = [
     help: 'Who signed the certificates of the servers of NATS, PEM; with it only TLS is spoken.',
   },
   {
+    name: 'nats-max-file-store',
+    section: 'up',
+    type: 'text',
+    value: 'size',
+    help: 'What each server of NATS may store, as in its max_file_store: 50GB. Servers do not tell it; central warns when the journal takes three quarters of it.',
+  },
+  {
     name: 'advertise-http',
     section: 'up',
     type: 'text',

@@ -7,6 +7,7 @@ import type { SharedCentralOptions } from '../../central/start-shared-central.ts
 import { prometheusAddressOf } from '../../checks/prometheus/prometheus-address.ts'
 import type { PresetName } from '../../gossip/core/presets.ts'
 import type { IdentityProvider } from '../../identity/identity-provider.ts'
+import { natsSizeBytes } from '../../journal/jetstream/log-storage.ts'
 import { isNatsUrl, natsAddressOf } from '../../journal/jetstream/nats-address.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Reloads } from '../../ports/reloads.ts'
@@ -119,7 +120,7 @@ async function identityProvider(
   return new OidcProvider(said, clock)
 }
 
-type SharedJournal = Pick<SharedCentralOptions, 'log' | 'clusterKeyFile' | 'advertiseHttp'>
+type SharedJournal = Pick<SharedCentralOptions, 'log' | 'serverBytesMax' | 'clusterKeyFile' | 'advertiseHttp'>
 
 /** Undefined for a journal of one central alone. */
 function sharedJournal(settings: Settings): SharedJournal | undefined {
@@ -139,12 +140,14 @@ function sharedJournal(settings: Settings): SharedJournal | undefined {
       '--keep-history: a journal on NATS keeps all of its history; leave it out, and watch the disks of the servers',
     )
   const advertiseHttp = settings.text('advertise-http')
+  const maxFileStore = settings.text('nats-max-file-store')
   return {
     log: natsAddressOf(url, {
       name: settings.text('journal-name'),
       credsFile: settings.text('nats-creds'),
       tlsCaFile: settings.text('nats-tls-ca'),
     }),
+    ...(maxFileStore === undefined ? {} : { serverBytesMax: natsSizeBytes(maxFileStore) }),
     clusterKeyFile,
     ...(advertiseHttp === undefined ? {} : { advertiseHttp: originOf(advertiseHttp) }),
   }

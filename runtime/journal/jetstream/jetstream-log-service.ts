@@ -15,10 +15,14 @@ import type {
   PutOutcome,
 } from '../stream/log-service.ts'
 import { unlessUnreachable, unreachable } from '../stream/service-error.ts'
+import { LastingSubscriptions } from './lasting-subscriptions.ts'
+import { type Fill, readFills } from './log-storage.ts'
 import type { LogStanding } from './log-watch.ts'
 import { standingOf } from './standing-of.ts'
 import type { LogNames } from './log-names.ts'
-import { publishFailure } from './publish-failure.ts'
+import { deniedIn, lackOf } from './nats-permissions.ts'
+import { PermissionWatch, type PermissionWatchOptions } from './permission-watch.ts'
+import { type PublishFailure, publishFailure } from './publish-failure.ts'
 import { readBatch } from './read-batch.ts'
 
 type DirectMsg = NonNullable<Awaited<ReturnType<DirectStreamAPI['getMessage']>>>
@@ -46,14 +50,22 @@ export class JetStreamLogService implements LogService {
   readonly #manager: JetStreamManager
   readonly #client: JetStreamClient
   readonly #names: LogNames
+  readonly #subscriptions: LastingSubscriptions
+  #untaken: 'full' | 'unanswered' | undefined
   #isClosing = false
 
   constructor({ connection, manager, names }: JetStreamParts) {
     this.#connection = connection
     this.#manager = manager
     this.#names = names
+    this.#subscriptions = new LastingSubscriptions(connection)
     this.#client = jetstream(connection, { timeout: PUBLISH_TIMEOUT_MS })
     this.payloadBytesMax = connection.info?.max_payload ?? 1024 * 1024
+  }
+
+  /** Why the servers did not take a write, when nothing was seen to be stored since. */
+  get untaken(): 'full' | 'unanswered' | undefined {
+    return this.#untaken
   }
 
   async publish({ messageId, expectedSeq, bytes }: LogDraft): Promise<PublishOutcome> {
@@ -62,9 +74,10 @@ export class JetStreamLogService implements LogService {
         msgID: messageId,
         expect: { lastSequence: expectedSeq },
       })
+      this.#untaken = undefined
       return { kind: 'stored', seq }
     } catch (thrown) {
-      return publishFailure(thrown)
+      return this.#failed(thrown)
     }
   }
 
@@ -80,10 +93,9 @@ export class JetStreamLogService implements LogService {
 
   consume(fromSeq: number, onMessage: (message: LogMessage) => void): () => void {
     let isStopped = false
-    const subscription = this.#connection.subscribe(this.#names.storedSubject, {
-      callback: (error, stored) => {
-        if (error === null && !isStopped) onMessage(repeated(stored))
-      },
+    const unsubscribe = this.#subscriptions.add(this.#names.storedSubject, stored => {
+      this.#untaken = undefined
+      if (!isStopped) onMessage(repeated(stored))
     })
     // What comes twice is dropped by who listens, and what is missed is noticed there, too.
     void this.#catchUp(fromSeq, message => {
@@ -92,7 +104,7 @@ export class JetStreamLogService implements LogService {
     })
     return () => {
       isStopped = true
-      subscription.unsubscribe()
+      unsubscribe()
     }
   }
 
@@ -102,7 +114,7 @@ export class JetStreamLogService implements LogService {
       const { seq } = await this.#client.publish(this.#subjectOf(key), bytes, { expect })
       return { kind: 'stored', revision: seq }
     } catch (thrown) {
-      const failure = publishFailure(thrown)
+      const failure = this.#failed(thrown)
       const isRevision = failure.kind === 'wrong-last' || failure.kind === 'in-flight'
       return isRevision ? { kind: 'wrong-revision' } : failure
     }
@@ -132,12 +144,7 @@ export class JetStreamLogService implements LogService {
   }
 
   listen(onWord: (word: Uint8Array) => void): () => void {
-    const subscription = this.#connection.subscribe(this.#names.wordSubject, {
-      callback: (error, { data }) => {
-        if (error === null) onWord(data)
-      },
-    })
-    return () => subscription.unsubscribe()
+    return this.#subscriptions.add(this.#names.wordSubject, ({ data }) => onWord(data))
   }
 
   /** What follows `PREFIX.` in the keys of all values that begin so. */
@@ -154,8 +161,19 @@ export class JetStreamLogService implements LogService {
       const { config, cluster } = await this.#manager.streams.info(this.#names.log)
       return standingOf(config.num_replicas, cluster)
     } catch {
-      return { hasQuorum: undefined, detail: 'the log has no leader among its servers: it takes nothing now' }
+      return { hasQuorum: undefined, detail: 'no server answers as the leader of the log' }
     }
+  }
+
+  /** As `readFills`. */
+  fills(serverBytesMax: number | undefined): Promise<readonly Fill[] | undefined> {
+    return readFills(this.#manager, this.#names, serverBytesMax)
+  }
+
+  /** The caller stops it. */
+  watchPermissions(options: Pick<PermissionWatchOptions, 'clock' | 'logger' | 'onLost'>): PermissionWatch {
+    const resubscribe = (): void => this.#subscriptions.renew()
+    return new PermissionWatch({ ...options, connection: this.#connection, names: this.#names, resubscribe })
   }
 
   /** Calls `onLost` when the connection ended for good though nobody closed it: no later try can succeed. */
@@ -182,6 +200,13 @@ export class JetStreamLogService implements LogService {
     }
   }
 
+  #failed(thrown: unknown): PublishFailure {
+    const failure = publishFailure(thrown)
+    if (failure.kind === 'full') this.#untaken = 'full'
+    else if (failure.kind === 'unknown') this.#untaken ??= 'unanswered'
+    return failure
+  }
+
   #subjectOf(key: string): string {
     return `${this.#names.valuesPrefix}.${key}`
   }
@@ -190,7 +215,9 @@ export class JetStreamLogService implements LogService {
     try {
       return (await asking) ?? undefined
     } catch (cause) {
-      throw unreachable('the log service does not answer', cause)
+      // Not `KONOR_JOURNAL_DENIED`, which would end a central: a permission may be given back while it runs.
+      const denied = deniedIn(cause, this.#names)
+      throw unreachable(denied === undefined ? 'the log service does not answer' : lackOf([denied]), cause)
     }
   }
 }

@@ -25,6 +25,7 @@ interface Standings {
 export class LogWatch {
   readonly #service: Standings
   readonly #clock: Clock
+  readonly #onChange: () => void
   #cancel: CancelTimer = () => {}
   #isStopped = false
   /** The looks in a row that found no quorum: when the first one began, and how many a leader answered. */
@@ -32,7 +33,9 @@ export class LogWatch {
   #isLost = false
   standing: LogStanding = { hasQuorum: true, detail: 'was opened' }
 
-  constructor(service: Standings, clock: Clock) {
+  /** @param onChange Called when `isLost` has changed. */
+  constructor(service: Standings, clock: Clock, onChange: () => void = () => {}) {
+    this.#onChange = onChange
     this.#service = service
     this.#clock = clock
     void this.#look()
@@ -51,8 +54,11 @@ export class LogWatch {
   async #look(): Promise<void> {
     const beganMs = this.#clock.monotonicMs()
     this.standing = await this.#service.standing()
+    if (this.#isStopped) return
+    const wasLost = this.#isLost
     this.#isLost = this.#judge(beganMs)
-    if (!this.#isStopped) this.#cancel = this.#clock.startTimer(LOOK_EVERY_MS, () => void this.#look())
+    if (this.#isLost !== wasLost) this.#onChange()
+    this.#cancel = this.#clock.startTimer(LOOK_EVERY_MS, () => void this.#look())
   }
 
   /** A look tells how things stood when it began: one that waits for a dead server ends seconds after an election. */

@@ -8,6 +8,7 @@ import { JetStreamLogService, PUBLISH_TIMEOUT_MS } from './jetstream-log-service
 import { logNames } from './log-names.ts'
 import { logStream, openStream, valueStream } from './log-streams.ts'
 import type { NatsAddress } from './nats-address.ts'
+import { deniedIn, permissionsMissing } from './nats-permissions.ts'
 import { tellRefusals } from './tell-refusals.ts'
 
 /** Earlier servers have lost acknowledged messages when the membership of their cluster changed. */
@@ -15,7 +16,8 @@ const OLDEST_SERVER = [2, 12, 3] as const
 
 /**
  * Connects to the servers of a log, makes its streams when they are not there, and looks whether they can be trusted:
- * throws `KONOR_JOURNAL_UNSAFE` when not, and `KONOR_JOURNAL_UNREACHABLE` when they cannot be asked now.
+ * throws `KONOR_JOURNAL_UNSAFE` when not, `…_DENIED` for a permission that it lacks, and `…_UNREACHABLE` when they
+ * cannot be asked now.
  */
 export async function openJetStream(
   address: NatsAddress,
@@ -23,11 +25,11 @@ export async function openJetStream(
   logger: Logger,
 ): Promise<JetStreamLogService> {
   const connection = await connectNats(address, clientName)
+  const names = logNames(address.name)
   void tellRefusals(connection, logger)
   try {
     checkServer(connection.info?.version ?? '', connection.info?.max_payload ?? 0)
     const manager = await jetstreamManager(connection, { timeout: PUBLISH_TIMEOUT_MS })
-    const names = logNames(address.name)
     const { config } = await openStream(manager, logStream(names))
     await openStream(manager, valueStream(names))
     if (config.num_replicas < 3)
@@ -43,6 +45,8 @@ export async function openJetStream(
   } catch (cause) {
     await connection.close()
     if (isKonorError(cause)) throw cause
+    const denied = deniedIn(cause, names)
+    if (denied !== undefined) throw permissionsMissing([denied], cause)
     const reason = cause instanceof Error ? cause.message : String(cause)
     throw unreachable(`the log service cannot be opened now: ${reason}`, cause)
   }

@@ -1,5 +1,6 @@
 import { JetStreamApiError } from '@nats-io/jetstream'
 import { errors } from '@nats-io/transport-node'
+import { violationIn } from './nats-permissions.ts'
 
 /** What a publication came to that was not acknowledged. */
 export type PublishFailure =
@@ -18,7 +19,8 @@ const STORE_FAILED = 10_077
 
 /** Sorts an error of the client. What is not known to have stored nothing is `unknown`. */
 export function publishFailure(thrown: unknown): PublishFailure {
-  if (isUnheard(thrown)) return { kind: 'nobody' }
+  // Refused answers are another matter: the message itself may be stored.
+  if (isUnheard(thrown) || violationIn(thrown)?.operation === 'publish') return { kind: 'nobody' }
   if (!(thrown instanceof JetStreamApiError)) return { kind: 'unknown' }
   const { code, message } = thrown
   if (code === WRONG_LAST) {

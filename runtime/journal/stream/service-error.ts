@@ -6,8 +6,13 @@ export function unreachable(what: string, cause?: unknown): KonorError {
   return new KonorError('KONOR_JOURNAL_UNREACHABLE', what, cause === undefined ? {} : { cause })
 }
 
+/** What helps when the storage of the log service is full. A reload is enough only for a limit that was set. */
+export const MAKE_ROOM =
+  'Make room, and start NATS again; to raise a `max_file_store` or a limit of the account, a reload is enough'
+
 export function full(): KonorError {
-  return new KonorError('KONOR_JOURNAL_FULL', 'the log service has no room for more; nothing was written')
+  const message = `the log service has no room for more; nothing was written. ${MAKE_ROOM}`
+  return new KonorError('KONOR_JOURNAL_FULL', message)
 }
 
 /** The answer, or undefined when the service could not be asked; every other failure is thrown on. */

@@ -1,0 +1,122 @@
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Condition } from '../../analytics/watch-conditions.ts'
+import type { Metrics } from '../../api/metrics/create-metrics.ts'
+import type { JetStreamLogService } from '../../journal/jetstream/jetstream-log-service.ts'
+import { LogWatch } from '../../journal/jetstream/log-watch.ts'
+import { lackOf, type Permission, permissionsMissing } from '../../journal/jetstream/nats-permissions.ts'
+import type { PermissionWatch } from '../../journal/jetstream/permission-watch.ts'
+import { full, MAKE_ROOM } from '../../journal/stream/service-error.ts'
+import type { Clock } from '../../ports/clock.ts'
+import { type Logger, silentLogger } from '../../ports/logger.ts'
+import type { HealthCheck } from '../reads/health-view.ts'
+import { StorageWatch } from './storage-watch.ts'
+
+/** A server whose disk is full tells its clients nothing: to them it looks like one that is away. */
+const MAYBE_FULL =
+  'If the servers run, look at their disks: one that was full takes nothing until it has room and NATS is started again'
+
+export interface LogHealthOptions {
+  readonly service: JetStreamLogService
+  /** What each server may store, if an admin said so. */
+  readonly serverBytesMax: number | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metrics: Metrics
+  /** This central has lost a permission without which it cannot lead. */
+  onDenied(): void
+}
+
+/** What one of several centrals knows of its servers of NATS: their quorum, its permissions, their storage. */
+export class LogHealth {
+  readonly #service: JetStreamLogService
+  readonly #quorum: LogWatch
+  readonly #permissions: PermissionWatch
+  readonly #storage: StorageWatch
+
+  constructor({ service, serverBytesMax, clock, logger, metrics, onDenied }: LogHealthOptions) {
+    this.#service = service
+    this.#quorum = new LogWatch(service, clock, () => {
+      const lost = this.#lost()
+      if (lost === undefined) logger.info({}, `the log takes writes again: ${this.#quorum.standing.detail}`)
+      else logger.error({ code: lost.code }, lost.message)
+    })
+    this.#permissions = service.watchPermissions({ clock, logger, onLost: onDenied })
+    this.#storage = new StorageWatch({ read: () => service.fills(serverBytesMax), clock, logger, metrics })
+  }
+
+  /** What the leader raises alerts for. */
+  get conditions(): readonly Condition[] {
+    return [this.#storage.condition]
+  }
+
+  /** Why this central must not lead: it could not write, or would not hear the others and depose them for ever. */
+  get unable(): string | undefined {
+    const missing = this.#vital()
+    return missing.length === 0 ? undefined : lackOf(missing)
+  }
+
+  /** Why this central can write nothing now, when that is known. */
+  refusal(): KonorError | undefined {
+    const missing = this.#vital()
+    return missing.length === 0 ? this.#lost() : permissionsMissing(missing)
+  }
+
+  /** @param isWriting False while the writes of this central fail. */
+  checks(isWriting: boolean): readonly HealthCheck[] {
+    const { missing } = this.#permissions
+    const { detail } = this.#quorum.standing
+    const { isLost } = this.#quorum
+    const isUnexplained = isLost && this.#lost()?.code === 'KONOR_JOURNAL_UNREACHABLE'
+    return [
+      { name: 'log', ok: !isLost, detail: isUnexplained ? `${detail}. ${MAYBE_FULL}` : detail },
+      {
+        name: 'permissions',
+        ok: this.unable === undefined,
+        detail: missing.length === 0 ? 'NATS has refused nothing' : lackOf(missing),
+      },
+      this.#storageCheck(isWriting && !isLost),
+    ]
+  }
+
+  stop(): void {
+    this.#quorum.stop()
+    this.#permissions.stop()
+    this.#storage.stop()
+  }
+
+  /** Storage that runs low leaves a central ready: a load balancer would else drop all of them while they work. */
+  #storageCheck(isWriting: boolean): HealthCheck {
+    const { detail } = this.#storage
+    const { untaken } = this.#service
+    if (isWriting || untaken === undefined) return { name: 'storage', ok: true, detail }
+    const said =
+      untaken === 'full'
+        ? `the storage of NATS is full: ${detail}. ${MAKE_ROOM}`
+        : `NATS does not answer writes; ${detail}. ${MAYBE_FULL}`
+    return { name: 'storage', ok: untaken !== 'full', detail: said }
+  }
+
+  #lost(): KonorError | undefined {
+    const { isLost, standing } = this.#quorum
+    if (!isLost) return undefined
+    // Servers that have reached `max_file_store` say so once, and then elect no leader.
+    if (this.#service.untaken === 'full') return full()
+    return new KonorError(
+      'KONOR_JOURNAL_UNREACHABLE',
+      `nothing can be written now: ${standing.detail}. ${MAYBE_FULL}`,
+    )
+  }
+
+  #vital(): readonly Permission[] {
+    return this.#permissions.missing.filter(({ isVital }) => isVital)
+  }
+}
+
+/** Throws `KONOR_JOURNAL_DENIED` with every vital permission that the servers refuse. */
+export async function demandPermissions(service: JetStreamLogService, clock: Clock): Promise<void> {
+  // The error names them all; a line of the log for each would only repeat it.
+  const watch = service.watchPermissions({ clock, logger: silentLogger, onLost() {} })
+  await watch.tryOut()
+  watch.stop()
+  if (watch.missing.length > 0) throw permissionsMissing(watch.missing)
+}

@@ -1,0 +1,86 @@
+import { errors } from '@nats-io/transport-node'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { LogNames } from './log-names.ts'
+
+/** An entry of a user's `permissions` in NATS. */
+export interface Permission {
+  readonly operation: 'publish' | 'subscribe'
+  /** May end in the wildcard `>`. */
+  readonly subject: string
+}
+
+/** A permission that a central uses. */
+export interface UsedPermission extends Permission {
+  /**
+   * A central neither starts nor leads without it. These are tried out beforehand, so trying one must change nothing.
+   * The others are missed when they are used.
+   */
+  readonly isVital: boolean
+}
+
+/** Causes of an error that are looked through for a refusal. */
+const CAUSES_MAX = 4
+
+/** Everything that a central publishes and subscribes to. The guide to several centrals lists the same. */
+export function permissionsOf(names: LogNames): readonly UsedPermission[] {
+  const { log, values, logSubject, valuesPrefix, storedSubject, wordSubject } = names
+  const each = (operation: Permission['operation'], isVital: boolean, subjects: readonly string[]) =>
+    subjects.map(subject => ({ operation, subject, isVital }))
+  return [
+    ...each('publish', true, [
+      logSubject,
+      `${valuesPrefix}.>`,
+      wordSubject,
+      `$JS.API.STREAM.INFO.${log}`,
+      `$JS.API.STREAM.MSG.GET.${values}`,
+      `$JS.API.DIRECT.GET.${log}`,
+      `$JS.API.DIRECT.GET.${log}.${logSubject}`,
+      `$JS.API.DIRECT.GET.${values}.>`,
+    ]),
+    ...each('publish', false, [
+      '$JS.API.INFO',
+      `$JS.API.STREAM.INFO.${values}`,
+      `$JS.API.DIRECT.GET.${values}`,
+      `$JS.API.STREAM.CREATE.${log}`,
+      `$JS.API.STREAM.CREATE.${values}`,
+      `$JS.API.STREAM.PURGE.${log}`,
+      `$JS.API.STREAM.PURGE.${values}`,
+    ]),
+    ...each('subscribe', true, [storedSubject, wordSubject, '_INBOX.>']),
+  ]
+}
+
+/** The permission whose lack an error of the client tells of; undefined for every other error. */
+export function deniedIn(thrown: unknown, names: LogNames): UsedPermission | undefined {
+  const violation = violationIn(thrown)
+  if (violation === undefined) return undefined
+  const operation = violation.operation === 'publish' ? 'publish' : 'subscribe'
+  const covers = ({ subject }: Permission): boolean =>
+    subject.endsWith('>') ? violation.subject.startsWith(subject.slice(0, -1)) : subject === violation.subject
+  const used = permissionsOf(names).find(one => one.operation === operation && covers(one))
+  return used ?? { operation, subject: violation.subject, isVital: false }
+}
+
+/** Whether a server refused a message or a subscription for want of a permission. */
+export function violationIn(
+  thrown: unknown,
+): InstanceType<typeof errors.PermissionViolationError> | undefined {
+  let error = thrown
+  for (let depth = 0; depth < CAUSES_MAX && error instanceof Error; depth++, error = error.cause)
+    if (error instanceof errors.PermissionViolationError) return error
+  return undefined
+}
+
+/** For logs, readiness and errors. */
+export function lackOf(permissions: readonly Permission[]): string {
+  const list = permissions.map(({ operation, subject }) => `${operation} to ${subject}`).join(', ')
+  return `the user of NATS lacks the permission to ${list}`
+}
+
+export function permissionsMissing(permissions: readonly Permission[], cause?: unknown): KonorError {
+  return new KonorError('KONOR_JOURNAL_DENIED', lackOf(permissions), {
+    help: 'Allow it in the `permissions` of that user. The guide "Several centrals" lists all subjects that a central needs.',
+    details: { missing: permissions.map(({ operation, subject }) => ({ operation, subject })) },
+    ...(cause === undefined ? {} : { cause }),
+  })
+}

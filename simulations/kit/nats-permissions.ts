@@ -1,0 +1,20 @@
+import { readFileSync } from 'node:fs'
+
+/** The `permissions { … }` that the guide to several centrals gives, word for word. */
+export function permissionsOfGuide(): string {
+  const guide = readFileSync('docs/guides/several-centrals.md', 'utf8')
+  const [block] = /^permissions \{.*?^\}/ms.exec(guide) ?? []
+  if (block === undefined) throw new Error('the guide lists no permissions')
+  return block
+}
+
+/** Settings by which a server takes every client for one user with these permissions. */
+export function onlyUser(permissions: string): string {
+  return `authorization { users: [{ user: central, password: unused, ${permissions} }] }\nno_auth_user: central`
+}
+
+/** The same settings without one permission. */
+export function withoutPermission(settings: string, operation: string, subject: string): string {
+  const at = settings.indexOf(`"${subject}"`, settings.indexOf(`${operation}:`))
+  return `${settings.slice(0, at)}"something.else"${settings.slice(at + subject.length + 2)}`
+}
