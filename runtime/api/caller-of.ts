@@ -66,7 +66,7 @@ function idempotencyKeyOf(request: FastifyRequest): string | undefined {
   throw new KonorError('KONOR_API_INVALID_REQUEST', expected, { errors: [{ message: expected }] })
 }
 
-/** A header holds ASCII alone, so the rest comes percent-encoded. A `%` that encodes nothing, as in `50% more`, stays. */
+/** What is not ASCII comes percent-encoded. A `%` that encodes nothing, as in `50% more`, stays. */
 function messageOf({ headers }: FastifyRequest): Pick<Caller, 'message'> {
   const message = unescape(String(headers['konor-message'] ?? '')).trim()
   if (message === '') return {}

@@ -67,8 +67,10 @@ test('no line is lost: each is written, or is in exactly one count', t => {
         pass(thenMs)
       }
       logger.tellAll()
-      return total() === steps.reduce((sum, { times }) => sum + times, 0)
+      t.is(
+        total(),
+        steps.reduce((sum, { times }) => sum + times, 0),
+      )
     }),
   )
-  t.pass()
 })

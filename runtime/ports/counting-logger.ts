@@ -146,8 +146,8 @@ class Repeats {
 }
 
 /**
- * What a line is about: its texts and its error. A trouble is the same one whatever it measured, and from whichever port
- * a machine came. In good news numbers count too, durations aside: another revision is other news.
+ * What a line is about: its texts and its error. A trouble is the same one whatever it measured, and from whichever
+ * port a machine came. In good news numbers count too, durations aside: another revision is other news.
  */
 function subjectOf(level: Level, fields: Fields): string {
   const parts = Object.entries(fields).map(([name, value]) => {
