@@ -80,8 +80,8 @@ export interface RunningAgent {
   /** The node's name. */
   readonly node: string
   readonly socketPath: string
-  /** What local processes see, for embedding. */
-  readonly groups: GroupService
+  /** What local processes see, for embedding; and how each group stands, for metrics. */
+  readonly groups: GroupService & Pick<GroupHost, 'groups' | 'report' | 'programs'>
   readonly link: CentralLinkStatus
   /** Where other members reach this node's gossip, `IP:PORT`; undefined while it takes no part. */
   readonly gossipAddress: string | undefined

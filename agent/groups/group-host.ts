@@ -2,7 +2,7 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { type CommandOrder, compareOrder } from '../../actors/vocabulary/command-order.ts'
 import type { Desire } from '../../actors/vocabulary/desire.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupReport } from '../../actors/vocabulary/report.ts'
+import type { GroupReport, ProgramReport } from '../../actors/vocabulary/report.ts'
 import type { Clock } from '../../runtime/ports/clock.ts'
 import type { Faults } from '../../runtime/ports/fault-points.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
@@ -24,6 +24,7 @@ import type {
 import { REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
 import { readProof, verifyProof } from './read-proof.ts'
 import { countProcesses, reportOfGroup } from './report-of-group.ts'
+import { listPrograms } from './programs.ts'
 import { PatientWrites } from './patient-writes.ts'
 import { withRecord } from '../store/with-record.ts'
 import { digestOfActivation, servedState } from './served-state.ts'
@@ -170,6 +171,12 @@ export class GroupHost implements GroupService {
   report(group: string): GroupReport | undefined {
     const cell = this.#cells.get(group)
     return cell?.state.record.member === true ? reportOfGroup(cell.state) : undefined
+  }
+
+  /** All of them, where a report holds only so many. */
+  programs(group: string): readonly ProgramReport[] {
+    const cell = this.#cells.get(group)
+    return cell === undefined ? [] : listPrograms(cell.state.programs)
   }
 
   traceparent(group: string): string | undefined {
@@ -334,14 +341,8 @@ export class GroupHost implements GroupService {
     if (!written) return
     const { active, fallback, group } = record
     const { traceparent } = cell
-    const fields = {
-      group,
-      cause,
-      revision: active?.revision,
-      activation: active?.activation,
-      fallback,
-      traceparent,
-    }
+    const { revision, activation } = active ?? {}
+    const fields = { group, cause, revision, activation, fallback, traceparent }
     // Bookkeeping changes nothing that a process sees.
     const level = ['reserve', 'proved', 'programs'].includes(cause) ? 'debug' : 'info'
     logger[level](fields, 'the state of a group changed')

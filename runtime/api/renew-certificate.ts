@@ -14,6 +14,8 @@ export interface TlsFiles extends TlsPair {
   reread?(): TlsPair
   /** A reload takes it up at once, and not only within a minute. */
   readonly reloads?: Reloads
+  /** Told of each renewed pair that is served from then on. */
+  onTaken?(pair: TlsPair): void
 }
 
 interface Ports {
@@ -39,6 +41,7 @@ export function renewCertificate(server: Server, files: TlsFiles, { clock, logge
     // Throws where the server would take them, and then refuse everybody.
     createSecureContext({ cert, key })
     server.setSecureContext({ cert, key })
+    files.onTaken?.({ cert, key })
     used = found
     warned = ''
     return true

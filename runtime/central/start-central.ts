@@ -26,7 +26,7 @@ import { createTcpTransport } from '../links/tcp-link.ts'
 import type { Rehearser } from '../rehearsals/rehearser.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Faults } from '../ports/fault-points.ts'
-import type { Logger } from '../ports/logger.ts'
+import { type Logger, silentLogger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
 import type { Reloads } from '../ports/reloads.ts'
 import { derivedSecret } from '../sealing/key-ring.ts'
@@ -37,6 +37,7 @@ import { feedMetrics } from './feed-metrics.ts'
 import { startUpkeep } from './journal-upkeep.ts'
 import { leadWithRoom, type RoomOptions } from './lead-with-room.ts'
 import { warnOfLost } from './warn-of-lost.ts'
+import { watchOperations } from './watch-operations.ts'
 import { WriteWatch } from './write-watch.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { feedGossipMetrics } from './feed-gossip-metrics.ts'
@@ -65,6 +66,8 @@ export interface CentralOptions {
   readonly valueKeysFile?: string
   /** As `UpkeepOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number
+  /** As `OperationsOptions.backupAgeMsMax`. */
+  readonly backupAgeMsMax?: number
   /** What tokens tell agents to connect to; a wildcard bind needs it. */
   readonly advertise?: string
   /** Lets agents find this central through hyperswarm, too. */
@@ -135,6 +138,7 @@ async function open(
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
   const reading = readsOnFullDisk(options, sessions)
   const secrets = await ownSecrets(options, keys, isNew)
+  const { conditions, tls } = watchOperations(options, metrics, 'in-data-directory')
   const { control, leader, links, linkAddress, gossip } = await leadWithRoom(
     {
       journal,
@@ -152,6 +156,7 @@ async function open(
       faults,
       ...(options.prometheus === undefined ? {} : { askPrometheus: askOverHttp(options.prometheus, clock) }),
       gossip: gossipDoor(options, addresses),
+      conditions,
       analytics: await centralAnalytics(options, keys, metrics, closers),
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
       onAppended: appended => writes.appended(appended),
@@ -181,7 +186,7 @@ async function open(
     options: apiOptionsOf(options),
   })
   closers.push(() => api.close())
-  const httpUrl = await api.listen(reading.address ?? options.http, options.tls)
+  const httpUrl = await api.listen(reading.address ?? options.http, tls)
   closers.push(await openSwarm(options, keys.keyPair.publicKey, links.address))
   closers.push(await followAdminKey(options, { control, leader, secret: keys.tokenSecret }))
   void warnOfLost(leader, leader.seals, logger)
@@ -245,6 +250,7 @@ function readsOnFullDisk(options: CentralOptions, sessions: Sessions): RoomOptio
     hasRoom: () => hasRoom(journalPaths(dataDir).directory, WAL_PREALLOCATED_BYTES),
     async serveReads(control) {
       const metrics = createMetrics(version)
+      const { tls } = watchOperations({ ...options, logger: silentLogger }, metrics, 'in-data-directory')
       const api = await createApi({
         control,
         logger,
@@ -256,7 +262,7 @@ function readsOnFullDisk(options: CentralOptions, sessions: Sessions): RoomOptio
         sessions,
         options: apiOptionsOf(options),
       })
-      reading.address = new URL(await api.listen(options.http, options.tls)).host
+      reading.address = new URL(await api.listen(options.http, tls)).host
       return () => api.close()
     },
   }

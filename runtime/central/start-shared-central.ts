@@ -46,6 +46,7 @@ import { SharedSignOuts } from './several/shared-sign-outs.ts'
 import { SwitchingControl } from './several/switching-control.ts'
 import { apiOptionsOf, type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
 import { warnOfLost } from './warn-of-lost.ts'
+import { type OperationsWatch, watchOperations } from './watch-operations.ts'
 import { WriteWatch } from './write-watch.ts'
 
 /** A new cluster is born by the first claim, after a silence: until then no key opens the doors. */
@@ -110,6 +111,7 @@ class SharedCentral {
   readonly #options: SharedCentralOptions
   readonly #parts: Parts
   readonly #metrics: Metrics
+  readonly #operations: OperationsWatch
   readonly #writes: WriteWatch
   readonly #log: LogHealth
   readonly #switching: SwitchingControl
@@ -141,6 +143,7 @@ class SharedCentral {
           .catch((err: unknown) => logger.warn({ err }, 'the lead was not let go in good order')),
     })
     this.#writes = new WriteWatch(clock, this.#metrics, () => this.#log.refusal() !== undefined)
+    this.#operations = watchOperations(options, this.#metrics, 'on-log-service')
     this.#board = new CentralsBoard({
       service,
       secret: keys.tokenSecret,
@@ -174,7 +177,7 @@ class SharedCentral {
     closers.push(() => held.close())
     const api = await this.#openApi()
     closers.push(() => api.close())
-    const httpUrl = await api.listen(this.#options.http, this.#options.tls)
+    const httpUrl = await api.listen(this.#options.http, this.#operations.tls)
     this.#url = this.#options.advertiseHttp ?? reachableUrl(httpUrl, this.#options.http, advertise)
     const name = new URL(this.#url).host
     const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, name)
@@ -269,7 +272,7 @@ class SharedCentral {
       ...(prometheus === undefined ? {} : { askPrometheus: askOverHttp(prometheus, clock) }),
       gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
       analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
-      conditions: this.#log.conditions,
+      conditions: [...this.#log.conditions, ...this.#operations.conditions],
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
       leaderForPeople: leader => this.#forPeople(leader),

@@ -9,13 +9,20 @@ export interface SelfSigned {
   readonly key: Buffer
 }
 
-/** A certificate that nobody vouches for, good for a day; a second one of the same name replaces the first. */
-export function selfSigned(openssl: string, directory: string, name = 'localhost'): SelfSigned {
+/** A certificate that nobody vouches for, good for `days`; a second one of the same name replaces the first. */
+export function selfSigned(openssl: string, directory: string, name = 'localhost', days = 1): SelfSigned {
   const certFile = join(directory, `${name}.cert.pem`)
   const keyFile = join(directory, `${name}.key.pem`)
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
   const files = ['-keyout', keyFile, '-out', certFile]
-  const said = ['-days', '1', '-subj', `/CN=${name}`, '-addext', `subjectAltName=DNS:${name},IP:127.0.0.1`]
+  const said = [
+    '-days',
+    String(days),
+    '-subj',
+    `/CN=${name}`,
+    '-addext',
+    `subjectAltName=DNS:${name},IP:127.0.0.1`,
+  ]
   execFileSync(openssl, ['req', '-x509', ...curve, ...files, ...said], { stdio: 'ignore' })
   return { certFile, keyFile, cert: readFileSync(certFile), key: readFileSync(keyFile) }
 }

@@ -37,7 +37,38 @@ tests:
       - eval_time: 3m
         alertname: KonorNobodyLeads
         exp_alerts: [{ exp_annotations: { summary: 'No central leads. Processes go on with what they have, and nothing is rolled out.' } }]
+  - interval: 1m
+    input_series:
+      - { series: 'konor_backup_known{instance="a"}', values: '1x70' }
+      - { series: 'konor_backup_known{instance="b"}', values: '0x70' }
+      - { series: 'konor_backup_age_seconds{instance="a"}', values: '777600x10 0x10' }
+      - { series: 'konor_certificate_remaining_seconds{instance="a"}', values: '864000x10' }
+      - { series: 'konor_certificate_age_seconds{instance="a"}', values: '6912000x10' }
+      - { series: 'konor_certificate_remaining_seconds{instance="b"}', values: '432000x10' }
+      - { series: 'konor_certificate_age_seconds{instance="b"}', values: '86400x10' }
+      - { series: 'konor_disk_free_bytes{instance="a"}', values: '1073741824x10' }
+      - { series: 'konor_disk_size_bytes{instance="a"}', values: '1e11x10' }
+      - { series: 'konor_disk_free_bytes{instance="b"}', values: '1073741824x10' }
+      - { series: 'konor_disk_size_bytes{instance="b"}', values: '2e9x10' }
+      - { series: 'konor_agent_disk_free_bytes{instance="n1"}', values: '1048576x10' }
+      - { series: 'konor_agent_disk_size_bytes{instance="n1"}', values: '2e9x10' }
+      - { series: 'konor_agent_group_stale_seconds{instance="n1",group="web"}', values: '0+60x15 0x5' }
+    alert_rule_test:
+${fires('8m', 'KonorBackupOld', 'instance: a', 'The last backup of a is 9d 0h 0m 0s old.')}
+      - { eval_time: 15m, alertname: KonorBackupOld }
+${fires('65m', 'KonorBackupNotKnown', 'instance: b', 'b knows of no backup. `konor backup FILE` makes one.')}
+${fires('8m', 'KonorCertificateExpires', 'instance: a', 'The certificate that a serves expires soon, or has expired.')}
+${fires('8m', 'KonorDiskLow', 'instance: a', 'a has 1GiB free for its data.')}
+${fires('8m', 'KonorAgentDiskLow', 'instance: n1', 'n1 has 1MiB free for its data.')}
+${fires('12m', 'KonorAgentStale', 'instance: n1, group: web', 'n1 may serve old values of web. Its log says why.')}
+      - { eval_time: 18m, alertname: KonorAgentStale }
 `
+
+/** At that time the alert fires once, and for nothing else. */
+function fires(at: string, name: string, labels: string, summary: string): string {
+  const alert = `{ exp_labels: { ${labels} }, exp_annotations: { summary: '${summary}' } }`
+  return `      - { eval_time: ${at}, alertname: ${name}, exp_alerts: [${alert}] }`
+}
 
 testWithPromtool('the alerts of the guide fire for what is wrong, and end with it', (t, promtool) => {
   const story = join(tempDir(t), 'story.yaml')

@@ -80,7 +80,19 @@ export const COUNTERS = table({
 
 export const GAUGES = table({
   konor_anomalies: { help: 'Anomalies that are raised now, by kind.', labels: ['kind'] },
+  konor_backup_age_seconds: {
+    help: 'Since the last `konor backup` of the data directory began; no series while none is known.',
+    labels: ['of'],
+  },
+  konor_backup_known: { help: '1 when this central knows of a backup, 0 when it knows of none.', labels: [] },
   konor_build_info: { help: 'Always 1; the label has the version.', labels: ['version'] },
+  konor_certificate_age_seconds: {
+    help: 'Since the certificate that is served became valid; no series without TLS.',
+    labels: ['of'],
+  },
+  konor_certificate_remaining_seconds: { help: 'Until it expires; negative when it has.', labels: ['of'] },
+  konor_disk_free_bytes: { help: 'Free on the disk of the data directory.', labels: ['of'] },
+  konor_disk_size_bytes: { help: 'Size of that disk.', labels: ['of'] },
   konor_event_loop_lag_seconds: {
     help: 'Delay of the event loop since the scrape before, 99th percentile.',
     labels: [],

@@ -1,3 +1,4 @@
+import { AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../../api/metrics/metric-table.ts'
 
 interface Declared {
@@ -21,7 +22,11 @@ scrape_configs:
 
 ${section('Counters', COUNTERS)}
 ${section('Gauges', GAUGES)}
-${section('Histograms', HISTOGRAMS)}`
+${section('Histograms', HISTOGRAMS)}
+${section('Gauges of an agent', AGENT_GAUGES)}
+An agent serves them only with \`--metrics HOST:PORT\`, at \`GET /metrics\` and without a key. They name groups and programs and hold no
+value. What the agent does not know has no series.
+`
 }
 
 function section(title: string, table: Readonly<Record<string, Declared>>): string {

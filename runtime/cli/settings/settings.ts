@@ -222,6 +222,13 @@ export const SETTINGS: readonly Setting[] = [
     help: 'How long it is kept in hours.',
   },
   {
+    name: 'alert-backup-age',
+    section: 'up',
+    type: 'duration',
+    value: 'duration',
+    help: 'How old the last backup may be before it is an alert: 8d, unless given. There is no alert while no backup is known.',
+  },
+  {
     name: 'alert-webhook',
     section: 'up',
     type: 'list',
@@ -327,6 +334,13 @@ export const SETTINGS: readonly Setting[] = [
     type: 'text',
     value: 'ip:port',
     help: 'Where gossip is bound, UDP and TCP: the address that leads to central and port 7602, or a free one, unless given.',
+  },
+  {
+    name: 'metrics',
+    section: 'agent',
+    type: 'text',
+    value: 'host:port',
+    help: 'Where Prometheus can ask for /metrics, without a key: names of groups and programs, never values. Off unless given.',
   },
   {
     name: 'apps',

@@ -1,10 +1,13 @@
 import process from 'node:process'
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { RunningAgent } from '../../../agent/agent.ts'
 import { readCloudMetadata } from '../../ports/node/cloud-metadata.ts'
 import { platformFacts } from '../../ports/node/platform-facts.ts'
+import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Reloads } from '../../ports/reloads.ts'
+import type { Printable } from '../output/print.ts'
 import { programPorts } from '../program-ports.ts'
 import { programVersion } from '../program-version.ts'
 import { runUntilSignalled } from '../run-until-signalled.ts'
@@ -39,6 +42,7 @@ export function declareAgent(program: Command): void {
       const { nodeAgentHost } = await import('../../../agent/agent-host.ts')
       const { unixSocketListener } = await import('../../../agent/socket/unix-socket.ts')
       const listen = unixSocketListener(socketAccess(settings))
+      const metrics = await servedMetrics(settings, options.dataDir, ports)
       const { transport, leave } = await wayToCentral(settings, ports.logger)
       const platform = await cloudFacts(settings, ports)
       const kept = await keptApps(settings, socketPath, ports.logger, reloads)
@@ -56,11 +60,8 @@ export function declareAgent(program: Command): void {
         })
       const agent = await withTokensOf(settings.list('token-file'), line => session.io.note(line), start)
       kept?.apps.start()
-      await session.print({
-        data: { node: agent.node, socketPath: agent.socketPath, pid: process.pid },
-        names: [`node/${agent.node}`],
-        text: () => `node     ${agent.node}\nsocket   ${agent.socketPath}\n`,
-      })
+      metrics?.tellOf(agent)
+      await session.print(startedAs(agent, metrics?.url))
       const at = [undefined, 'fallback'].includes(settings.origin('socket'))
         ? ''
         : ` --socket ${agent.socketPath}`
@@ -88,6 +89,15 @@ export function declareAgent(program: Command): void {
   })
 }
 
+function startedAs({ node, socketPath }: RunningAgent, metricsUrl: string | undefined): Printable {
+  const metricsLine = metricsUrl === undefined ? '' : `metrics  ${metricsUrl}\n`
+  return {
+    data: { node, socketPath, pid: process.pid, ...(metricsUrl === undefined ? {} : { metricsUrl }) },
+    names: [`node/${node}`],
+    text: () => `node     ${node}\nsocket   ${socketPath}\n${metricsLine}`,
+  }
+}
+
 function agentOptions(settings: Settings) {
   const name = settings.text('name')
   const sealKeyFile = settings.text('seal-key-file')
@@ -102,6 +112,14 @@ function agentOptions(settings: Settings) {
     ...(sealKeyFile === undefined ? {} : { sealKeyFile }),
     ...(gossip === undefined ? {} : { gossip }),
   }
+}
+
+/** The server and the client of Prometheus are loaded only where metrics are asked for. */
+async function servedMetrics(settings: Settings, dataDir: string, ports: { clock: Clock; logger: Logger }) {
+  const address = settings.text('metrics')
+  if (address === undefined) return undefined
+  const { serveMetrics } = await import('../../../agent/metrics/serve-metrics.ts')
+  return serveMetrics({ ...ports, address, dataDir, version: programVersion() })
 }
 
 async function keptApps(settings: Settings, socket: string, logger: Logger, reloads: Reloads) {

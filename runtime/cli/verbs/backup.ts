@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { noteBackup } from '../../central/last-backup.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { nodeRandom } from '../../ports/node/node-random.ts'
 import { keysOfBackup, keysToBackUp, restoreKeys } from '../key-files.ts'
@@ -25,12 +26,21 @@ export function declareBackup(program: Command): void {
       const { backupDataDirectory } = await import('../../journal/backup.ts')
       const dataDir = dataDirOf(options)
       const keys = keysToBackUp(dataDir, keysOfBackup(file))
+      const beganMs = nodeClock.wallMs()
       await printReport(session, await backupDataDirectory(dataDir, file))
       session.io.note(`of the central in ${dataDir}`)
       if (keys.write() > 0)
         session.io.note(
           `its keys are in ${keysOfBackup(file)}: whoever has them is this central; sealed values need values.keys, too`,
         )
+      try {
+        noteBackup(dataDir, beganMs)
+      } catch (cause) {
+        const { code } = cause as NodeJS.ErrnoException
+        session.io.note(
+          `the backup is good, but central will not know of it: cannot write to ${dataDir} (${code})`,
+        )
+      }
     })
   teach(backup, {
     examples: [['konor backup monday.backup --data DIR', 'before an upgrade']],

@@ -163,6 +163,7 @@ function centralOptions(settings: Settings, reloads: Reloads) {
   const advertise = settings.text('advertise')
   const rateLimitPerSecond = settings.count('rate-limit')
   const keepHistoryMs = settings.durationMs('keep-history')
+  const backupAgeMsMax = settings.durationMs('alert-backup-age')
   const prometheus = settings.text('prometheus')
   const label = settings.text('label')
   const tls = tlsSettings(settings, reloads)
@@ -181,6 +182,7 @@ function centralOptions(settings: Settings, reloads: Reloads) {
     ...(valueKeysFile === undefined ? {} : { valueKeysFile }),
     ...(label === undefined ? {} : { environment: environmentOf(label) }),
     ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
+    ...(backupAgeMsMax === undefined ? {} : { backupAgeMsMax }),
     ...(prometheus === undefined ? {} : { prometheus: prometheusAddressOf(prometheus) }),
     ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
     ...(advertise === undefined ? {} : { advertise: addressOf(settings, 'advertise') }),

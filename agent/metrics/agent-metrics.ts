@@ -1,0 +1,115 @@
+import { Gauge, Registry } from 'prom-client'
+import type { ProgramState } from '../../actors/vocabulary/report.ts'
+import type { DiskSpace } from '../../runtime/ports/node/disk-space.ts'
+import type { RunningAgent } from '../agent.ts'
+
+/** The one declaration of an agent's metrics: they and `docs/reference/metrics.md` are made from it. */
+export const AGENT_GAUGES = {
+  konor_agent_info: { help: 'Always 1; the labels say which agent this is.', labels: ['node', 'version'] },
+  konor_agent_link_up: { help: '1 while the agent has a link that central has welcomed.', labels: [] },
+  konor_agent_group_served: {
+    help: '1 when the node has something to serve for a group.',
+    labels: ['group'],
+  },
+  konor_agent_group_revision: { help: 'The revision that programs are served.', labels: ['group'] },
+  konor_agent_group_wanted_revision: {
+    help: 'The newest revision that the node was told to run, and how far it has come here.',
+    labels: ['group', 'phase'],
+  },
+  konor_agent_group_stale: {
+    help: '1 while central is away, or the node serves something else than the group has committed.',
+    labels: ['group'],
+  },
+  konor_agent_group_stale_seconds: {
+    help: 'For how long it has been stale; 0 while it is not.',
+    labels: ['group'],
+  },
+  konor_agent_group_fallback: {
+    help: '1 while the node has gone back to an older revision by itself.',
+    labels: ['group'],
+  },
+  konor_agent_programs: {
+    help: 'Instances of programs, by state: running, gone, refused or stale.',
+    labels: ['group', 'program', 'state'],
+  },
+  konor_agent_program_revision: {
+    help: 'The lowest revision that an instance of a program, which is not gone, has said that it runs with.',
+    labels: ['group', 'program'],
+  },
+  konor_agent_disk_free_bytes: { help: 'Free on the disk of the data directory.', labels: [] },
+  konor_agent_disk_size_bytes: { help: 'Size of that disk.', labels: [] },
+  konor_agent_resident_memory_bytes: { help: 'Resident memory.', labels: [] },
+  konor_agent_start_time_seconds: { help: 'Start of the process, in seconds since 1970.', labels: [] },
+} as const
+
+type Name = keyof typeof AGENT_GAUGES
+type Labels<Of extends Name> = Record<(typeof AGENT_GAUGES)[Of]['labels'][number], string>
+/** Sets a level; one that is not known has no series. */
+type SetLevel = <Of extends Name>(name: Of, labels: Labels<Of>, value: number | boolean | undefined) => void
+
+/** What the host knows at the moment of a scrape. */
+export interface Machine {
+  readonly version: string
+  readonly wallMs: number
+  readonly startedAtMs: number
+  readonly residentBytes: number
+  readonly disk: DiskSpace | undefined
+}
+
+const PROGRAM_STATES: readonly ProgramState[] = ['running', 'gone', 'refused', 'stale']
+
+/** An agent as it is now, in the Prometheus text format. Nothing is kept between two scrapes. */
+export function agentMetrics(agent: RunningAgent, machine: Machine): Promise<string> {
+  const registry = new Registry()
+  const gauges = new Map<Name, Gauge>()
+  const set: SetLevel = (name, labels, value) => {
+    if (value === undefined) return
+    const { help, labels: labelNames } = AGENT_GAUGES[name]
+    const gauge = gauges.get(name) ?? new Gauge<string>({ name, help, labelNames, registers: [registry] })
+    gauges.set(name, gauge)
+    gauge.set(labels, Number(value))
+  }
+  set('konor_agent_info', { node: agent.node, version: machine.version }, 1)
+  set('konor_agent_link_up', {}, agent.link === 'up')
+  for (const group of agent.groups.groups()) {
+    setGroup(set, agent, group, machine.wallMs)
+    setPrograms(set, agent, group)
+  }
+  set('konor_agent_disk_free_bytes', {}, machine.disk?.freeBytes)
+  set('konor_agent_disk_size_bytes', {}, machine.disk?.sizeBytes)
+  set('konor_agent_resident_memory_bytes', {}, machine.residentBytes)
+  set('konor_agent_start_time_seconds', {}, Math.round(machine.startedAtMs / 1_000))
+  return registry.metrics()
+}
+
+function setGroup(set: SetLevel, { groups }: RunningAgent, group: string, wallMs: number): void {
+  const served = groups.state(group)
+  const { progress = null, fallback = null } = groups.report(group) ?? {}
+  set('konor_agent_group_served', { group }, served !== undefined)
+  set('konor_agent_group_fallback', { group }, fallback !== null)
+  if (progress !== null)
+    set('konor_agent_group_wanted_revision', { group, phase: progress.phase }, progress.revision)
+  if (served === undefined) return
+  const { revision, stale, sinceMs } = served
+  const staleSeconds = sinceMs === undefined ? undefined : Math.max(0, wallMs - sinceMs) / 1_000
+  set('konor_agent_group_revision', { group }, revision)
+  set('konor_agent_group_stale', { group }, stale)
+  set('konor_agent_group_stale_seconds', { group }, stale ? staleSeconds : 0)
+}
+
+function setPrograms(set: SetLevel, { groups }: RunningAgent, group: string): void {
+  const all = groups.programs(group)
+  for (const program of new Set(all.map(({ process }) => process))) {
+    const instances = all.filter(({ process }) => process === program)
+    for (const state of PROGRAM_STATES)
+      set(
+        'konor_agent_programs',
+        { group, program, state },
+        instances.filter(one => one.state === state).length,
+      )
+    const said = instances.flatMap(({ state, revision }) =>
+      state === 'gone' || revision === null ? [] : [revision],
+    )
+    if (said.length > 0) set('konor_agent_program_revision', { group, program }, Math.min(...said))
+  }
+}

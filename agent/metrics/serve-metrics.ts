@@ -1,0 +1,96 @@
+import { once } from 'node:events'
+import { createServer, type IncomingMessage } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import process from 'node:process'
+import { Registry } from 'prom-client'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { formatLinkAddress, type LinkAddress, parseLinkAddress } from '../../runtime/links/link-address.ts'
+import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Logger } from '../../runtime/ports/logger.ts'
+import { diskSpace } from '../../runtime/ports/node/disk-space.ts'
+import type { RunningAgent } from '../agent.ts'
+import { agentMetrics } from './agent-metrics.ts'
+
+/** The port is open to anybody who reaches it, and must not use up the files that programs need for the socket. */
+export const CONNECTIONS_MAX = 32
+/** A connection that says nothing for so long is closed. */
+export const SILENCE_MS_MAX = 10_000
+
+export interface MetricsOptions {
+  /** `HOST:PORT`; port 0 takes a free one. */
+  readonly address: string
+  readonly dataDir: string
+  readonly version: string
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface MetricsServer {
+  readonly url: string
+  /** Until then a scrape is answered with 503. */
+  tellOf(agent: RunningAgent): void
+}
+
+/**
+ * Serves `GET /metrics` for as long as the process lives, and does not keep it alive. It is opened before the agent
+ * starts, so that a wrong address uses up no token. Throws `KONOR_CLI_USAGE`, `KONOR_API_LISTEN_FAILED`.
+ */
+export async function serveMetrics(options: MetricsOptions): Promise<MetricsServer> {
+  const { address, logger } = options
+  let agent: RunningAgent | undefined
+  const server = createServer((request, response) => {
+    const send = (status: number, text: string): void => {
+      const type = status === 200 ? Registry.PROMETHEUS_CONTENT_TYPE : 'text/plain'
+      response.writeHead(status, { 'content-type': type, connection: 'close' }).end(text)
+    }
+    answer(request, agent, options).then(
+      ([status, text]) => send(status, text),
+      (err: unknown) => {
+        logger.error({ err }, 'the metrics could not be told')
+        send(500, 'the log of the agent says why\n')
+      },
+    )
+  })
+  server.maxConnections = CONNECTIONS_MAX
+  server.setTimeout(SILENCE_MS_MAX).unref()
+  server.listen(addressIn(address))
+  await once(server, 'listening').catch((cause: NodeJS.ErrnoException) => {
+    throw new KonorError('KONOR_API_LISTEN_FAILED', `cannot serve metrics on ${address}: ${cause.code}`, {
+      cause,
+      help: 'Give --metrics an address of this machine, with a port that no other program holds.',
+    })
+  })
+  server.on('error', err => logger.warn({ err }, 'a connection for metrics was not accepted'))
+  const { address: host, port } = server.address() as AddressInfo
+  return {
+    url: `http://${formatLinkAddress({ host, port })}/metrics`,
+    tellOf: running => void (agent = running),
+  }
+}
+
+async function answer(
+  { method, url = '' }: IncomingMessage,
+  agent: RunningAgent | undefined,
+  { dataDir, version, clock }: MetricsOptions,
+): Promise<readonly [status: number, text: string]> {
+  if (url.split('?', 1)[0] !== '/metrics' || (method !== 'GET' && method !== 'HEAD'))
+    return [404, 'there is only GET /metrics\n']
+  if (agent === undefined) return [503, 'the agent is starting\n']
+  const machine = {
+    version,
+    wallMs: clock.wallMs(),
+    startedAtMs: performance.timeOrigin,
+    residentBytes: process.memoryUsage.rss(),
+    disk: diskSpace(dataDir),
+  }
+  return [200, await agentMetrics(agent, machine)]
+}
+
+function addressIn(text: string): LinkAddress {
+  try {
+    return parseLinkAddress(text)
+  } catch (cause) {
+    const expected = '--metrics: expected HOST:PORT, such as 127.0.0.1:7603'
+    throw new KonorError('KONOR_CLI_USAGE', `${expected}, got ${JSON.stringify(text)}`, { cause })
+  }
+}
