@@ -1,5 +1,6 @@
 import { defineChart } from '../vocabulary/define-chart.ts'
 import { jobAddress } from '../vocabulary/addresses.ts'
+import { type Claim, CLAIMS_KEPT_MAX, type WhyLooking } from '../vocabulary/history.ts'
 import { emit, type Stamp, tell } from '../vocabulary/instruction.ts'
 
 /** An API key: only its digest is kept. */
@@ -28,6 +29,18 @@ export interface ClusterContext {
   readonly frozen: Freeze | null
   /** Jobs that wait for the thaw, in the order they came. */
   readonly waiting: readonly string[]
+  /** The newest leaderships, the oldest first; left out before fold version 7. */
+  readonly claims?: readonly Claim[]
+  /** Set while its centrals take no node and no write. */
+  readonly looking?: WhyLooking | undefined
+  /** The record in which somebody last let this journal take the fleet over. */
+  readonly takenOverSeq?: number
+}
+
+/** A leadership begins. Without `role` the cluster looks, or does not, as before. */
+interface Began {
+  readonly role?: WhyLooking | 'take-over'
+  readonly at: Stamp
 }
 
 const ROTATE_KEY = { actions: ['replaceKey', 'announceKey'] }
@@ -43,6 +56,7 @@ export const clusterChart = defineChart<ClusterContext>({
   }),
   config: {
     initial: 'open',
+    on: { BEGAN: { actions: ['noteClaim', 'announceRole'] } },
     states: {
       open: {
         on: {
@@ -70,6 +84,10 @@ export const clusterChart = defineChart<ClusterContext>({
     // The first record of fold version 5 is a claim: a freeze that is older holds rollouts up from there.
     noteStandstill: ({ frozen }, { at }: { readonly at: Stamp }) =>
       frozen === null || frozen.sinceMs !== undefined ? {} : { frozen: { ...frozen, sinceMs: at.timeMs } },
+    noteClaim: ({ claims = [] }, { role, at }: Began) => ({
+      claims: [...claims, { seq: at.seq, wallMs: Math.floor(at.wallMs) }].slice(-CLAIMS_KEPT_MAX),
+      ...(role === 'take-over' ? { looking: undefined, takenOverSeq: at.seq } : role && { looking: role }),
+    }),
     replaceKey: ({ keys }, { id, digest, serial }: Pick<Required<ApiKey>, 'id' | 'digest' | 'serial'>) => ({
       keys: keys.map(key => (key.id === id ? { ...key, digest, serial } : key)),
     }),
@@ -87,6 +105,10 @@ export const clusterChart = defineChart<ClusterContext>({
       { do: 'reply', body: null },
       emit('cluster.frozen', { by: event.by }),
     ],
+    announceRole: (_, { role }: Began) => {
+      if (role === undefined) return []
+      return role === 'take-over' ? emit('cluster.taken-over', {}) : emit('cluster.looking', { why: role })
+    },
     announceKey: (_, { id }: { readonly id: string }) => emit(FIRST_KEY_ROTATED, { id }),
     announceThaw: () => [{ do: 'reply', body: null }, emit('cluster.thawed', {})],
   },

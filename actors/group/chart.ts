@@ -58,6 +58,7 @@ export const groupChart = defineChart<GroupContext>({
     on: {
       RESPEC: { actions: ['respec', 'announceDeclared'] },
       RETRY: { actions: 'countRetry' },
+      NUMBERED: { actions: 'numberAbove' },
       DELETE: { target: '.deleted', actions: 'endEverything' },
       SUB_CHANGED: { actions: ['countNodes', 'tellRollouts'] },
     },
@@ -205,6 +206,8 @@ export const groupChart = defineChart<GroupContext>({
       ...countedPrograms(context, before, after),
     }),
     raise: (context, event: SubEvent) => (isAhead(context, event) ? { lastRevision: highestAt(event) } : {}),
+    numberAbove: ({ lastRevision }, { highest }: On<GroupEvent, 'NUMBERED'>) =>
+      isWithinJump(lastRevision, highest) ? { lastRevision: highest } : {},
     begin: beginRollout,
     commit: commitCandidate,
     drop: dropCandidate,
@@ -354,7 +357,10 @@ export const groupChart = defineChart<GroupContext>({
 })
 
 function isAhead({ lastRevision }: GroupContext, event: SubEvent): boolean {
-  const highest = highestAt(event)
+  return isWithinJump(lastRevision, highestAt(event))
+}
+
+function isWithinJump(lastRevision: number, highest: number): boolean {
   return highest > lastRevision && highest - lastRevision <= REVISION_JUMP_MAX
 }
 

@@ -8,8 +8,8 @@ import type { Revision } from '../vocabulary/revision.ts'
  */
 export const ABSENT_AFTER_DEFAULT = '1h'
 
-/** How a revision came to be: a declared change, or an older content put back. */
-export type RevisionKind = 'apply' | 'retry' | 'rollback' | 'restore'
+/** How a revision came to be: a declared change, an older content put back, or what nodes ran at a take-over. */
+export type RevisionKind = 'apply' | 'retry' | 'rollback' | 'restore' | 'adopted'
 
 export interface GroupRevision extends Content {
   readonly revision: Revision
@@ -19,6 +19,8 @@ export interface GroupRevision extends Content {
   readonly outcome: Outcome
   /** The revision whose content it puts back. */
   readonly restores?: Revision
+  /** The record in which a policy or a person decided for its content; left out before fold version 7. */
+  readonly decidedSeq?: number
 }
 
 export interface GroupContext {
@@ -89,6 +91,7 @@ export type GroupEvent =
     }
   | { readonly type: 'UNDO'; readonly reason: string }
   | { readonly type: 'RETRY' }
+  | { readonly type: 'NUMBERED'; readonly highest: Revision }
   | { readonly type: 'DELETE' }
   | { readonly type: 'ROLLOUT_COMMITTED'; readonly revision: Revision }
   | { readonly type: 'ROLLOUT_SETTLED'; readonly revision: Revision; readonly rejected: number }

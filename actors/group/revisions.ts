@@ -1,6 +1,7 @@
 import type { On } from '../vocabulary/chart.ts'
 import type { Content, Outcome } from '../vocabulary/group-plan.ts'
-import type { GroupContext, GroupEvent, GroupRevision } from './context.ts'
+import type { Stamp } from '../vocabulary/instruction.ts'
+import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
 
 /** Revisions that stay listed and can be rolled back to; older ones are in the journal. */
 export const REVISIONS_KEPT_MAX = 100
@@ -38,7 +39,12 @@ export function commitCandidate(
 ): Partial<GroupContext> {
   const { candidate } = context
   if (candidate === null) return {}
-  const committed: GroupRevision = { ...candidate, outcome: 'committed', atMs: event.at.wallMs }
+  const committed: GroupRevision = {
+    ...candidate,
+    outcome: 'committed',
+    atMs: event.at.wallMs,
+    ...decided(event.at, event.at.seq),
+  }
   return {
     committed,
     previous: context.committed,
@@ -75,27 +81,26 @@ export function dropCandidate(
 
 /**
  * An older content becomes a new, committed revision: the one that a rollback asked for, or what was committed when a
- * rollout was undone, or, when an agent is found ahead of a restored backup, what is committed under a higher number.
+ * rollout was undone, or, after a take-over, what the nodes run or what is committed under a number above theirs.
  */
-export function restoreContent(
-  context: GroupContext,
-  event: { readonly at: { readonly wallMs: number } },
-): Partial<GroupContext> {
-  const source = context.restoreTo ?? context.committed
+export function restoreContent(context: GroupContext, event: { readonly at: Stamp }): Partial<GroupContext> {
+  const source: Source | null = context.restoreTo ?? context.committed
   if (source === null) return {}
   const revision = context.lastRevision + 1
+  const kind = kindOfRestored(context, source)
   const committed: GroupRevision = {
     revision,
-    // Somebody asked for it, or it is the way back from a rollout that was undone.
-    kind: context.waiting.some(one => one.outcome === 'committed') ? 'rollback' : 'restore',
-    job: context.waiting.at(-1)?.job ?? context.committed?.job ?? '',
+    kind,
+    job: kind === 'adopted' ? '' : (context.waiting.at(-1)?.job ?? context.committed?.job ?? ''),
     digest: source.digest,
     sizeBytes: source.sizeBytes,
     sets: source.sets,
     pins: source.pins,
     atMs: event.at.wallMs,
     outcome: 'committed',
-    restores: source.revision,
+    ...(kind === 'adopted' ? {} : { restores: source.revision }),
+    ...(source.adopted === undefined ? {} : { adopted: source.adopted }),
+    ...decided(event.at, kind === 'rollback' ? event.at.seq : source.decidedSeq),
   }
   return {
     lastRevision: revision,
@@ -106,6 +111,19 @@ export function restoreContent(
     tracked: revision,
     revisions: listed(context.revisions, committed),
   }
+}
+
+type Source = Content & Pick<GroupRevision, 'revision' | 'decidedSeq'>
+
+function kindOfRestored({ waiting, revisions }: GroupContext, { adopted, digest }: Source): RevisionKind {
+  const isListed = revisions.some(one => one.digest === digest && one.adopted?.revision === adopted?.revision)
+  if (adopted !== undefined && !isListed) return 'adopted'
+  // Somebody asked for it, or it is the way back from a rollout that was undone.
+  return waiting.some(one => one.outcome === 'committed') ? 'rollback' : 'restore'
+}
+
+function decided({ fold = 0 }: Stamp, decidedSeq: number | undefined): Pick<GroupRevision, 'decidedSeq'> {
+  return fold < 7 || decidedSeq === undefined ? {} : { decidedSeq }
 }
 
 /** What an undo of the restored content would go back to: never what was itself undone, nor the same content again. */

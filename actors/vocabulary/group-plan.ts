@@ -9,6 +9,19 @@ export interface Content {
   /** The layered paths in order, a later one overriding an earlier: a rollback restores the order too. */
   readonly sets: readonly string[]
   readonly pins: Pins
+  /**
+   * Set on a bundle that central took from the nodes when it took them over. The pins do not resolve to that bundle:
+   * they are what the restored data had committed, and the next plan starts from them.
+   */
+  readonly adopted?: Adopted
+}
+
+/** Where an adopted bundle was committed, in a history that this journal lacks. */
+export interface Adopted {
+  readonly timeline: number
+  readonly revision: Revision
+  /** The bundle that the pins resolve to. */
+  readonly instead: Digest
 }
 
 /** A policy as a rollout uses it: the chart that decides, and its options with every default filled in. */

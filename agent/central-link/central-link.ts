@@ -11,6 +11,7 @@ import type { Backoff } from '../../runtime/ports/backoff.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import { centralAddresses } from './central-addresses.ts'
 import { CentralSession } from './central-session.ts'
+import { FollowedHistory } from './followed-history.ts'
 import { OutageLog } from './outage-log.ts'
 import { Reporter } from './reporter.ts'
 import { ValueKeyAsks } from './value-key-asks.ts'
@@ -31,6 +32,7 @@ export class CentralLink {
   readonly #reporter: Reporter
   readonly #outages: OutageLog
   readonly #asks: ValueKeyAsks
+  readonly #history: FollowedHistory
   #kept: KeptLink | undefined
   #session: CentralSession | undefined
   readonly #run: string
@@ -43,6 +45,7 @@ export class CentralLink {
     // The second is exact to the microsecond: of two copies of a machine that start together it differs.
     this.#run = `${clock.wallMs()}-${clock.monotonicMs()}`
     this.#outages = new OutageLog(logger, clock)
+    this.#history = new FollowedHistory(options.store)
     this.#asks = new ValueKeyAsks(clock)
     options.apps?.onChanged(() => this.#session?.sendApps())
     this.#reporter = new Reporter({
@@ -130,6 +133,7 @@ export class CentralLink {
       fetcher: this.#fetcher,
       reporter: this.#reporter,
       asks: this.#asks,
+      history: this.#history,
       run: this.#run,
       speakAbove: seq => this.#speakAbove(seq),
       onWelcomed: () => {

@@ -1,6 +1,8 @@
+import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { BlobFetcher } from '../../runtime/links/blob-fetcher.ts'
+import { type BlobServer, createBlobServer } from '../../runtime/links/blob-server.ts'
 import { type Heartbeat, createHeartbeat } from '../../runtime/links/heartbeat.ts'
 import { withinBounds } from '../../runtime/links/apps-within-bounds.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../runtime/links/link-codec.ts'
@@ -21,6 +23,7 @@ import {
   type Welcome,
 } from '../../runtime/links/protocol.ts'
 import { withCentrals } from './central-addresses.ts'
+import type { FollowedHistory } from './followed-history.ts'
 import { withTokenSettled } from './join-tokens.ts'
 import { tellKeptName } from './kept-name.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
@@ -39,6 +42,7 @@ export interface CentralSessionOptions extends Omit<CentralLinkOptions, 'transpo
   readonly fetcher: BlobFetcher
   readonly reporter: Reporter
   readonly asks: ValueKeyAsks
+  readonly history: FollowedHistory
   /** As in `hello`. */
   readonly run: string
   /** Resolves when all that is reported from now on counts above that sequence. */
@@ -56,6 +60,8 @@ export class CentralSession implements LinkHandler {
   readonly #options: CentralSessionOptions
   readonly #unsettled = new Set<string>()
   #heartbeat: Heartbeat
+  /** Gives bundles to a central that has asked what this node runs. */
+  #bundles: BlobServer | undefined
   #isWelcomed = false
   #ended = false
 
@@ -138,7 +144,12 @@ export class CentralSession implements LinkHandler {
         return void this.#steered(message)
       case 'ping':
         return this.#send({ t: 'pong', n: message.n })
+      case 'survey':
+        return this.#surveyed()
+      case 'fetch':
+        return this.#bundles?.serve(this.#options.link, message)
       case 'pong':
+        if (this.#isWelcomed) this.#options.history.heard(message.history)
         return this.#heartbeat.pong(message.n)
       case 'refused':
         return this.#refused(message)
@@ -167,12 +178,30 @@ export class CentralSession implements LinkHandler {
     }
     this.#heartbeat.stop()
     this.#heartbeat = this.#watch(heartbeatMs)
-    await this.#fenced(() => groups.welcomed({ timeline, epoch, groups: welcome.groups }))
+    const orphaned = await this.#options.history.welcomed(welcome)
+    await this.#fenced(() => groups.welcomed({ timeline, epoch, groups: welcome.groups, orphaned }))
+    if (orphaned.length > 0)
+      this.#options.logger.warn(
+        { groups: orphaned },
+        'central took over from data that lacks these groups of this node: they stay stale until it joins them with new tokens',
+      )
     await this.#options.speakAbove(welcome.reportSeq ?? 0)
     if (this.#ended) return
     this.#isWelcomed = true
     membership.welcomed(welcome)
     onWelcomed()
+  }
+
+  #surveyed(): void {
+    const { store, history, logger } = this.#options
+    // A bundle is asked for chunk by chunk, and is read and opened once.
+    let last: { readonly digest: Digest; readonly bytes: Promise<Uint8Array | undefined> } | undefined
+    this.#bundles = createBlobServer({
+      getBlob: digest =>
+        (last = last?.digest === digest ? last : { digest, bytes: store.generations.get(digest) }).bytes,
+      onError: (err, digest) => logger.warn({ err, digest }, 'a bundle that central asks for cannot be read'),
+    })
+    for (const message of history.runs()) this.#send(message)
   }
 
   /** Said after each welcome: most often nothing is new. */
@@ -183,7 +212,8 @@ export class CentralSession implements LinkHandler {
       await store.update(state => withCentrals(state, addresses, address))
   }
 
-  async #desired({ desire, traceparent, proof }: DesireMessage): Promise<void> {
+  async #desired({ desire, traceparent, proof, history }: DesireMessage): Promise<void> {
+    if (this.#isWelcomed) this.#options.history.heard(history)
     const { group, timeline, epoch, retry, committed, candidate, removed } = desire
     const candidateRevision = candidate?.revision
     const fields = {
@@ -230,6 +260,7 @@ export class CentralSession implements LinkHandler {
     const { fetcher, store, membership, logger } = this.#options
     if (fetcher.onRefused(message)) return
     const { code, about, final } = message
+    this.#options.history.refused(message, this.#options.address)
     const fields = { code, about, final, reason: message.message }
     if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') membership.expelled()
     if (code === 'KONOR_LINK_DUPLICATE') membership.displaced()
@@ -280,6 +311,7 @@ export class CentralSession implements LinkHandler {
       version,
       opens: true,
       run: this.#options.run,
+      ...this.#options.history.inHello,
     })
   }
 

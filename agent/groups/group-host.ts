@@ -44,6 +44,8 @@ export interface GroupHostOptions {
 /** What central says at the beginning of a link. */
 export interface Welcomed extends CommandOrder {
   readonly groups: readonly string[]
+  /** Groups that stay as they are, and stale, though central does not name them. */
+  readonly orphaned?: readonly string[]
 }
 
 /**
@@ -117,6 +119,7 @@ export class GroupHost implements GroupService {
     return this.#command(welcome, () => {
       for (const group of welcome.groups) this.joined(group)
       for (const cell of this.#cells.values()) {
+        if (welcome.orphaned?.includes(cell.group) === true) continue
         if (!welcome.groups.includes(cell.group)) cell.take({ type: 'REMOVED' })
         cell.take({ type: 'LINK_UP' })
       }

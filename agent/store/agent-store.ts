@@ -24,6 +24,8 @@ export interface AgentStore {
    * could not be written: the state is then as it was, and the same change may be tried again.
    */
   update(change: (state: NodeState) => NodeState): Promise<void>
+  /** Fields that are worth no write of their own: they go along with the next one. */
+  withNextWrite(fields: Partial<NodeState>): void
   /** Resolves when nothing is being written. */
   settled(): Promise<void>
   readonly generations: GenerationFiles
@@ -67,6 +69,7 @@ class DiskAgentStore implements AgentStore {
   #state: NodeState
   #counter: number
   #waiting: Change[] = []
+  #along: Partial<NodeState> = {}
   #writing: Promise<void> | undefined
 
   constructor(
@@ -96,6 +99,10 @@ class DiskAgentStore implements AgentStore {
     })
   }
 
+  withNextWrite(fields: Partial<NodeState>): void {
+    this.#along = { ...this.#along, ...fields }
+  }
+
   async settled(): Promise<void> {
     await this.#writing
   }
@@ -117,7 +124,7 @@ class DiskAgentStore implements AgentStore {
     while (this.#waiting.length > 0) {
       const batch = this.#waiting
       this.#waiting = []
-      const { next, taken } = applied(this.#state, batch)
+      const { next, taken } = applied({ ...this.#state, ...this.#along }, batch)
       try {
         if (taken.length > 0) await this.#file.write({ counter: this.#counter + 1, state: next })
         this.#counter += taken.length > 0 ? 1 : 0

@@ -1,6 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { HistoryMark } from '../../actors/vocabulary/history.ts'
 import type { GossipInvitation } from '../../runtime/links/protocol.ts'
 import type { ValueKey } from '../../runtime/sealing/value-key.ts'
 import { type GroupRecord, emptyRecord } from './group-record.ts'
@@ -50,6 +51,10 @@ export interface NodeState {
   /** The highest (timeline, epoch) of a command that was ever accepted. */
   readonly timeline: number
   readonly epoch: number
+  /** How far it has heard the history of its central; null until one told it. */
+  readonly history: HistoryMark | null
+  /** Groups that central does not know it to be in, since central took over from older data: they are served, stale. */
+  readonly orphaned: readonly string[]
   /** The node's name: its own wish until central has said what it really is. */
   readonly name: string | null
   readonly cluster: JoinedCluster | null
@@ -73,6 +78,8 @@ export const emptyNodeState: NodeState = {
   boot: 0,
   timeline: 0,
   epoch: 0,
+  history: null,
+  orphaned: [],
   name: null,
   cluster: null,
   tokens: [],

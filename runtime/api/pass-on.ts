@@ -28,7 +28,7 @@ const HOP_HEADERS = new Set([
 const READING = new Set(['GET', 'HEAD'])
 /** Routes that only the leader can answer: it hears the agents, plays the rehearsals and compiles plans. */
 const LEADERS_OWN =
-  /^\/api\/v1\/((rehearsals|analytics|gossip|apps|seal)(\/|$)|nodes\/:name\/health$|requests\/:id\/diff$|groups\/:name\/undo$)/
+  /^\/api\/v1\/((rehearsals|analytics|gossip|apps|seal|fleet)(\/|$)|nodes\/:name\/health$|requests\/:id\/diff$|groups\/:name\/undo$)/
 
 /**
  * At a central that follows, hands every write, and what only the leader knows, to the leader, and answers when this

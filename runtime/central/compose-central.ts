@@ -6,6 +6,7 @@ import { KINDS } from '../kinds/kinds.ts'
 import { AppsBoard } from './apps/apps-board.ts'
 import { appsControl } from './apps/apps-control.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
+import { openHistory } from './history/open-history.ts'
 import { createLinkHost, type LinkHost } from './link-host/create-link-host.ts'
 import type { LinkHostOptions } from './link-host/link-host-options.ts'
 import { ClusterGossip } from './membership/cluster-gossip.ts'
@@ -51,7 +52,7 @@ export async function composeLeader(
   const analytics = openAnalytics(options)
   const checks = openChecks(options, analytics.store)
   closers.push(() => checks.close())
-  const { leader, clusterId, member, boundMs } = await takeLead({
+  const leadership = await takeLead({
     options,
     opened,
     checks,
@@ -60,6 +61,8 @@ export async function composeLeader(
     closers,
     shared,
   })
+  const { leader, clusterId, member, boundMs } = leadership
+  const history = openHistory(options, leadership)
   const { sink } = analytics
   const gossip =
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
@@ -69,19 +72,13 @@ export async function composeLeader(
     sink,
     onMeasured: checks.onMeasured,
     apps: board,
+    gate: history.gate,
   })
   closers.push(() => links.stop())
   const rotation =
     gossip && new KeyRotation({ leader, gossip, linked: () => links.keyStages(), clock, logger })
   if (rotation !== undefined) closers.push(() => rotation.stop())
   const linkAddress = options.advertise ?? links.address
-  const tokens = createTokenMint({
-    secret: keys.tokenSecret,
-    cluster: clusterId,
-    publicKey: keys.keyPair.publicKey,
-    address: () => options.addressesFor?.(linkAddress) ?? linkAddress,
-    bundleKey: group => deriveBundleKey(keys.tokenSecret, group),
-  })
   const folded = { leader, kernel: opened.kernel, journal, clock }
   const reads = createReads({
     ...folded,
@@ -94,22 +91,35 @@ export async function composeLeader(
     leader: options.leaderForPeople?.(leader) ?? leader,
     clock,
     random,
-    tokens,
+    tokens: tokenMintOf(options, clusterId, linkAddress),
     kinds,
     reads,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
   })
-  const conditions = [otherVersions(options.version, options.clock), ...(options.conditions ?? [])]
+  const parts = { leader, links, linkAddress, gossip }
+  if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
+  const conditions = [otherVersions(version, clock), ...(options.conditions ?? []), ...history.conditions]
   const health = analytics.start(leader, clusterId, boundMs, conditions)
   closers.push(() => health.stop())
   const control: Control = {
     ...reads,
     ...writes,
     ...health.reads,
+    ...history.reads,
     ...gossipControl({ leader, gossip, rotation }),
     ...appsControl(board, { leader }, (node, message) => links.tell(node, message)),
   }
-  return { control, leader, links, linkAddress, gossip }
+  return { ...parts, control }
+}
+
+function tokenMintOf({ keys, addressesFor }: ComposeOptions, cluster: string, linkAddress: string) {
+  return createTokenMint({
+    secret: keys.tokenSecret,
+    cluster,
+    publicKey: keys.keyPair.publicKey,
+    address: () => addressesFor?.(linkAddress) ?? linkAddress,
+    bundleKey: group => deriveBundleKey(keys.tokenSecret, group),
+  })
 }
 
 function openLinks(
@@ -118,7 +128,7 @@ function openLinks(
   clusterId: string,
   membership: ClusterGossip | undefined,
   accusesAfterMs: number,
-  heard: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps'>,
+  heard: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'gate'>,
 ): Promise<LinkHost> {
   return createLinkHost({
     leader,
@@ -133,6 +143,6 @@ function openLinks(
     ...heard,
     centrals: () => addressesFor?.(advertise ?? link) ?? advertise,
     seals: leader.seals,
-    options: { listen: link, accusesAfterMs, onAgentAhead: above => leader.fence(above) },
+    options: { listen: link, accusesAfterMs },
   })
 }

@@ -64,8 +64,17 @@ export interface ComposeOptions {
   readonly healthChecks?: () => readonly HealthCheck[]
   /** Put between people's writes and the leader; left out: nothing. */
   leaderForPeople?(leader: SealingLeader): SealingLeader
+  /** What its data directory or its operator says of this start; left out: it goes on as it was. */
+  readonly arrival?: Arrival
   /** Called when the central cannot lead any more; it should end then. */
   onDeposed?(cause: unknown): void
+}
+
+/** What the next claim has to record. */
+export interface Arrival {
+  readonly role: 'copied' | 'take-over' | undefined
+  /** The claim is durable: `role` is undefined from now on, also after a restart. */
+  recorded(): Promise<void>
 }
 
 /** How a central becomes a member of gossip. */

@@ -175,16 +175,19 @@ class RunningReplica implements Replica {
     this.#reads = control
     while (!this.#isClosing) {
       this.#enter('follows', control)
-      await follower.untilSilent()
+      const isFit = (): boolean => !this.#isHandingOver && this.unable === undefined
+      // A take-over waits for no silence: the leader that there is only looks, and the claim deposes it.
+      const takesOver = this.#options.arrival?.role === 'take-over' && isFit()
+      if (!takesOver) await follower.untilSilent()
       const { epoch, seq } = kernel.position
-      if (this.#isHandingOver || this.unable !== undefined || this.#options.mayClaim?.(epoch) === false)
-        continue
+      if (!takesOver && (!isFit() || this.#options.mayClaim?.(epoch) === false)) continue
       logger.info({ ...kernel.position }, 'nobody leads: this central claims')
       const contending = this.#contend(opened)
       this.#contending = contending
       const isHandedOver = await contending
       // The follower rests: if the kernel moved, this central has led, and folds anew what the log made of that.
       if (kernel.position.seq !== seq) return isHandedOver ? opened : undefined
+      if (takesOver) return this.#wait().then(() => undefined)
     }
     return undefined
   }

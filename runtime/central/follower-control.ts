@@ -88,5 +88,5 @@ export function followerControl(
   }
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
   const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
-  return { ...reads, ...writes, ...health, ...gossip, ...apps, rotateGossipKey: refuse }
+  return { ...reads, ...writes, ...health, ...gossip, ...apps, rotateGossipKey: refuse, fleetDiff: refuse }
 }

@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Environment } from '../api/api-context.ts'
 import { createApi } from '../api/create-api.ts'
 import type { TlsFiles } from '../api/renew-certificate.ts'
@@ -34,6 +34,7 @@ import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
 import { closeAll } from './close-all.ts'
 import type { Closers, GossipDoor } from './compose-options.ts'
 import { feedMetrics } from './feed-metrics.ts'
+import { readArrival } from './history/arrival-file.ts'
 import { startUpkeep } from './journal-upkeep.ts'
 import { leadWithRoom, type RoomOptions } from './lead-with-room.ts'
 import { warnOfLost } from './warn-of-lost.ts'
@@ -86,6 +87,8 @@ export interface CentralOptions {
   readonly environment?: Environment
   /** Requests of one API key per second. */
   readonly rateLimitPerSecond?: number
+  /** Takes the fleet over, whatever history it follows now. */
+  readonly takeOver?: boolean
   readonly version: string
   readonly clock: Clock
   readonly random: Random
@@ -113,6 +116,22 @@ export interface RunningCentral {
  */
 export async function startCentral(options: CentralOptions): Promise<RunningCentral> {
   refuseUnreachable(options)
+  const onDeposed = (cause: unknown): void => {
+    if (!isKonorError(cause, 'KONOR_ENGINE_LOOKING')) return options.onDeposed?.(cause)
+    // The fleet follows another central. This one has recorded that, and opens again as one that only looks.
+    opening = opening.then(async before => {
+      await before.close()
+      return (running = await startOnce({ ...options, takeOver: false }))
+    })
+    opening.catch((failure: unknown) => options.onDeposed?.(failure))
+  }
+  let opening = startOnce({ ...options, onDeposed })
+  let running = await opening
+  const close = async (): Promise<void> => (await opening.catch(() => undefined))?.close()
+  return new Proxy(running, { get: (_, name) => (name === 'close' ? close : Reflect.get(running, name)) })
+}
+
+async function startOnce(options: CentralOptions): Promise<RunningCentral> {
   const closers: Closers = []
   const close = (): Promise<void> => closeAll(closers)
   try {
@@ -144,6 +163,7 @@ async function open(
       journal,
       keys,
       ...secrets,
+      arrival: readArrival(dataDir, options.takeOver),
       transport: createTcpTransport(),
       link: options.link,
       ...(advertise === undefined ? {} : { advertise }),

@@ -24,6 +24,7 @@ import { type ClusterKeys, givenClusterKeys } from './cluster-keys.ts'
 import { closeAll } from './close-all.ts'
 import type { Closers } from './compose-options.ts'
 import { composeReplica, type Replica, type ReplicaRole } from './compose-replica.ts'
+import { readArrival } from './history/arrival-file.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
 import { createThreadReader } from './read-in-thread.ts'
@@ -261,6 +262,7 @@ class SharedCentral {
       ...this.#options,
       journal,
       name,
+      arrival: readArrival(this.#options.dataDir, this.#options.takeOver),
       keys,
       ring,
       apiKey: await this.#adminKey.read(),

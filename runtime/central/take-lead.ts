@@ -1,6 +1,7 @@
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
 import type { ClusterContext } from '../../actors/cluster/chart.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { WhyLooking } from '../../actors/vocabulary/history.ts'
 import { pureSteps } from '../engine/pure-steps.ts'
 import { createLeader } from '../engine/create-leader.ts'
 import { holdLease } from '../engine/hold-lease.ts'
@@ -9,8 +10,10 @@ import type { RunningLeader } from '../engine/leader-options.ts'
 import type { OpenedKernel } from '../engine/open-kernel.ts'
 import { startStepRunner, type StepExecutor } from '../engine/step-runner.ts'
 import { PRESETS } from '../gossip/core/presets.ts'
+import type { Clock } from '../ports/clock.ts'
 import { derivedRing } from '../sealing/key-ring.ts'
 import { Seals } from '../sealing/seals.ts'
+import { newTimeline } from '../journal/new-timeline.ts'
 import type { SharedJournal } from '../journal/shared-journal.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -19,6 +22,7 @@ import { FIRST_KEY } from './admin-key.ts'
 import { startCheckpointer } from './checkpointer.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
 import { logChanges } from './log-changes.ts'
+import { whyLooking } from '../engine/own-history.ts'
 import type { CentralMember } from './membership/central-member.ts'
 import { groupKeys } from './membership/derive-keys.ts'
 import { detectionBoundMs } from './membership/detection-bound.ts'
@@ -52,29 +56,29 @@ export interface Leadership {
   readonly member: CentralMember | undefined
   /** How long it accuses nobody. */
   readonly boundMs: number
+  readonly hasTakenOver: boolean
 }
 
-/** Claims the next epoch above what was folded, and resumes what an earlier leader owed. */
-export async function takeLead({
-  options,
-  opened,
-  webhookStep,
-  noticeStepFor,
-  checks,
-  closers,
-  shared,
-}: TakeLeadOptions): Promise<Leadership> {
+type Role = WhyLooking | 'take-over'
+
+/**
+ * Claims the next epoch above what was folded, and resumes what an earlier leader owed. A central that only looks
+ * claims as well, since it audits who reveals a value; but it joins no gossip, runs no step, and its deadlines stand
+ * still.
+ */
+export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
+  const { options, opened, webhookStep, noticeStepFor, checks, closers, shared } = parts
   const { kernel, replayed } = opened
   const { journal, clock, random, logger, faults, onAppended, onRefused } = options
-  // A restore has begun a timeline that no record is of yet. The epoch follows from what is folded, and only from that.
-  const timeline = Math.max(kernel.position.timeline, (await journal.head()).timeline)
+  const { timeline, role, isLooking } = await beginningOf(options, kernel)
+  // The epoch follows from what is folded, and only from that.
   const epoch = kernel.position.epoch + 1
   const bornId = kernel.state.get(CLUSTER)
   const clusterId = bornId === undefined ? newId(clock, random) : contextOf<ClusterContext>(bornId).id
   const boot = { view: kernel.state, clusterId, timeline, epoch }
   // Its port is bound before anything is claimed: a central that cannot open its doors deposes nobody. On a shared log
   // it must wait: two contenders would be two members of one name and one epoch.
-  const early = shared === undefined ? await openMember(options, boot, closers) : undefined
+  const early = shared === undefined && !isLooking ? await openMember(options, boot, closers) : undefined
   const preset = options.gossip?.preset
   const boundMs = detectionBoundMs(kernel.state, preset && { config: PRESETS[preset] })
   const stops: (() => void)[] = []
@@ -86,7 +90,7 @@ export async function takeLead({
   const leader = createLeader({
     kernel,
     journal,
-    clock,
+    clock: isLooking ? standingStill(clock) : clock,
     random,
     logger,
     faults,
@@ -105,13 +109,15 @@ export async function takeLead({
     },
   })
   closers.push(logChanges(leader, logger), () => leader.stop())
-  await claim(leader, clusterId, options.apiKey, shared?.name)
+  await claim(leader, clusterId, options, { ...(shared && { central: shared.name }), ...(role && { role }) })
   if (shared !== undefined) {
     const release = holdLease({ leader, clock, random, logger, ...shared })
     stops.push(release)
     closers.push(release)
   }
-  logger.info({ cluster: clusterId, ...leader.position, replayed }, 'leads')
+  const leadership = { leader, clusterId, boundMs, hasTakenOver: role === 'take-over' }
+  if (isLooking) return { ...leadership, member: undefined }
+  logger.info({ cluster: clusterId, ...leader.position, replayed }, role ? 'takes over' : 'leads')
   const member = shared === undefined ? early : await openMember(options, boot, closers)
   if (hasLost()) throw new KonorError('KONOR_ENGINE_NO_LEADER', 'another central has claimed already')
   const posting = { webhook: webhookStep, notice: noticeStepFor(leader) }
@@ -119,7 +125,27 @@ export async function takeLead({
   stops.push(stopRunner)
   closers.push(stopRunner)
   closers.push(takeCheckpoints(options, leader, opened, shared === undefined))
-  return { leader, clusterId, member, boundMs }
+  return { ...leadership, member }
+}
+
+/** The timeline of the claim, and the role that it records, if any. */
+async function beginningOf(
+  options: ComposeOptions,
+  { state, position }: OpenedKernel['kernel'],
+): Promise<{ readonly timeline: number; readonly role: Role | undefined; readonly isLooking: boolean }> {
+  const timeline = Math.max(position.timeline, (await options.journal.head()).timeline)
+  const role = options.arrival?.role
+  if (state.get(CLUSTER) === undefined) return { timeline, role: undefined, isLooking: false }
+  // Agents are taken over from the timelines before this one, and from no later one.
+  if (role === 'take-over') return { timeline: newTimeline(timeline, options), role, isLooking: false }
+  // A restore has begun a timeline that no record is of yet.
+  const why = timeline > position.timeline ? 'restored' : role
+  return { timeline, role: why, isLooking: (why ?? whyLooking(state)) !== undefined }
+}
+
+/** For a journal in which no time passes: a bake time must not run out while nobody watches the nodes. */
+function standingStill(clock: Clock): Clock {
+  return { wallMs: () => clock.wallMs(), monotonicMs: () => 0, startTimer: () => () => {} }
 }
 
 /** Resumes what the state owes the world. Answers how to stop at once. */
@@ -188,12 +214,12 @@ async function openMember(
 async function claim(
   leader: RunningLeader,
   clusterId: string,
-  apiKey: string,
-  name: string | undefined,
+  { apiKey, arrival }: ComposeOptions,
+  body: { readonly central?: string; readonly role?: Role },
 ): Promise<void> {
   const system = { by: 'system', scopes: ['system'] }
-  const body = name === undefined ? {} : { central: name }
   await leader.submit(() => ({ input: { route: 'claim', ...system, body } }))
+  await arrival?.recorded()
   const key = { id: FIRST_KEY, digest: apiKeyDigest(apiKey), scopes: ['admin'] }
   await leader.submit(() => ({
     input: { route: 'bootstrap', ...system, body: { id: clusterId, keys: [key] } },

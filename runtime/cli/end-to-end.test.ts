@@ -156,7 +156,7 @@ testInFull('a restored backup serves its agents on, under a new timeline', async
   t.not((await konor(['restore', 'monday.backup', '--data', 'central'])).code, 0)
   t.is((await restore('monday.backup', 'restored')).code, 0)
 
-  central = await up('restored')
+  central = await up('restored', ['--take-over'])
   // Until it leads, a central on a shared journal shows what was restored as it was.
   const timelineAfter = (before: number): Promise<number> =>
     pollUntil('it goes on in a timeline of its own', async () => {
@@ -176,7 +176,7 @@ testInFull('a restored backup serves its agents on, under a new timeline', async
       '--timeout',
       '60s',
     ])
-    if (!/overtaken/.test(set.err)) return set
+    if (!/overtaken|rolled-back/.test(set.err)) return set
     const job = /^[0-9a-z]{26}/m.exec(set.out)?.[0] ?? ''
     return await konor(['job', 'retry', job, '--wait'])
   }
@@ -187,7 +187,7 @@ testInFull('a restored backup serves its agents on, under a new timeline', async
   // The same backup once more: what it goes on with has names that the first one never gave.
   await central.stop()
   t.is((await restore('monday.backup', 'again')).code, 0)
-  await up('again')
+  await up('again', ['--take-over'])
   await timelineAfter(restored)
   const last = await change(4)
   t.is(last.code, 0, last.err)

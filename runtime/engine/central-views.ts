@@ -1,7 +1,7 @@
 /** One of the centrals of a cluster. */
 export interface CentralView {
   readonly name: string
-  readonly role: 'leading' | 'following'
+  readonly role: 'leading' | 'following' | 'looking'
   readonly epoch: number
   /** Where REST is. */
   readonly url: string

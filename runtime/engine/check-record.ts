@@ -264,7 +264,7 @@ function checkLocks(state: KernelState, memory: Memory['locks']): void {
 /** A commit that its policy may not have made. Restored content is committed without asking. */
 function checkCommit(state: KernelState, { data }: Output): void {
   const { group, revision, kind } = data as { group: string; revision: number; kind: string }
-  if (kind === 'rollback' || kind === 'restore') return
+  if (kind === 'rollback' || kind === 'restore' || kind === 'adopted') return
   // The job that waited next may have deleted the group in the very same record.
   const owner = state.get(groupAddress(group))
   if (owner === undefined || isDone(owner)) return

@@ -57,7 +57,7 @@ export function compileJob(preparation: Preparation, wish: Wish): CompiledJob {
     if (document.kind === 'ConfigSet') paths.add(document.path)
     if (document.kind === 'Group') for (const path of document.sets) paths.add(path)
   }
-  const groups = new Set(wish.relayered)
+  const groups = new Set([...wish.relayered, ...(wish.only ?? [])])
   if (wish.retry !== undefined) groups.add(wish.retry)
   const soon = wish.documents.filter(document => document.kind === 'Policy')
   const policies = new Set(soon.flatMap(document => namedBy(document.with)))

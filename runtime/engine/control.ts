@@ -7,6 +7,7 @@ import type { Vouched } from '../identity/identity-provider.ts'
 import type { AppAction } from '../links/protocol.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import type { ManifestSource } from '../manifest/manifest-source.ts'
+import type { FleetDiffView } from './fleet-views.ts'
 import type { GossipView } from './gossip-views.ts'
 import type { AnalyticsReads } from './analytics-views.ts'
 import type { SealKeyView, SealRenewalView, SealView } from './seal-views.ts'
@@ -308,6 +309,7 @@ export interface Control extends AnalyticsReads {
   stepHindrances(principal: string, request: string): StepHindrances
   frozen(): boolean
   gossip(): GossipView
+  fleetDiff(): Promise<FleetDiffView>
   audit(page: HistoryRequest, filter: AuditFilter): Promise<Page<AuditView>>
   actors(page: PageRequest, filter: ActorFilter): Page<ActorView>
   /**
@@ -384,6 +386,8 @@ export interface ResetView {
 
 export interface HealthView {
   readonly ready: boolean
+  /** Set while the cluster takes no node and no write. */
+  readonly role?: 'looking'
   readonly checks: readonly { readonly name: string; readonly ok: boolean; readonly detail: string }[]
   readonly cluster: string
   readonly timeline: number

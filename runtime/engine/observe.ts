@@ -98,6 +98,7 @@ function observedGroup({ sets, policy, committed, lastRevision }: GroupContext):
       digest: committed.digest,
       sets: committed.sets,
       pins: committed.pins,
+      ...(committed.adopted && { isAdopted: true as const }),
     },
     lastRevision,
   }

@@ -8,6 +8,7 @@ import { VALUE_KEY_BYTES } from '../sealing/value-key.ts'
 import { decodeApps, decodeSteer, decodeSteered } from './decode-apps.ts'
 import { decodeDesire } from './decode-desire.ts'
 import { decodeGroupReport } from './decode-group-report.ts'
+import { decodeClaim, decodeFollowed, decodeHistory, decodeRuns } from './decode-history.ts'
 import { LINK_CHUNK_BYTES } from './link.ts'
 import {
   clipReason,
@@ -25,13 +26,46 @@ import {
   LINK_VALUE_KEYS_MAX,
 } from './message-bounds.ts'
 import { MessageFields } from './message-fields.ts'
-import type { AgentMessage, CentralMessage, GossipInvitation } from './protocol.ts'
+import type {
+  AgentMessage,
+  CentralMessage,
+  ChunkMessage,
+  FetchMessage,
+  GossipInvitation,
+  Refused,
+} from './protocol.ts'
 
 type Decoders<M extends { readonly t: string }> = {
   readonly [T in M['t']]: (fields: MessageFields) => Extract<M, { readonly t: T }>
 }
 
+/** Blobs go both ways: a central that takes over fetches what the nodes run. */
+const transferDecoders: Decoders<FetchMessage | ChunkMessage | Refused> = {
+  fetch: fields => ({
+    t: 'fetch',
+    digest: fields.digest('digest'),
+    offset: fields.integer('offset', 0, LINK_BLOB_BYTES_MAX),
+  }),
+  chunk: fields => ({
+    t: 'chunk',
+    digest: fields.digest('digest'),
+    offset: fields.integer('offset', 0, LINK_BLOB_BYTES_MAX),
+    sizeBytes: fields.integer('sizeBytes', 0, LINK_BLOB_BYTES_MAX),
+    bytes: fields.bytes('bytes', LINK_CHUNK_BYTES),
+  }),
+  refused: fields => ({
+    t: 'refused',
+    code: fields.text('code', LINK_TEXT_LENGTH_MAX),
+    message: fields.text('message', LINK_REASON_LENGTH_MAX),
+    final: fields.boolean('final'),
+    ...(fields.has('about') ? { about: fields.text('about', LINK_TEXT_LENGTH_MAX) } : {}),
+    ...(fields.has('claim') ? { claim: fields.map('claim', decodeClaim) } : {}),
+  }),
+}
+
 const agentDecoders: Decoders<AgentMessage> = {
+  ...transferDecoders,
+  runs: decodeRuns,
   redeem: fields => ({
     t: 'redeem',
     token: fields.text('token', LINK_TEXT_LENGTH_MAX),
@@ -50,6 +84,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     version: fields.text('version', LINK_TEXT_LENGTH_MAX),
     ...(fields.has('opens') ? { opens: fields.boolean('opens') } : {}),
     ...(fields.has('run') ? { run: fields.text('run', LINK_TEXT_LENGTH_MAX) } : {}),
+    ...decodeFollowed(fields),
   }),
   'ask-value-keys': fields => ({
     t: 'ask-value-keys',
@@ -65,11 +100,6 @@ const agentDecoders: Decoders<AgentMessage> = {
       decodeGroupReport(new MessageFields(item, path)),
     ),
     ...decodeTrace(fields),
-  }),
-  fetch: fields => ({
-    t: 'fetch',
-    digest: fields.digest('digest'),
-    offset: fields.integer('offset', 0, LINK_BLOB_BYTES_MAX),
   }),
   ping: fields => ({
     t: 'ping',
@@ -97,6 +127,8 @@ const agentDecoders: Decoders<AgentMessage> = {
 }
 
 const centralDecoders: Decoders<CentralMessage> = {
+  ...transferDecoders,
+  survey: () => ({ t: 'survey' }),
   redeemed: fields => ({
     t: 'redeemed',
     token: fields.text('token', LINK_TEXT_LENGTH_MAX),
@@ -109,9 +141,9 @@ const centralDecoders: Decoders<CentralMessage> = {
     node: fields.text('node', LINK_TEXT_LENGTH_MAX),
     timeline: fields.integer('timeline'),
     epoch: fields.integer('epoch'),
-    groups: fields.list('groups', LINK_GROUPS_MAX, (item, path) =>
-      new MessageFields({ name: item }, path).name('name'),
-    ),
+    groups: decodeGroups(fields, 'groups'),
+    ...(fields.has('keeps') ? { keeps: decodeGroups(fields, 'keeps') } : {}),
+    ...decodeHistory(fields),
     heartbeatMs: fields.integer('heartbeatMs', 1),
     ...(fields.has('reportSeq') ? { reportSeq: fields.integer('reportSeq') } : {}),
     ...(fields.has('gossip') ? { gossip: fields.map('gossip', decodeInvitation) } : {}),
@@ -135,16 +167,10 @@ const centralDecoders: Decoders<CentralMessage> = {
     t: 'desire',
     desire: fields.map('desire', decodeDesire),
     ...(fields.has('proof') ? { proof: fields.bytes('proof', LINK_PROOF_BYTES_MAX) } : {}),
+    ...decodeHistory(fields),
     ...decodeTrace(fields),
   }),
   recorded: fields => ({ t: 'recorded', seq: fields.integer('seq') }),
-  chunk: fields => ({
-    t: 'chunk',
-    digest: fields.digest('digest'),
-    offset: fields.integer('offset', 0, LINK_BLOB_BYTES_MAX),
-    sizeBytes: fields.integer('sizeBytes', 0, LINK_BLOB_BYTES_MAX),
-    bytes: fields.bytes('bytes', LINK_CHUNK_BYTES),
-  }),
   'value-keys': fields => ({
     t: 'value-keys',
     keys: fields.list('keys', LINK_VALUE_KEYS_MAX, (item, path) => {
@@ -154,14 +180,7 @@ const centralDecoders: Decoders<CentralMessage> = {
   }),
   steer: decodeSteer,
   ping: fields => ({ t: 'ping', n: fields.integer('n') }),
-  pong: fields => ({ t: 'pong', n: fields.integer('n') }),
-  refused: fields => ({
-    t: 'refused',
-    code: fields.text('code', LINK_TEXT_LENGTH_MAX),
-    message: fields.text('message', LINK_REASON_LENGTH_MAX),
-    final: fields.boolean('final'),
-    ...(fields.has('about') ? { about: fields.text('about', LINK_TEXT_LENGTH_MAX) } : {}),
-  }),
+  pong: fields => ({ t: 'pong', n: fields.integer('n'), ...decodeHistory(fields) }),
 }
 
 /** One message of an agent as bytes. Reasons that people read are clipped to their bound. */
@@ -225,6 +244,12 @@ function decodeRange(fields: MessageFields): readonly [number, number] {
   throw new KonorError(
     'KONOR_LINK_MALFORMED',
     "the peer's message is wrong at /protocol: expected [min, max]",
+  )
+}
+
+function decodeGroups(fields: MessageFields, name: string): string[] {
+  return fields.list(name, LINK_GROUPS_MAX, (item, path) =>
+    new MessageFields({ name: item }, path).name('name'),
   )
 }
 

@@ -1,7 +1,8 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Desire } from '../../actors/vocabulary/desire.ts'
+import type { Claim, HistoryMark } from '../../actors/vocabulary/history.ts'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
-import type { Revision } from '../../actors/vocabulary/revision.ts'
+import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
 import type { ValueKey } from '../sealing/value-key.ts'
 
 /**
@@ -34,6 +35,42 @@ export interface AgentHello {
   readonly opens?: boolean
   /** Another one at each start of the agent: two at once are two agents with one key. An older agent says none. */
   readonly run?: string
+  /** How far it has heard a history; null: no central told it. An older agent says nothing, and answers no `survey`. */
+  readonly history?: HistoryMark | null
+  /** A central of this cluster that turned it away since its last welcome. */
+  readonly met?: MetCentral
+}
+
+export interface MetCentral {
+  readonly address: string
+  readonly claim: Claim
+  readonly isLooking: boolean
+}
+
+/** A central that looks or has taken over answers `hello` with this: it asks what the node runs, and may fetch that. */
+export interface SurveyMessage {
+  readonly t: 'survey'
+}
+
+/** Answers `survey`, in as many messages as it takes. */
+export interface RunsMessage {
+  readonly t: 'runs'
+  readonly groups: readonly GroupRun[]
+  readonly isLast: boolean
+}
+
+export interface GroupRun {
+  readonly group: string
+  /** Digest of what its programs are served; null before the first. */
+  readonly active: Digest | null
+  /** The highest revision that the node has heard of. */
+  readonly highest: Revision
+  /** The newest generation that a central signed as committed. */
+  readonly proof?: Generation & {
+    readonly timeline: number
+    readonly epoch: number
+    readonly signature: Uint8Array
+  }
 }
 
 /** Asks for the keys of sealed values in bundles of a group. An older central ignores it. */
@@ -127,6 +164,9 @@ export type AgentMessage =
   | AppsMessage
   | SteeredMessage
   | LeaveMessage
+  | RunsMessage
+  | ChunkMessage
+  | Refused
 
 export interface Redeemed {
   readonly t: 'redeemed'
@@ -151,6 +191,10 @@ export interface Welcome {
   readonly gossip?: GossipInvitation
   /** For each group the key that seals its bundles on their way between agents; absent from an older central. */
   readonly bundleKeys?: readonly { readonly group: string; readonly key: Uint8Array }[]
+  /** Where the history of this central stands; absent from an older one. Desires and pongs move it on. */
+  readonly history?: HistoryMark
+  /** Groups that the node joined in the history that this central took over from: it goes on serving them, stale. */
+  readonly keeps?: readonly string[]
 }
 
 /** All that a node needs to take part in gossip. The link that carries it is encrypted and of central's pinned key. */
@@ -183,6 +227,7 @@ export interface DesireMessage {
   readonly desire: Desire
   /** Central's signature over what the desire says is committed, for peers that cannot hear it themselves. */
   readonly proof?: Uint8Array
+  readonly history?: HistoryMark
   readonly traceparent?: string
 }
 
@@ -224,6 +269,8 @@ export interface SteerMessage {
 export interface PongMessage {
   readonly t: 'pong'
   readonly n: number
+  /** Of central. */
+  readonly history?: HistoryMark
 }
 
 /** The peer did something that is refused; the link closes after it when `final`. */
@@ -234,6 +281,8 @@ export interface Refused {
   readonly final: boolean
   /** What was refused: a token id, a digest. */
   readonly about?: string
+  /** Of a central that only looks, or has another history than the agent: the leadership that refuses. */
+  readonly claim?: Claim
 }
 
 export type CentralMessage =
@@ -246,6 +295,8 @@ export type CentralMessage =
   | ChunkMessage
   | ValueKeysMessage
   | SteerMessage
+  | SurveyMessage
+  | FetchMessage
   | PingMessage
   | PongMessage
   | Refused

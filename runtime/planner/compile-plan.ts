@@ -102,5 +102,5 @@ function moveOf(
 /** Whether the group already committed this vector. */
 function isSettled(move: Move): boolean {
   const committed = move.observed?.committed ?? null
-  return committed !== null && sameVector(move, committed)
+  return committed !== null && committed.isAdopted !== true && sameVector(move, committed)
 }

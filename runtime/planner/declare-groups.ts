@@ -37,7 +37,8 @@ export function concernedGroups(
   for (const [name, { relayered }] of declared) if (relayered) names.add(name)
   for (const [name, group] of Object.entries(observed.groups)) {
     const touches = (path: string): boolean => touched.has(path)
-    if (group.sets.some(touches) || group.committed?.sets.some(touches)) names.add(name)
+    if (group.sets.some(touches) || group.committed?.sets.some(touches) || group.committed?.isAdopted)
+      names.add(name)
   }
   return [...names].sort(compareText)
 }

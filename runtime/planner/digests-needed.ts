@@ -3,6 +3,7 @@ import { compareText } from './compare-text.ts'
 import { concernedGroups, declareGroups } from './declare-groups.ts'
 import { declareHeads } from './declare-heads.ts'
 import {
+  type Committed,
   type Desired,
   NOTHING,
   NO_ENTRIES_DIGEST,
@@ -42,7 +43,8 @@ export function digestsOfGroup(group: string, observed: Observed): Digest[] {
   return ordered(needed, () => true)
 }
 
-function addPins(vector: PinVector, needed: Set<Digest>): void {
+function addPins(vector: PinVector | Committed, needed: Set<Digest>): void {
+  if ('isAdopted' in vector) needed.add(vector.digest)
   for (const { digest } of Object.values(vector.pins)) needed.add(digest)
 }
 

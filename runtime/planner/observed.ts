@@ -26,6 +26,8 @@ export const NOTHING: PinVector = { sets: [], pins: {} }
 export interface Committed extends PinVector {
   readonly revision: Revision
   readonly digest: Digest
+  /** Its bundle was taken from the nodes, and is not what the pins resolve to: see `Content.adopted`. */
+  readonly isAdopted?: true
 }
 
 export interface ObservedGroup {

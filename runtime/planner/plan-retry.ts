@@ -28,7 +28,7 @@ export function planRetry(
     headOf: path => observed.heads[path],
     standingOf: path => observed.heads[path],
   })
-  if (committed !== null && sameVector(advanced, committed)) {
+  if (committed !== null && committed.isAdopted !== true && sameVector(advanced, committed)) {
     const message = `Group ${group} holds nothing back: it committed the head of every path that was asked for`
     throw new KonorError('KONOR_PLAN_NOTHING_HELD', message, {
       details: { group, revision: committed.revision },

@@ -5,6 +5,7 @@ import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
 import { type EntryDiff, diffEntries } from './diff-entries.ts'
 import {
+  type Committed,
   type EntriesOf,
   NO_ENTRIES,
   NO_ENTRIES_DIGEST,
@@ -20,7 +21,7 @@ import {
   type StepBody,
   sealPlan,
 } from './plan.ts'
-import { type Bundle, type Layer, layerEntries, resolveBundle } from './resolve-bundle.ts'
+import { ADOPTED_LAYER, type Bundle, type Layer, layerEntries, resolveBundle } from './resolve-bundle.ts'
 
 /** A plan with what it was made from: bundles to store, and what a person wants to see before agreeing. */
 export interface Compiled {
@@ -65,7 +66,7 @@ export function finishPlan(planning: Planning): Compiled {
     bundles.set(key, bundle)
     const committed = move.observed?.committed
     const before = committed
-      ? layerEntries(layersOf(committed, planning.entriesOf))
+      ? layerEntries(layersBefore(committed, planning.entriesOf))
       : new Map<string, never>()
     const diff = diffEntries(before, bundle.effective)
     groups.push(planGroup(move, bundle, diff))
@@ -131,6 +132,12 @@ function rolloutStep({ group }: PlannedGroup): StepBody {
 /** The layers of a vector, in order. `KONOR_PLAN_ENTRIES_MISSING` when a pinned version is not at hand. */
 export function layersOf(vector: PinVector, entriesOf: EntriesOf): Layer[] {
   return vector.sets.map(path => ({ path, entries: entriesAt(vector, path, entriesOf) }))
+}
+
+/** What the nodes of a group have now. */
+function layersBefore(committed: Committed, entriesOf: EntriesOf): Layer[] {
+  const adopted = committed.isAdopted === true ? entriesOf(committed.digest) : undefined
+  return adopted === undefined ? layersOf(committed, entriesOf) : [{ path: ADOPTED_LAYER, entries: adopted }]
 }
 
 function entriesAt(vector: PinVector, path: string, entriesOf: EntriesOf): Entries {

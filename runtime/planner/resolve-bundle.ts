@@ -12,6 +12,9 @@ export interface Layer {
   readonly entries: Entries
 }
 
+/** Stands for the path in a bundle that was adopted from the nodes: it does not say where its values came from. */
+export const ADOPTED_LAYER = '(adopted)'
+
 /** An effective value and the path it comes from. */
 export interface Effective {
   readonly value: CborValue

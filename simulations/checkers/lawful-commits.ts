@@ -54,7 +54,7 @@ function commitsIn({ outputs }: ReadRecord): { readonly group: string; readonly 
     .map(({ data }) => ({ group: String(data['group']), revision: String(data['revision']) }))
 }
 
-const RESTORING: ReadonlySet<string> = new Set(['rollback', 'restore'])
+const RESTORING: ReadonlySet<string> = new Set(['rollback', 'restore', 'adopted'])
 
 /** Who belongs to a group, as the journal told it. */
 class Members {

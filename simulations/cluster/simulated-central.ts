@@ -192,7 +192,8 @@ export class SimulatedCentral {
     const journal = openSimulatedJournal(this.store, program)
     const onDeposed = (): void => this.#superseded(program)
     try {
-      const composed = await composeCentral({ ...this.#parts(program), journal, onDeposed }, closers)
+      const arrival = { role: this.store.isRestored ? 'take-over' : undefined, async recorded() {} } as const
+      const composed = await composeCentral({ ...this.#parts(program), journal, arrival, onDeposed }, closers)
       if (!program.isAlive) return
       this.#composed = composed
       program.machine.world.tell(program.name, `took the lead at ${composed.control.index()}`, 'turn')

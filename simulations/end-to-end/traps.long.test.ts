@@ -93,7 +93,7 @@ test.serial('a restored backup takes agents along that are ahead of it', async t
   const lost = await committedRevisions(cluster)
   await central.kill()
   cluster.dataDir = join(directory, 'restored')
-  const restored = await cluster.konor('restore', file, '--data', cluster.dataDir)
+  const restored = await cluster.konor('restore', file, '--data', cluster.dataDir, '--take-over')
   t.is(restored.code, 0, restored.stderr)
   await placeJournal(run, cluster.dataDir)
   for (const key of ['admin.key', 'cluster.key']) copyFileSync(join(dataDir, key), join(cluster.dataDir, key))
@@ -103,7 +103,11 @@ test.serial('a restored backup takes agents along that are ahead of it', async t
     return now.every((revision, index) => revision > (lost[index] ?? Infinity))
   })
   t.true(lost.every((revision, index) => revision > (saved[index] ?? Infinity)))
-  for (const { name } of groups) t.is((await control.effective(name))['limit'], 1)
+  for (const { name } of groups)
+    await pollUntil(
+      `${name} is back at the backup`,
+      async () => (await control.effective(name))['limit'] === 1,
+    )
   for (const job of await setBoth(5)) t.is(job?.state, 'succeeded', JSON.stringify(job))
   await cluster.converged()
   for (const { name } of groups) {

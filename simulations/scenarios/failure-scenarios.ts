@@ -131,11 +131,11 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   {
     name: 'restore-from-backup',
     shows:
-      'a restored backup begins a new timeline: what came after it is gone, and nodes that are ahead follow it',
+      'a restored backup begins a new timeline: what came after it is gone, and a rollout brings the nodes back to it',
     about:
-      'The backup was made before the second change, and before n4 joined. Central comes back with it under a new timeline. ' +
-      'The nodes hold a revision that it knows nothing of: central goes on with a number above that, and they go back to ' +
-      'what the backup had, and say so. n4 is a stranger now: it goes on with what it has, and needs a new token. The lost ' +
+      'The backup was made before the second change, and before n4 joined. Central takes over with it, under a new timeline. ' +
+      'The nodes hold a revision that it knows nothing of: central adopts it under a number above theirs, and the policy rolls out ' +
+      'what the backup had. n4 is a stranger now: it goes on with what it has, and needs a new token. The lost ' +
       'change is made again.',
     topology: webCluster(3, EVENTUAL),
     events: [

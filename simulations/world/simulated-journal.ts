@@ -62,6 +62,13 @@ export class JournalStore {
     this.random = random
   }
 
+  /**
+   * No central has led on it since it was restored. The operators of a simulation always let the next one take over.
+   */
+  get isRestored(): boolean {
+    return this.disk.head().timeline > (this.disk.records.at(-1)?.timeline ?? Infinity)
+  }
+
   appended(nowMs: number): void {
     while (this.writtenAtMs.length < this.disk.records.length) {
       this.writtenAtMs.push(nowMs)

@@ -78,6 +78,13 @@ export const engineErrors = errorTable({
     title: 'Too much is waiting',
     help: 'A named bound is reached (it is in the details). Wait and repeat with the same idempotency key.',
   },
+  KONOR_ENGINE_LOOKING: {
+    status: 409,
+    exit: 4,
+    retryable: false,
+    title: 'This central only looks, and takes no write',
+    help: 'Its data was restored or copied, or the nodes follow another central. `konor diff` shows what taking over would change. Make sure that no other central of this cluster runs, then start this one once with `konor up --take-over`.',
+  },
   KONOR_ENGINE_NO_LEADER: {
     status: 503,
     exit: 6,

@@ -50,6 +50,20 @@ export const linkErrors = errorTable({
     title: 'The peer could not prove to hold the pinned key',
     help: 'Another central answers at this address, or somebody is in between. Check the address; create a new token if the central has a new key.',
   },
+  KONOR_LINK_OTHER_HISTORY: {
+    status: 409,
+    exit: 4,
+    retryable: true,
+    title: 'The agent follows another central of this cluster',
+    help: 'The journal of this central lacks what the agent has heard: it is an old machine or a copy. The agent keeps what it has, and looks for the other central. Stop this one; if the other is lost for good, start this one once with `konor up --take-over`.',
+  },
+  KONOR_LINK_LOOKING: {
+    status: 503,
+    exit: 6,
+    retryable: true,
+    title: 'This central only looks, and takes no node',
+    help: 'Its data was restored or copied. The agent keeps what it has, and goes on trying. `konor diff` there shows what taking over would change, and `konor up --take-over` does it.',
+  },
   KONOR_LINK_SWARM_MISSING: {
     status: 500,
     exit: 20,

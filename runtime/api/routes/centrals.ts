@@ -38,8 +38,15 @@ function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
 export function centralsOf({ centrals, control, clock }: ApiContext) {
   const since = new Date(clock.wallMs()).toISOString()
   return ({ protocol, host }: FastifyRequest): readonly CentralView[] => {
-    if (centrals !== undefined) return centrals.list()
-    const { epoch } = control.health()
-    return [{ name: host, role: 'leading', epoch, url: `${protocol}://${host}`, behind: 0, since }]
+    const { epoch, role } = control.health()
+    const alone = {
+      name: host,
+      role: 'leading',
+      epoch,
+      url: `${protocol}://${host}`,
+      behind: 0,
+      since,
+    } as const
+    return (centrals?.list() ?? [alone]).map(one => ({ ...one, role: role ?? one.role }))
   }
 }

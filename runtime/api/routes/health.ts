@@ -3,7 +3,7 @@ import type { ApiContext } from '../api-context.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import { object, oneOf, ref, text } from '../../manifest/json-schema.ts'
 
-export function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
+export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiContext): void {
   app.get(
     '/health',
     {
@@ -29,7 +29,8 @@ export function healthRoutes(app: FastifyInstance, { control }: ApiContext): voi
     },
     async (_request, reply) => {
       const health = control.health()
-      return reply.status(health.ready ? 200 : 503).send(health)
+      const role = health.role ?? (centrals?.leads() === false ? 'following' : 'leading')
+      return reply.status(health.ready ? 200 : 503).send({ ...health, role })
     },
   )
 }

@@ -4,11 +4,21 @@ import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { acceptManifestBodies, type ManifestBody } from '../bodies.ts'
 import { callerOf } from '../caller-of.ts'
-import { shownDiff, shownPlan } from '../guard-reads.ts'
+import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
 import { readerOf } from '../reads-at.ts'
 import { query } from '../schemas/query.ts'
 import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
-import { array, boolean, closed, digest, object, oneOf, ref, text } from '../../manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  closed,
+  digest,
+  integer,
+  object,
+  oneOf,
+  ref,
+  text,
+} from '../../manifest/json-schema.ts'
 
 interface ApplyQuery {
   readonly dryRun?: boolean
@@ -64,6 +74,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
     },
   )
 
+  fleetDiffRoute(app, context)
   checkRoute(app, context)
   previewRoutes(app, context)
 }
@@ -96,6 +107,35 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
       return shownDiff(control, readerOf(context, request), diff)
     },
   )
+}
+
+function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
+  const names = (description: string) => array(text(description))
+  const group = object(
+    {
+      group: text(),
+      policy: text(),
+      running: { ...integer, description: 'the revision that its nodes have' },
+    },
+    { changes: array(ref('EntryDiff')) },
+  )
+  const look = object({
+    told: { ...integer, description: 'nodes that have told what they run' },
+    unheard: names('a node that has not come'),
+    tooOld: names('a node whose agent cannot tell what it runs'),
+    unknownNodes: names('what an agent calls itself whose key this data does not know'),
+    unknownGroups: names('a group that a node serves, and is not in by this data'),
+  })
+  const schema = routeSchema({
+    tag,
+    summary: 'What nodes run that restored or copied data lacks: what taking over changes',
+    answers: { 200: object({ changed: boolean, groups: array(group) }, { look }) },
+  })
+  app.get('/api/v1/fleet/diff', { schema }, async request => {
+    // The bundles of nodes do not say which path a value is of, so nothing of them can be left out for a reader.
+    demandAll(readerOf(context, request), 'what the fleet runs')
+    return context.control.fleetDiff()
+  })
 }
 
 function checkRoute(app: FastifyInstance, { control }: ApiContext): void {

@@ -147,6 +147,8 @@ const node = object(
 
 const gossipStatus = oneOf('alive', 'suspect', 'dead', 'left')
 
+const role = oneOf('leading', 'following', 'looking')
+
 const gossip = object({
   preset: oneOf('lan', 'safe', 'fast', 'wan'),
   address: text('IP:PORT of central'),
@@ -294,7 +296,7 @@ const common: Readonly<Record<string, Schema>> = {
   Central: object(
     {
       name: text(),
-      role: oneOf('leading', 'following'),
+      role,
       epoch: integer,
       url: text('where REST is'),
       behind: integer,
@@ -332,6 +334,7 @@ const common: Readonly<Record<string, Schema>> = {
   Gossip: gossip,
   Health: object({
     ready: boolean,
+    role,
     checks: array(object({ name: text(), ok: boolean, detail: text() })),
     cluster: text(),
     timeline: integer,

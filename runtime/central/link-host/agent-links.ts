@@ -10,6 +10,7 @@ import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Seals } from '../../sealing/seals.ts'
+import type { HistoryGate } from './survey.ts'
 import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
 import type { HeartbeatSink } from '../membership/heartbeat-sink.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
@@ -33,6 +34,7 @@ const HEARTBEAT_JITTER_FRACTION = 0.1
 export class AgentLinks implements SessionHost<Session> {
   readonly leader: Leader
   readonly clusterId: string
+  readonly gate: HistoryGate
   readonly logger: Logger
   readonly faults: Faults
   readonly membership: LinkMembership | undefined
@@ -68,6 +70,7 @@ export class AgentLinks implements SessionHost<Session> {
     this.#options = options
     this.leader = leader
     this.clusterId = options.clusterId
+    this.gate = options.gate
     this.clock = clock
     this.logger = logger
     this.faults = faults
@@ -102,6 +105,7 @@ export class AgentLinks implements SessionHost<Session> {
   /** Begins to look: the doors are open now, and what is not heard from here on counts. */
   start(): void {
     const { leader, clock, logger, membership, options } = this.#options
+    if (this.gate.closed !== undefined) return this.#sweepLater()
     const heartbeatMs = this.#heartbeatMs
     const { suspectAfterMs = SUSPECT_AFTER_MS, offlineAfterMs = OFFLINE_AFTER_MS } = options
     const liveness = createLivenessMonitor({
@@ -163,12 +167,6 @@ export class AgentLinks implements SessionHost<Session> {
   heartbeatMsOfOne(): number {
     const jitter = HEARTBEAT_JITTER_FRACTION * this.#options.random.fraction()
     return Math.ceil(this.#heartbeatMs * (1 - jitter))
-  }
-
-  onAgentAhead(above: { readonly timeline: number; readonly epoch: number }): Promise<void> {
-    const { timeline, epoch } = above
-    this.logger.warn({ timeline, epoch }, 'an agent has heard a later central: claiming above it')
-    return this.#options.options.onAgentAhead({ timeline, epoch })
   }
 
   async isTaken(node: string, session: Session, run: string | undefined): Promise<boolean> {

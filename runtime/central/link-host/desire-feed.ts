@@ -7,6 +7,7 @@ import { encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link } from '../../links/link.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
+import { historyField } from '../../engine/own-history.ts'
 import { desireFrom, type GroupWish, groupsOf, groupWishOf, type Share, shareOf } from './desire-of.ts'
 import type { CommittedProofs } from './sign-committed.ts'
 
@@ -230,7 +231,7 @@ export class DesireFeed {
     const desire = desireFrom(wish, share, { ...this.#leader.position, timeline, epoch })
     const traced = wish.trace === null ? {} : { traceparent: traceparentOf(wish.trace, key) }
     const proven = this.#provenBy(wish, share, { timeline, epoch })
-    const message = { t: 'desire', desire, ...proven, ...traced } as const
+    const message = { t: 'desire', desire, ...proven, ...traced, ...historyField(this.#leader) } as const
     const offer: Offer = { key, share, bytes: encodeCentralMessage(message) }
     offers.set(key, offer)
     return offer

@@ -7,6 +7,7 @@ import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Seals } from '../../sealing/seals.ts'
 import type { OnMeasured } from '../../checks/measured-store.ts'
+import type { HistoryGate } from './survey.ts'
 import type { HeartbeatSink } from '../membership/heartbeat-sink.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 
@@ -21,6 +22,7 @@ export interface LinkHostOptions {
   /** Central's own keys: agents pin the public one. */
   readonly keyPair: KeyPair
   readonly clusterId: string
+  readonly gate: HistoryGate
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -39,11 +41,6 @@ export interface LinkHostOptions {
   readonly options: {
     /** `host:port` to listen at; port 0 takes a free one. */
     readonly listen: string
-    /**
-     * An agent has accepted commands of that order, which is above ours: a restored backup. Resolves when this central
-     * has claimed above it.
-     */
-    onAgentAhead(above: { readonly timeline: number; readonly epoch: number }): Promise<void>
     readonly connectionsMax?: number
     readonly heartbeatMs?: number
     /** Silence of a link after which its node is suspect; several heartbeats. */

@@ -14,6 +14,7 @@ import { type Logger, silentLogger } from '../../ports/logger.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import type { HeartbeatSink } from '../membership/heartbeat-sink.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
+import { leadingGate } from '../history/leading-gate.ts'
 import { createLinkHost, type LinkHost } from './create-link-host.ts'
 
 /** Enough turns of the event loop for everything that waits for no timer to come to rest. */
@@ -30,6 +31,7 @@ export function keyPairOf(name: string): KeyPair {
 }
 
 export interface TestHostOptions {
+  readonly hasTakenOver?: boolean
   readonly engine?: TestEngine
   readonly transport?: LinkTransport
   readonly listen?: string
@@ -84,7 +86,14 @@ export class TestHost {
       ...(options.membership === undefined ? {} : { membership: options.membership }),
       ...(options.sink === undefined ? {} : { sink: options.sink }),
       ...(options.centrals === undefined ? {} : { centrals: options.centrals }),
-      options: { listen: options.listen ?? 'central:0', onAgentAhead: above => leader.fence(above) },
+      options: { listen: options.listen ?? 'central:0' },
+      gate: leadingGate({
+        leader,
+        clock: engine.clock,
+        hasTakenOver: options.hasTakenOver ?? false,
+        adoption: { adopt: async () => [] },
+        seconds: { followsAnother() {}, followsThis() {} },
+      }),
     })
     return new TestHost(engine, transport, host)
   }

@@ -284,8 +284,8 @@ test('of two agents with one key behind one relay the one that is linked stays',
   await world.stop()
 })
 
-test('an agent that has heard a later central is outranked before it is welcomed, within reason', async t => {
-  const world = await TestHost.start()
+test('in a take-over, an agent that has heard a later central is outranked first, within reason', async t => {
+  const world = await TestHost.start({ hasTakenOver: true })
   await world.engine.apply(declare('one'))
   const first = await world.join('n1', 'web')
   const far = await world.dial('n1')

@@ -3,6 +3,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { OnMeasured } from '../../checks/measured-store.ts'
+import type { HistoryGate } from './survey.ts'
 import type { HeartbeatSink } from '../membership/heartbeat-sink.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import type { Seals } from '../../sealing/seals.ts'
@@ -16,6 +17,7 @@ import type { RedeemGate } from './redeem-gate.ts'
 export interface SessionHost<Session> {
   readonly leader: Leader
   readonly clusterId: string
+  readonly gate: HistoryGate
   readonly logger: Logger
   readonly faults: Faults
   readonly clock: Clock
@@ -31,8 +33,6 @@ export interface SessionHost<Session> {
   readonly counters: { refused: number; reports: number }
   /** How often this agent is to say something. */
   heartbeatMsOfOne(): number
-  /** Resolves when this central commands above that order. */
-  onAgentAhead(above: { readonly timeline: number; readonly epoch: number }): Promise<void>
   /** Whether another agent speaks for `node` and still lives: it is asked, which takes a moment. */
   isTaken(node: string, session: Session, run: string | undefined): Promise<boolean>
   /**

@@ -1,6 +1,5 @@
 import type { IdentityContext } from '../../../actors/identity/chart.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
-import { identityAddress, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import { compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import type { ErrorCode } from '../../../actors/vocabulary/errors/index.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -13,18 +12,16 @@ import {
   type AskValueKeys,
   type CentralMessage,
   type FetchMessage,
-  LINK_PROTOCOL,
   type MeasuredMessage,
   type PingMessage,
   type Redeem,
   type ReportMessage,
-  type Welcome,
 } from '../../links/protocol.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
-import type { StateView } from '../../kernel/kernel-state.ts'
+import { claimsOf, historyField } from '../../engine/own-history.ts'
 import { groupsOf } from './desire-of.ts'
 import type { Receiver } from './desire-feed.ts'
-import { checkHello } from './check-hello.ts'
+import { checkHello, welcomeOf } from './greeting.ts'
 import { helloInput, redeemInput, reportInput } from './inputs.ts'
 import {
   MESSAGES_PER_SWEEP_MAX,
@@ -35,6 +32,7 @@ import {
 } from './link-host-bounds.ts'
 import type { Watched } from './liveness-monitor.ts'
 import type { SessionHost } from './session-host.ts'
+import { Survey } from './survey.ts'
 import { valueKeysFor } from './value-keys-for.ts'
 import { whySealed } from './why-sealed.ts'
 
@@ -58,6 +56,7 @@ export class Session implements LinkHandler, Receiver, Watched {
   #isEnded = false
   /** The agent opens sealed values. */
   #opens = false
+  #survey: Survey | undefined
   #redeems = 0
   #failures = 0
   #messages = 0
@@ -101,8 +100,12 @@ export class Session implements LinkHandler, Receiver, Watched {
     if (this.#isEnded) return
     this.end()
     this.#host.counters.refused++
-    this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'a link is closed')
-    this.#say({ t: 'refused', code, message, final: true, ...(about === undefined ? {} : { about }) })
+    const isOfHistory = code === 'KONOR_LINK_LOOKING' || code === 'KONOR_LINK_OTHER_HISTORY'
+    const claim = isOfHistory ? claimsOf(this.#host.leader.view).at(-1) : undefined
+    // The gate tells of these once: their agents come again every few seconds.
+    if (!isOfHistory)
+      this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'a link is closed')
+    this.#say({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
     this.link.close(new KonorError(code, message))
   }
 
@@ -138,10 +141,18 @@ export class Session implements LinkHandler, Receiver, Watched {
   }
 
   #greet(message: AgentMessage): void | Promise<void> {
+    if (this.#survey?.take(message) === true) {
+      // Chunks are bounded by what was asked for, and each is progress.
+      if (message.t === 'chunk') this.#messages--
+      this.waitsSinceMs = this.heardAtMs
+      return
+    }
     switch (message.t) {
       case 'redeem':
+        if (this.#host.gate.closed !== undefined) throw this.#host.gate.closed
         return this.#holdWhile(this.#redeem(message))
       case 'hello':
+        if (this.#survey !== undefined) return this.refuse('KONOR_LINK_MALFORMED', 'hello was said twice')
         return this.#holdWhile(this.#hello(message))
       case 'ping':
       case 'pong':
@@ -178,11 +189,15 @@ export class Session implements LinkHandler, Receiver, Watched {
         return this.#holdWhile(this.#redeem(message))
       case 'hello':
         return this.refuse('KONOR_LINK_MALFORMED', 'hello was said twice')
+      case 'runs':
+      case 'chunk':
+      case 'refused':
+        return this.refuse('KONOR_LINK_MALFORMED', `${message.t} answers nothing that was asked`)
     }
   }
 
   #ping({ n, heartbeat }: PingMessage, node: string): void {
-    this.#say({ t: 'pong', n })
+    this.#say({ t: 'pong', n, ...historyField(this.#host.leader) })
     this.#host.sink?.heard({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
   }
 
@@ -196,14 +211,6 @@ export class Session implements LinkHandler, Receiver, Watched {
       overMs,
       means.filter(({ group }) => groups.has(group)),
     )
-  }
-
-  /** All that the node needs to take part in gossip, and to read what its groups pass on to one another. */
-  #gossip(groups: readonly string[]): Pick<Welcome, 'gossip' | 'bundleKeys'> {
-    const { membership } = this.#host
-    if (membership === undefined) return {}
-    const bundleKeys = groups.map(group => ({ group, key: membership.bundleKey(group) }))
-    return { gossip: membership.invitation(), bundleKeys }
   }
 
   async #redeem(message: Redeem): Promise<void> {
@@ -235,12 +242,24 @@ export class Session implements LinkHandler, Receiver, Watched {
   }
 
   async #hello(hello: AgentHello): Promise<void> {
-    const { leader, clusterId, logger } = this.#host
+    const { leader, clusterId, gate, clock } = this.#host
     const known = this.#identity()
+    checkHello(hello, clusterId, leader.position, clock.wallMs())
+    // Before the key: a copy does not know nodes that joined after it, and must not tell them that they were removed.
+    const afterSurvey = await gate.admit(hello, known)
     if (known === undefined) return this.#refuseUnknown()
-    checkHello(hello, clusterId, leader.position, this.#host.clock.wallMs())
-    // A restored central has lost commands that this agent holds: it must outrank them before it commands again.
-    if (compareOrder(hello, leader.position) > 0) await this.#host.onAgentAhead(hello)
+    if (afterSurvey === undefined) return this.#welcome(hello, known, [])
+    this.#survey = new Survey(this.link)
+    // Not awaited: nothing is read from a link while it is held, and the answers come by it.
+    this.#survey
+      .ask()
+      .then(afterSurvey)
+      .then(keeps => this.#holdWhile(this.#welcome(hello, known, keeps)))
+      .catch((thrown: unknown) => this.#fail(thrown))
+  }
+
+  async #welcome(hello: AgentHello, known: string, keeps: readonly string[]): Promise<void> {
+    const { leader, logger } = this.#host
     if (await this.#host.isTaken(known, this, hello.run)) {
       const advice = 'stop this one, or give it an empty data directory, a token and a name of its own'
       return this.refuse('KONOR_LINK_DUPLICATE', `another agent runs with the key of ${known}: ${advice}`)
@@ -250,27 +269,15 @@ export class Session implements LinkHandler, Receiver, Watched {
     const { body } = await leader.submit(() => ({ input }))
     if (this.#isEnded) return
     const { node } = body as { readonly node: string }
-    const { timeline, epoch } = leader.position
     if (compareOrder(hello, leader.position) > 0)
       return this.refuse('KONOR_ENGINE_NO_LEADER', 'the agent has heard a newer central')
     if (this.#identity() !== node) return this.#refuseUnknown()
     if (!this.#host.admit(this, node)) return
     this.#opens = hello.opens === true
-    const heartbeatMs = this.#host.heartbeatMsOfOne()
-    const groups = groupsOf(leader.view, node)
-    this.#greetWith({
-      t: 'welcome',
-      protocol: LINK_PROTOCOL.max,
-      node,
-      timeline,
-      epoch,
-      groups,
-      heartbeatMs,
-      reportSeq: reportSeqOf(leader.view, node),
-      ...this.#gossip(groups),
-    })
+    const welcome = welcomeOf(this.#host, node, keeps)
+    this.#greetWith(welcome)
     if (this.#host.membership !== undefined) this.#say({ t: 'ping', n: this.#host.membership.keyStage })
-    logger.info({ node, groups: groups.length, version: hello.version }, 'an agent is linked')
+    logger.info({ node, groups: welcome.groups.length, version: hello.version }, 'an agent is linked')
     this.#host.feed.add(this)
   }
 
@@ -375,11 +382,6 @@ export class Session implements LinkHandler, Receiver, Watched {
   #say(message: CentralMessage): void {
     this.link.send(encodeCentralMessage(message))
   }
-}
-
-function reportSeqOf(view: StateView, node: string): number {
-  const record = view.get(nodeAddress(node))
-  return record === undefined ? 0 : contextOf<NodeContext>(record).reportSeq
 }
 
 /** The host of `host:port`: attempts count for it, whatever port they come from. */

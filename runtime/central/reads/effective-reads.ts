@@ -5,11 +5,14 @@ import type { Control } from '../../engine/control.ts'
 import { compareText } from '../../planner/compare-text.ts'
 import { diffEntries } from '../../planner/diff-entries.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
-import { type EffectiveEntries, type Layer, layerEntries } from '../../planner/resolve-bundle.ts'
+import {
+  ADOPTED_LAYER,
+  type EffectiveEntries,
+  type Layer,
+  layerEntries,
+} from '../../planner/resolve-bundle.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './not-found.ts'
-
-const NOTHING: Pick<Content, 'sets' | 'pins'> = { sets: [], pins: {} }
 
 export type EffectiveReads = Pick<Control, 'effective' | 'groupDiff'>
 
@@ -30,10 +33,10 @@ export function createEffectiveReads(
     async groupDiff(name, from, to) {
       const group = groupOf(name)
       // Revision 0 is the group before its first: a diff from there shows everything.
-      const [before, after] = [from, to].map(one => (one === 0 ? NOTHING : revisionAt(group, one)))
+      const [before, after] = [from, to].map(one => (one === 0 ? undefined : revisionAt(group, one)))
       const [old, young] = await Promise.all([layersOf(blobs, before), layersOf(blobs, after)])
       const changes = diffEntries(layerEntries(old), layerEntries(young))
-      const sets = diffSets(old, young)
+      const sets = before?.adopted || after?.adopted ? [] : diffSets(old, young)
       return {
         changed: changes.length > 0 || sets.length > 0,
         groups: changes.length === 0 ? [] : [{ group: name, changes }],
@@ -54,10 +57,11 @@ function layerAt(layers: readonly Layer[], path: string): EffectiveEntries {
   return layerEntries(layers.filter(layer => layer.path === path))
 }
 
-function layersOf(
-  blobs: DecodedBlobs,
-  { sets, pins }: Pick<Content, 'sets' | 'pins'> = NOTHING,
-): Promise<readonly Layer[]> {
+async function layersOf(blobs: DecodedBlobs, content: Content | undefined): Promise<readonly Layer[]> {
+  if (content === undefined) return []
+  if (content.adopted !== undefined)
+    return [{ path: ADOPTED_LAYER, entries: await blobs.get(content.digest) }]
+  const { sets, pins } = content
   return Promise.all(
     sets.map(async path => {
       const digest = pins[path]?.digest ?? NO_ENTRIES_DIGEST

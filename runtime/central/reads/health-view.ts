@@ -2,6 +2,7 @@ import type { ClusterContext } from '../../../actors/cluster/chart.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import type { HealthView } from '../../engine/control.ts'
 import type { Leader } from '../../engine/leader.ts'
+import { whyLooking } from '../../engine/own-history.ts'
 import { contextAt } from './context-at.ts'
 import { indexText } from './record-index.ts'
 
@@ -17,6 +18,7 @@ export function healthView(
   hostChecks: readonly HealthCheck[],
 ): HealthView {
   const cluster = contextAt<ClusterContext>(view, CLUSTER)
+  const looking = whyLooking(view)
   const ofState: readonly HealthCheck[] = [
     {
       name: 'cluster',
@@ -29,11 +31,22 @@ export function healthView(
       detail: position.epoch > 0 ? `epoch ${position.epoch}` : 'nobody has led yet',
     },
     { name: 'state', ok: position.seq > 0, detail: `folded up to ${indexText(position)}` },
+    // Ready all the same: it answers reads, which is what it was started for.
+    ...(looking === undefined ? [] : [{ name: 'role', ok: true, detail: looking }]),
   ]
   const checks = [
     ...ofState.map(check => hostChecks.find(({ name }) => name === check.name) ?? check),
     ...hostChecks.filter(check => !ofState.some(({ name }) => name === check.name)),
   ]
   const { timeline, epoch } = position
-  return { ready: checks.every(({ ok }) => ok), checks, cluster: clusterId, timeline, epoch, version }
+  const role = looking === undefined ? {} : { role: 'looking' as const }
+  return {
+    ready: checks.every(({ ok }) => ok),
+    ...role,
+    checks,
+    cluster: clusterId,
+    timeline,
+    epoch,
+    version,
+  }
 }

@@ -2,6 +2,7 @@ import { extentText } from '../../differences/diff-text.ts'
 import { diffValues } from '../../differences/diff-values.ts'
 import type { DiffPart } from '../../differences/value-diff.ts'
 import type { DiffView } from '../../engine/control.ts'
+import type { FleetDiffView } from '../../engine/fleet-views.ts'
 import type { EntryDiff } from '../../engine/views.ts'
 import { visibleText } from '../../ports/printable-text.ts'
 import type { CliIo } from '../cli-io.ts'
@@ -17,6 +18,8 @@ const STYLES = { '+': 'green', '-': 'red', '~': 'yellow' } as const
 
 interface Section {
   readonly title: string
+  /** What the two sides are called; default: the title. */
+  readonly sides?: readonly [string, string]
   readonly changes: readonly EntryDiff[]
   /** The path that all values come from; others are named. */
   readonly path?: string
@@ -39,6 +42,42 @@ export function renderDiff(diff: DiffView, io: Io): string {
   return diff.changed ? 'only metadata differs\n' : 'nothing differs\n'
 }
 
+/** Names that a sentence lists; JSON has all. */
+const NAMES_MAX = 10
+
+/** What taking over changes on the nodes, and of which nodes that is not known. */
+export function renderFleetDiff({ groups, look }: FleetDiffView, io: Io): string {
+  const parts = groups.map(({ group, policy, running, changes }) => {
+    const title = `group/${group}`
+    const sides = [
+      `${title}: revision ${running}, on its nodes`,
+      `${title}: this data, rolled out by the policy ${policy}`,
+    ] as const
+    if (changes === undefined)
+      return `${sides[0]}, differs from this data; no node has given its values yet\n`
+    return section({ title, sides, changes }, io)
+  })
+  if (look === undefined) return parts.join('')
+  const listed = (names: readonly string[], what: string): string => {
+    const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
+    return names.length === 0 ? '' : `${what}: ${names.slice(0, NAMES_MAX).join(', ')}${more}\n`
+  }
+  const told = `${look.told} of ${look.told + look.unheard.length + look.tooOld.length} nodes have told what they run`
+  return [
+    ...parts,
+    groups.length === 0 && look.told > 0
+      ? `${told}, and none has a revision that this data lacks\n`
+      : `${told}\n`,
+    listed(look.unheard, 'not known, since agents come here only while they have no central'),
+    listed(
+      look.tooOld,
+      'not known, since their agents are too old to tell; they may go back without a rollout',
+    ),
+    listed(look.unknownNodes, 'nodes that joined later keep what they have, and need a new token'),
+    listed(look.unknownGroups, 'groups that nodes joined later stay as they are there, and need new tokens'),
+  ].join('')
+}
+
 /** What its processes get that was not shown with its ConfigSet: most changes reach them as they are declared. */
 function groupSection(group: string, all: readonly EntryDiff[], told: ReadonlySet<string>, io: Io): string {
   const changes = all.filter(change => !told.has(fingerprint(change)))
@@ -55,9 +94,9 @@ function fingerprint({ key, before, after }: EntryDiff): string {
 }
 
 function section(of: Section, io: Io): string {
-  const { title, changes } = of
+  const { title, sides = [title, title], changes } = of
   if (changes.length === 0) return ''
-  const head = [io.paint('bold', `--- ${title}`), io.paint('bold', `+++ ${title}`)]
+  const head = [io.paint('bold', `--- ${sides[0]}`), io.paint('bold', `+++ ${sides[1]}`)]
   return [...head, ...changes.flatMap(change => changeLines(change, of, io))]
     .map(line => `${line}\n`)
     .join('')

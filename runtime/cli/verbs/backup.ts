@@ -1,9 +1,12 @@
+import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { noteBackup } from '../../central/last-backup.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { journalPaths } from '../../journal/journal-paths.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { nodeRandom } from '../../ports/node/node-random.ts'
 import { keysOfBackup, keysToBackUp, restoreKeys } from '../key-files.ts'
-import { openSession } from '../session.ts'
+import { openSession, type Session } from '../session.ts'
 import { teach } from '../teach.ts'
 import { dataDirOf, printReport } from './journal.ts'
 
@@ -46,34 +49,65 @@ export function declareBackup(program: Command): void {
     examples: [['konor backup monday.backup --data DIR', 'before an upgrade']],
     next: 'konor journal verify FILE.',
   })
+  declareRestore(program)
+}
 
+function declareRestore(program: Command): void {
   const restore = program
     .command('restore')
     .summary('make a data directory out of a backup')
     .description(
-      'Verifies the backup, then restores it as a new timeline. Agents notice, and nothing of theirs breaks.',
+      'Verifies the backup, then restores it as a new timeline. A central on it only looks: it answers reads, and takes no node and no write until it is told to take over.',
     )
-    .argument('<file>', 'a backup')
+    .argument('[file]', 'a backup; with --take-over alone, the data directory is there already')
     .option('--data <dir>', 'the data directory to make: empty or absent')
-    .action(async (file: string, options: DataOptions, command: Command) => {
-      const session = await openSession(command)
-      const { restoreJournal } = await import('../../journal/restore.ts')
-      const dataDir = dataDirOf(options)
-      const head = await restoreJournal(file, dataDir, { clock: nodeClock, random: nodeRandom })
-      const text = `restored to sequence ${head.seq}, now timeline ${head.timeline}\n`
-      await session.print({ data: head, names: [`journal/${head.seq}`], text: () => text })
-      if (!restoreKeys(keysOfBackup(file), dataDir))
+    .option('--take-over', 'let the next start on this data take the nodes')
+    .action(
+      async (
+        file: string | undefined,
+        options: DataOptions & { readonly takeOver?: boolean },
+        command: Command,
+      ) => {
+        const session = await openSession(command)
+        const dataDir = dataDirOf(options)
+        if (file !== undefined) await restoreInto(session, file, dataDir)
+        else if (options.takeOver !== true)
+          throw new KonorError('KONOR_CLI_USAGE', 'name the backup: konor restore FILE')
+        else if (!existsSync(journalPaths(dataDir).database))
+          throw new KonorError(
+            'KONOR_JOURNAL_MISSING',
+            `${dataDir} holds no journal: name the backup to restore there`,
+          )
+        if (options.takeOver !== true)
+          return session.io.note(
+            'konor up --data DIR starts a central that only looks; konor diff shows what taking over would change, and konor up --take-over does it',
+          )
+        const { writeArrival } = await import('../../central/history/arrival-file.ts')
+        await writeArrival(dataDir, 'take-over')
         session.io.note(
-          'the backup has no keys: copy cluster.key and admin.key here before the central starts',
+          'the next start takes the nodes over: stop every other central of this cluster, then konor up --data DIR',
         )
-      session.io.note('sealed values need values.keys of the old data directory here')
-      session.io.note('what was acknowledged after the backup is gone; start it with: konor up --data DIR')
-      session.io.note(
-        'API keys that were revoked or rotated since are good again: see konor key ls, and konor key rotate',
-      )
-    })
+      },
+    )
   teach(restore, {
-    examples: [['konor restore monday.backup --data NEW-DIR', 'into a new directory']],
+    examples: [
+      ['konor restore monday.backup --data NEW-DIR', 'to look at it, also beside the central that lives'],
+      ['konor restore monday.backup --data NEW-DIR --take-over', 'the central is lost'],
+    ],
     next: 'konor up --data NEW-DIR.',
   })
+}
+
+async function restoreInto(session: Session, file: string, dataDir: string): Promise<void> {
+  const { restoreJournal } = await import('../../journal/restore.ts')
+  const head = await restoreJournal(file, dataDir, { clock: nodeClock, random: nodeRandom })
+  const text = `restored to sequence ${head.seq}, now timeline ${head.timeline}\n`
+  await session.print({ data: head, names: [`journal/${head.seq}`], text: () => text })
+  if (!restoreKeys(keysOfBackup(file), dataDir))
+    session.io.note('the backup has no keys: copy cluster.key and admin.key here before the central starts')
+  session.io.note('sealed values need values.keys of the old data directory here')
+  session.io.note('what was acknowledged after the backup is gone')
+  session.io.note(
+    'API keys that were revoked or rotated since are good again: see konor key ls, and konor key rotate',
+  )
 }

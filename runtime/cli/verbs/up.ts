@@ -28,6 +28,10 @@ import { tlsSettings } from '../settings/tls-settings.ts'
 import { SignalledReloads } from '../signalled-reloads.ts'
 import { teach } from '../teach.ts'
 
+const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
+const NEXT_WHILE_LOOKING =
+  'this central only looks. next: konor diff, then stop it and start it once with --take-over'
+
 export function declareUp(program: Command, { simulator }: ProgramParts): void {
   const verb = program
     .command('up')
@@ -35,7 +39,12 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
     .description(
       'Runs a central. The first start makes its keys and writes the first API key to DIR/admin.key. SIGHUP reads certificates, secrets and the log level anew.',
     )
-    .action(async (_options: object, command: Command) => {
+    // A flag alone: as a variable or in a file it would stay, and an old machine would take the fleet at each start.
+    .option(
+      '--take-over',
+      'take the nodes, though the data was restored or copied, or they follow another central; give it once',
+    )
+    .action(async ({ takeOver = false }: { readonly takeOver?: boolean }, command: Command) => {
       const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'up')
@@ -51,6 +60,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
         ...ports,
         rehearser: await simulator.rehearser(REHEARSALS_RUNNING_MAX),
         version: programVersion(),
+        takeOver,
         onDeposed: depose,
       }
       if (shared !== undefined) await checkNatsFilesAtReloads(shared.log, reloads)
@@ -62,7 +72,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
         text: () =>
           `http   ${httpUrl}\nlink   ${linkAddress}\ngossip ${gossipAddress}\nkey    ${adminKeyFile}\n`,
       })
-      session.io.note('next: konor apply -f FILE, then konor token create GROUP')
+      session.io.note(central.control.health().role === 'looking' ? NEXT_WHILE_LOOKING : NEXT)
       const file = session.settings.text('config')
       beginReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'up'),

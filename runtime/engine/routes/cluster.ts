@@ -11,17 +11,28 @@ const POLICY_RUN = 'policy-run'
 /** The timer by which a policy looks at nodes that run the candidate already: they are watched in a freeze, too. */
 const WATCH = 'xstate.after.checkEvery.'
 
+/** The first version of the fold in which a cluster remembers its claims. */
+const CLAIMS_SINCE = 7
+
 /** The first record of a cluster: its id and the digests of its API keys. */
-export const bootstrapRoute: Route = (view, input) => {
+export const bootstrapRoute: Route = (view, input, _, { foldVersion }) => {
   if (view.get(CLUSTER) !== undefined) return { instructions: [] }
   const audit: Audit = { action: 'cluster.bootstrap', resource: CLUSTER, detail: {} }
-  return { audit, instructions: [spawn(CLUSTER, input.body)] }
+  // The first claim came before the cluster that remembers claims.
+  const began = foldVersion < CLAIMS_SINCE ? [] : [tell(CLUSTER, { type: 'BEGAN' })]
+  return { audit, instructions: [spawn(CLUSTER, input.body), ...began] }
 }
 
 /** A leader begins, or raises its order: the record itself carries timeline, epoch and fold version. */
-export const claimRoute: Route = (_, __, ___, { timeline, epoch, foldVersion }) => {
+export const claimRoute: Route = (_, input, __, { timeline, epoch, foldVersion }) => {
   const claimed = emit('leader.claimed', { timeline, epoch, foldVersion })
-  return { instructions: foldVersion < 5 ? [claimed] : [claimed, tell(CLUSTER, { type: 'CLAIMED' })] }
+  if (foldVersion < 5) return { instructions: [claimed] }
+  const instructions = [claimed, tell(CLUSTER, { type: 'CLAIMED' })]
+  if (foldVersion < CLAIMS_SINCE) return { instructions }
+  const { role } = input.body as { readonly role?: string }
+  instructions.push(tell(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }) }))
+  if (role !== 'take-over') return { instructions }
+  return { audit: { action: 'cluster.take-over', resource: CLUSTER, detail: { timeline } }, instructions }
 }
 
 /** An admin asks the leader to let go. The record says who asked; the next claim says which central leads then. */

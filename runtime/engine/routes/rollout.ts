@@ -95,8 +95,9 @@ function contentOf({
   sizeBytes,
   sets,
   pins,
+  adopted,
 }: NonNullable<GroupContext['committed']>): CborValue {
-  return { revision, digest, sizeBytes, sets, pins } as unknown as CborValue
+  return { revision, digest, sizeBytes, sets, pins, ...(adopted && { adopted }) } as unknown as CborValue
 }
 
 export const cancelRoute: Route = (view, input, _, position) => {

@@ -3,6 +3,7 @@ import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Input, Route } from '../../kernel/input.ts'
 import { authorise } from './authorise.ts'
 import { absenceRoute } from './absence.ts'
+import { adoptRoute } from './adopt.ts'
 import { alertRoute } from './alerts.ts'
 import {
   barrierRoute,
@@ -41,6 +42,7 @@ import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
 export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
   Object.entries({
     absence: absenceRoute,
+    adopt: adoptRoute,
     'advance-keyring': advanceKeyringRoute,
     alert: alertRoute,
     'allow-person': allowPersonRoute,

@@ -1,0 +1,80 @@
+import { compareOrder } from '../../actors/vocabulary/command-order.ts'
+import type { HistoryMark } from '../../actors/vocabulary/history.ts'
+import { LINK_RUNS_MAX } from '../../runtime/links/message-bounds.ts'
+import type {
+  AgentHello,
+  GroupRun,
+  MetCentral,
+  Refused,
+  RunsMessage,
+  Welcome,
+} from '../../runtime/links/protocol.ts'
+import type { AgentStore } from '../store/agent-store.ts'
+import { generationsOf, type GroupRecord } from '../store/group-record.ts'
+
+/**
+ * Which history of its cluster this agent follows. It tells each central how far it has heard, and a central whose
+ * journal lacks that turns it away. The mark is stored along with whatever central's word changes, so it is never older
+ * than what the node serves, and costs no write of its own.
+ */
+export class FollowedHistory {
+  readonly #store: AgentStore
+  #mark: HistoryMark | null
+  #met: MetCentral | undefined
+
+  constructor(store: AgentStore) {
+    this.#store = store
+    this.#mark = store.state.history
+  }
+
+  get inHello(): Pick<AgentHello, 'history' | 'met'> {
+    return { history: this.#mark, ...(this.#met === undefined ? {} : { met: this.#met }) }
+  }
+
+  /**
+   * Takes a welcome before anything else does. Resolves to the groups that the node keeps though central lacks them.
+   */
+  async welcomed(welcome: Welcome): Promise<readonly string[]> {
+    const { state } = this.#store
+    // The fence refuses such a central next, and nothing of it must stay.
+    if (compareOrder(welcome, state) < 0) return state.orphaned
+    const { history = null, keeps = [], groups } = welcome
+    const orphaned = [...new Set([...state.orphaned, ...keeps])].filter(group => !groups.includes(group))
+    if (orphaned.join() !== state.orphaned.join()) await this.#store.update(now => ({ ...now, orphaned }))
+    this.#met = undefined
+    this.#move(history)
+    return orphaned
+  }
+
+  /** A desire may have been encoded earlier than the last pong: the mark only goes forward. */
+  heard(mark: HistoryMark | undefined): void {
+    if (mark !== undefined && this.#mark !== null && mark.seq > this.#mark.seq) this.#move(mark)
+  }
+
+  /** The central that welcomes the node next hears of this one. */
+  refused({ code, claim }: Refused, address: string): void {
+    if (claim !== undefined) this.#met = { address, claim, isLooking: code === 'KONOR_LINK_LOOKING' }
+  }
+
+  /** The answer to a survey. */
+  runs(): readonly RunsMessage[] {
+    const runs = this.#store.state.groups.filter(({ member }) => member).map(runOf)
+    const count = Math.max(1, Math.ceil(runs.length / LINK_RUNS_MAX))
+    return Array.from({ length: count }, (_, page) => ({
+      t: 'runs',
+      groups: runs.slice(page * LINK_RUNS_MAX, (page + 1) * LINK_RUNS_MAX),
+      isLast: page === count - 1,
+    }))
+  }
+
+  #move(history: HistoryMark | null): void {
+    this.#mark = history
+    this.#store.withNextWrite({ history })
+  }
+}
+
+function runOf(record: GroupRecord): GroupRun {
+  const { group, active, proof } = record
+  const highest = Math.max(0, ...generationsOf(record).map(({ revision }) => revision))
+  return { group, active: active?.digest ?? null, highest, ...(proof === null ? {} : { proof }) }
+}

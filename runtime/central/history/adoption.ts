@@ -1,0 +1,110 @@
+import { groupAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Leader } from '../../engine/leader.ts'
+import { plainJob } from '../../engine/prepare-apply.ts'
+import { type AdoptBody, isToAdopt, type Signed } from '../../engine/routes/adopt.ts'
+import { isDone } from '../../kernel/actor-record.ts'
+import { verifyCommitted } from '../../links/committed-proof.ts'
+import type { GroupRun } from '../../links/protocol.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { Random } from '../../ports/random.ts'
+import type { Surveyed } from '../link-host/survey.ts'
+import { newId } from '../writes/new-id.ts'
+
+const SYSTEM = { principal: 'system', scopes: ['system'] }
+
+/** What signatures of this cluster's centrals are checked against. */
+export interface Signer {
+  readonly clusterId: string
+  readonly publicKey: Uint8Array
+}
+
+export interface AdoptionOptions extends Signer {
+  readonly leader: Leader
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/** What a node says was committed, where a central has signed that: one node's word must not reach all the others. */
+export function signedOf({ clusterId, publicKey }: Signer, { group, proof }: GroupRun): Signed | undefined {
+  if (proof === undefined) return undefined
+  const { signature, timeline, epoch, revision, digest, sizeBytes } = proof
+  const signed = { timeline, revision, digest, sizeBytes }
+  return verifyCommitted(publicKey, { cluster: clusterId, group, epoch, ...signed }, signature)
+    ? signed
+    : undefined
+}
+
+/**
+ * Takes what nodes run into the journal before they are welcomed, so that nothing changes on them without a rollout.
+ */
+export class Adoption {
+  readonly #options: AdoptionOptions
+  /** One node of a group at a time: the others then find its bundle adopted, and need not send theirs. */
+  readonly #turns = new Map<string, Promise<unknown>>()
+
+  constructor(options: AdoptionOptions) {
+    this.#options = options
+  }
+
+  /** Resolves to the groups of the node that this journal knows nothing of. */
+  async adopt(node: string, surveyed: Surveyed): Promise<readonly string[]> {
+    const { view } = this.#options.leader
+    const unknown: string[] = []
+    for (const run of surveyed.runs) {
+      const group = view.get(groupAddress(run.group))
+      if (view.get(subscriptionAddress(run.group, node)) !== undefined)
+        await this.#inTurn(run.group, () => this.#adoptRun(node, run, surveyed))
+      else if (group === undefined || !isDone(group)) unknown.push(run.group)
+    }
+    return unknown
+  }
+
+  async #inTurn(group: string, work: () => Promise<void>): Promise<void> {
+    const mine = (this.#turns.get(group) ?? Promise.resolve()).then(work, work)
+    this.#turns.set(group, mine)
+    await mine.finally(() => this.#turns.get(group) === mine && this.#turns.delete(group))
+  }
+
+  async #adoptRun(node: string, run: GroupRun, { fetch }: Surveyed): Promise<void> {
+    const { leader, clock, random, logger } = this.#options
+    const { group, highest } = run
+    if (run.proof === undefined || !isToAdopt(leader.view, group, run.proof)) return
+    const signed = signedOf(this.#options, run)
+    if (signed === undefined)
+      return logger.warn({ node, group }, 'a node shows a revision that no central has signed')
+    const bytes = await fetch(signed).catch((cause: unknown) => {
+      if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
+      logger.warn(
+        { node, group, revision: signed.revision },
+        'a node has heard of a revision and does not have it',
+      )
+    })
+    if (bytes === undefined) return
+    const asked = { id: newId(clock, random), caller: SYSTEM, action: 'group.adopt', options: {} }
+    const body: AdoptBody = {
+      group,
+      node,
+      signed,
+      highest,
+      job: plainJob(asked, 'apply', [group], [`group/${group}`]),
+    }
+    const { body: isAdopted } = await leader.submit(() => ({
+      input: {
+        route: 'adopt',
+        by: SYSTEM.principal,
+        scopes: SYSTEM.scopes,
+        body: body as unknown as CborValue,
+      },
+      blobs: [{ digest: signed.digest, bytes }],
+    }))
+    if (isAdopted === true)
+      logger.warn(
+        { group, node, revision: signed.revision, job: asked.id },
+        'nodes run a revision that this data lacks: the policy of the group rolls the restored content out',
+      )
+  }
+}

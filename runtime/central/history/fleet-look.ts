@@ -1,0 +1,81 @@
+import { subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { groupNamed } from '../../engine/group-named.ts'
+import type { Leader } from '../../engine/leader.ts'
+import { isBeyond, isLater, type Signed } from '../../engine/routes/adopt.ts'
+import type { AgentHello, GroupRun } from '../../links/protocol.ts'
+import type { AfterSurvey, HistoryGate, Surveyed } from '../link-host/survey.ts'
+import { type Signer, signedOf } from './adoption.ts'
+
+/** Bundles of the fleet that a look holds in memory. Of further groups it is told that they differ, and not how. */
+export const LOOK_BYTES_MAX = 256 * 1024 * 1024
+/** Names that keys give themselves which this journal does not know, and groups that it does not know a node in. */
+const UNKNOWN_KEPT_MAX = 1_000
+
+/** The newest generation of a group that a node has shown, and that this journal lacks. */
+export interface Beyond extends Signed {
+  readonly bytes?: Uint8Array
+}
+
+/**
+ * The gate of a central that only looks: it asks each agent that comes what it runs, and then turns it away. What it
+ * hears is kept in memory alone, since agents come again every few seconds while they have no central.
+ */
+export class FleetLook implements HistoryGate {
+  readonly closed: KonorError
+  /** Nodes that have told what they run. */
+  readonly told = new Set<string>()
+  /** Nodes whose agents are too old to tell. */
+  readonly untold = new Set<string>()
+  readonly strangers = new Set<string>()
+  readonly unknownGroups = new Set<string>()
+  readonly beyond = new Map<string, Beyond>()
+  readonly #leader: Pick<Leader, 'view'>
+  readonly #signer: Signer
+  readonly #fetching = new Set<string>()
+
+  constructor(leader: Pick<Leader, 'view'>, signer: Signer, why: string) {
+    this.#leader = leader
+    this.#signer = signer
+    this.closed = new KonorError('KONOR_LINK_LOOKING', why)
+  }
+
+  async admit({ name, history }: AgentHello, node: string | undefined): Promise<AfterSurvey> {
+    if (node === undefined && this.strangers.size < UNKNOWN_KEPT_MAX) this.strangers.add(name)
+    if (node !== undefined && history === undefined) this.untold.add(node)
+    if (node === undefined || history === undefined) throw this.closed
+    return async surveyed => {
+      for (const run of surveyed.runs) await this.#note(node, run, surveyed)
+      this.untold.delete(node)
+      this.told.add(node)
+      throw this.closed
+    }
+  }
+
+  async #note(node: string, run: GroupRun, { fetch }: Surveyed): Promise<void> {
+    const { view } = this.#leader
+    const { group, proof } = run
+    if (groupNamed(view, group) === undefined || view.get(subscriptionAddress(group, node)) === undefined) {
+      if (this.unknownGroups.size < UNKNOWN_KEPT_MAX) this.unknownGroups.add(group)
+      return
+    }
+    const known = this.beyond.get(group)
+    if (proof === undefined || this.#fetching.has(group) || !isBeyond(view, group, proof)) return
+    if (known !== undefined && (isLater(known, proof) || (known.digest === proof.digest && known.bytes)))
+      return
+    const signed = signedOf(this.#signer, run)
+    if (signed === undefined) return
+    this.beyond.set(group, signed)
+    const heldBytes = [...this.beyond.values()].reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0)
+    if (heldBytes + signed.sizeBytes > LOOK_BYTES_MAX) return
+    this.#fetching.add(group)
+    try {
+      this.beyond.set(group, { ...signed, bytes: await fetch(signed) })
+    } catch (cause) {
+      // Another node may have the bundle.
+      if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
+    } finally {
+      this.#fetching.delete(group)
+    }
+  }
+}

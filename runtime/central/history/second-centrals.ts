@@ -1,0 +1,89 @@
+import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
+import { isSameClaim } from '../../../actors/vocabulary/history.ts'
+import type { Condition, Finding } from '../../analytics/watch-conditions.ts'
+import type { Leader } from '../../engine/leader.ts'
+import type { MetCentral } from '../../links/protocol.ts'
+import type { Clock } from '../../ports/clock.ts'
+import { isoTime } from '../../ports/iso-time.ts'
+import type { Logger } from '../../ports/logger.ts'
+import { claimsOf } from '../../engine/own-history.ts'
+
+/** Agents meet a second central only while they look for their own: a meeting stays an alert for so long. */
+export const MET_ALERT_MS = 60 * 60_000
+/** An agent that is turned away comes again within seconds. One that stays away for so long has found its central. */
+export const STRAY_ALERT_MS = 5 * 60_000
+const MET_KEPT_MAX = 16
+const NODES_NAMED_MAX = 5
+
+export interface SecondCentralsOptions {
+  readonly leader: Pick<Leader, 'view'>
+  readonly clock: Clock
+  readonly logger: Logger
+  /** More than half of the nodes follow another central: the history that goes on is not this one. Called once. */
+  onOutrun(): void
+}
+
+/** What a central learns from agents of other centrals with its key: the alert `second-central`. */
+export class SecondCentrals implements Condition {
+  readonly kind = 'second-central'
+  readonly whyOver = 'no node has told of it lately, which does not prove that it is gone'
+  readonly #options: SecondCentralsOptions
+  readonly #startedMs: number
+  /** Nodes that follow another central, with when each came last. */
+  readonly #strays = new Map<string, number>()
+  readonly #met = new Map<string, { readonly finding: Finding; readonly atMs: number }>()
+  #isOutrun = false
+
+  constructor(options: SecondCentralsOptions) {
+    this.#options = options
+    this.#startedMs = options.clock.monotonicMs()
+  }
+
+  followsAnother(node: string): void {
+    const { leader, clock, logger, onOutrun } = this.#options
+    if (this.#strays.size === 0)
+      logger.error({ node }, 'a node follows a second central of this cluster, and is turned away')
+    this.#strays.set(node, clock.monotonicMs())
+    const nodes = leader.view.count('node') - leader.view.ended('node').length
+    if (this.#isOutrun || 2 * this.#strays.size <= nodes) return
+    this.#isOutrun = true
+    onOutrun()
+  }
+
+  followsThis(node: string, met: MetCentral | undefined): void {
+    const { leader, clock, logger } = this.#options
+    this.#strays.delete(node)
+    // One of this journal's own leaderships: this central before it took over, or a deposed one of several.
+    if (met === undefined || claimsOf(leader.view).some(claim => isSameClaim(claim, met.claim))) return
+    const { address, isLooking } = met
+    if (!this.#met.has(address)) {
+      if (this.#met.size >= MET_KEPT_MAX) return
+      logger.error({ node, address, isLooking }, 'a node has met a second central of this cluster')
+    }
+    const what = isLooking ? 'which only looks' : 'which has another history'
+    const finding = {
+      subject: `central/${address}`,
+      summary: `node ${node} met a second central of this cluster at ${address}, ${what}, and stayed with this one: stop the other, or move it to where no agent looks`,
+      evidence: { node, address, looking: isLooking, at: isoTime(clock.wallMs()) },
+    }
+    this.#met.set(address, { finding, atMs: clock.monotonicMs() })
+  }
+
+  look(): readonly Finding[] | undefined {
+    const nowMs = this.#options.clock.monotonicMs()
+    for (const [node, atMs] of this.#strays) if (nowMs - atMs > STRAY_ALERT_MS) this.#strays.delete(node)
+    for (const [address, { atMs }] of this.#met) if (nowMs - atMs > MET_ALERT_MS) this.#met.delete(address)
+    const findings = [...this.#ofStrays(), ...[...this.#met.values()].map(({ finding }) => finding)]
+    // What an earlier leader heard is not known here.
+    return findings.length === 0 && nowMs - this.#startedMs < STRAY_ALERT_MS ? undefined : findings
+  }
+
+  #ofStrays(): readonly Finding[] {
+    const count = this.#strays.size
+    if (count === 0) return []
+    const nodes = [...this.#strays.keys()].sort().slice(0, NODES_NAMED_MAX)
+    const named = `${nodes.join(', ')}${count > nodes.length ? ` and ${count - nodes.length} more` : ''}`
+    const summary = `a second central of this cluster has commanded ${named}, and this one turns such nodes away: stop the central that is a copy, and start the other once with konor up --take-over`
+    return [{ subject: CLUSTER, severity: 'critical', summary, evidence: { nodes, count } }]
+  }
+}

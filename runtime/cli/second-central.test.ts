@@ -1,0 +1,134 @@
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { connect } from '../../agent/sdk/index.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { isJournalInFiles } from '../../simulations/kit/test-journal.ts'
+import type { FleetDiffView } from '../engine/fleet-views.ts'
+import type { GroupView } from '../engine/views.ts'
+import { MANIFEST, startCluster } from './cluster.test.kit.ts'
+
+const BY_HAND = `${MANIFEST.replace('policy: eventual', 'policy: by-hand')}---
+apiVersion: konorkestra/v1
+kind: Policy
+metadata: { name: by-hand }
+spec: { uses: gradual, with: { waves: [1, 100%], bake: 0s, promote: manual } }
+`
+const NEWER = MANIFEST.replace('rate-limit: 1000', 'rate-limit: 2000')
+
+/** A central, and two nodes with a program each, which notes every limit that it is given. */
+async function startFleet(t: ExecutionContext) {
+  const cluster = await startCluster(t)
+  const { call, home } = cluster
+  const get = async <T>(path: string) =>
+    (await (await call(path.startsWith('/') ? path : `/api/v1/${path}`)).json()) as T
+  const post = (path: string, body = '{}', type = 'json') =>
+    call(`/api/v1/${path}`, { method: 'POST', body, headers: { 'content-type': `application/${type}` } })
+  const apply = (body: string) =>
+    call('/api/v1/apply', {
+      method: 'POST',
+      body,
+      headers: { 'content-type': 'application/yaml', prefer: 'wait=60' },
+    })
+  const central = await cluster.up()
+  await apply(MANIFEST)
+  const tokenOf = async (group: string) =>
+    ((await (await post(`groups/${group}/tokens`, '{"uses":2}')).json()) as { token: string }).token
+  const token = await tokenOf('payments')
+  const agents = await Promise.all(['n1', 'n2'].map(name => cluster.agent(name, token)))
+  await pollUntil('both have it', async () => (await get<GroupView>('groups/payments')).counts.has === 2)
+  const given: number[] = []
+  const programs = await Promise.all(
+    ['n1', 'n2'].map(async name => {
+      const program = await connect({
+        group: 'payments',
+        process: 'billing',
+        socket: join(home, `${name}.sock`),
+      })
+      program.onChange(() => void given.push(program.get('rate-limit', 0)))
+      t.teardown(() => program.close())
+      return program
+    }),
+  )
+  const limits = () => programs.map(program => program.get('rate-limit', 0)).toSorted((a, b) => a - b)
+  const run = (...wanted: number[]) =>
+    pollUntil(`the programs run ${wanted.join()}`, () => limits().join() === wanted.join())
+  const role = () =>
+    get<{ role: string }>('/health/ready').then(
+      ready => ready.role,
+      () => 'away',
+    )
+  return { ...cluster, central, agents, get, post, apply, tokenOf, given, limits, run, role }
+}
+
+test('a restored backup only looks; taking over is a rollout that a person can stop', async t => {
+  const fleet = await startFleet(t)
+  const { up, konor, get, post, apply, run, role } = fleet
+  await apply(BY_HAND)
+  t.is((await konor(['backup', 'monday', '--data', await fleet.journalOf()])).code, 0)
+  await apply(`${NEWER}---\n${MANIFEST.replaceAll('payments', 'later')}`)
+  await run(2000, 2000)
+  await fleet.agents[0]?.stop()
+  await fleet.agent('n1', await fleet.tokenOf('later'))
+  const later = () => konor(['read', 'later', 'region', '--socket', join(fleet.home, 'n1.sock')])
+  await pollUntil('n1 serves the later group', async () => (await later()).code === 0)
+  await fleet.central.kill()
+  t.is((await fleet.restore('monday', 'restored')).code, 0)
+
+  const looking = await up('restored')
+  await pollUntil('it looks', async () => (await role()) === 'looking')
+  t.like(await get('centrals'), { items: [{ role: 'looking' }] })
+  await pollUntil('both have told', async () => (await get<FleetDiffView>('fleet/diff')).look?.told === 2)
+  t.like(await (await apply(NEWER)).json(), { code: 'KONOR_ENGINE_LOOKING' })
+  const diff = await konor(['diff'])
+  t.is(diff.code, 1)
+  t.regex(
+    diff.out,
+    /policy by-hand\n-rate-limit: 2000\n\+rate-limit: 1000\n2 of 2 nodes.*\n.*new tokens: later/,
+  )
+  t.false(fleet.given.includes(1000))
+  await looking.stop()
+
+  await up('restored', ['--take-over'])
+  const waitsForPerson = () =>
+    pollUntil('the first wave waits', async () =>
+      /promote/.test((await get<GroupView>('groups/payments')).rollout?.waitsFor ?? ''),
+    )
+  await waitsForPerson()
+  await run(1000, 2000)
+  t.is((await post('groups/payments/rollout/abort')).status, 202)
+  await run(2000, 2000)
+  t.like(await get('fleet/diff'), {
+    groups: [{ changes: [{ key: 'rate-limit', before: 2000, after: 1000 }] }],
+  })
+  await post('groups/payments/rollout/retry')
+  await waitsForPerson()
+  await post('groups/payments/rollout/promote')
+  await run(1000, 1000)
+  t.is((await later()).out, 'eu\n')
+})
+
+// On a shared log a data directory holds no journal that could be copied with it.
+if (isJournalInFiles())
+  test('an old machine that is switched on again takes no node, also with a higher epoch, and is told of', async t => {
+    const fleet = await startFleet(t)
+    const { up, apply, run, role, home } = fleet
+    await fleet.central.stop()
+    cpSync(join(home, 'central'), join(home, 'old'), { recursive: true })
+    // Where no agent finds it, it counts epochs as the living one will.
+    for (const _ of [1, 2]) await (await up('old', ['--link', '127.0.0.1:0'])).stop()
+    const living = await up()
+    await apply(NEWER)
+    await run(2000, 2000)
+    await living.stop()
+
+    const old = await up('old')
+    await pollUntil('it steps back', async () => (await role()) === 'looking')
+    t.like(await (await apply(MANIFEST)).json(), { code: 'KONOR_ENGINE_LOOKING' })
+    await old.stop()
+    const again = await up()
+    await pollUntil('an agent tells of it', () => again.stderr.includes('a node has met a second central'))
+    t.is((await apply(NEWER.replace('2000', '3000'))).status, 200)
+    await run(3000, 3000)
+    t.false(fleet.given.includes(1000))
+  })
