@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Blob } from '../journal/journal.ts'
+import { APPEND_BYTES_MAX, type Blob } from '../journal/journal.ts'
 import { MemoryJournal } from '../journal/memory-journal.ts'
 import { BLOB_CACHE_BYTES_MAX } from './blob-cache.ts'
 import { ADMIN, TestEngine } from './engine.test.kit.ts'
@@ -51,7 +51,10 @@ async function refusedAlone(t: ExecutionContext, engine: TestEngine, asked: Prom
 
 test('a change with more results than one append holds is refused, and nothing else', async t => {
   const engine = await TestEngine.start()
-  const asked = engine.leader.submit(() => ({ input: barrier, blobs: blobs(5) }))
+  const asked = engine.leader.submit(() => ({
+    input: barrier,
+    blobs: blobs(APPEND_BYTES_MAX / BLOB_BYTES + 1),
+  }))
   await refusedAlone(t, engine, asked, 'KONOR_JOURNAL_TOO_LARGE')
 })
 

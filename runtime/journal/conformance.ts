@@ -3,6 +3,7 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import {
+  APPEND_BYTES_MAX,
   APPEND_RECORDS_MAX,
   BLOB_BYTES_MAX,
   type Journal,
@@ -206,14 +207,14 @@ function refusalConformance(test: TestFn, makeJournal: MakeJournal): void {
     }
     const blobs = [sampleBlob(1), sampleBlob(2, BLOB_BYTES_MAX + 1)]
     await refused(t, journal, 'KONOR_JOURNAL_TOO_LARGE', { expectedSeq: 0, records: [sampleDraft(1)], blobs })
-    const heap = [1, 2, 3, 4].map(n => sampleBlob(n, BLOB_BYTES_MAX))
+    const blob = sampleBlob(3, BLOB_BYTES_MAX)
+    const heap = Array.from({ length: Math.ceil(APPEND_BYTES_MAX / BLOB_BYTES_MAX) }, () => blob)
     await refused(t, journal, 'KONOR_JOURNAL_TOO_LARGE', { expectedSeq: 0, records: [], blobs: heap })
 
     const largest = sampleDraft(1, {
       payload: new Uint8Array(RECORD_BYTES_MAX),
       id: 'x'.repeat(RECORD_ID_CHARS_MAX),
     })
-    const blob = sampleBlob(3, BLOB_BYTES_MAX)
     await journal.append({ expectedSeq: 0, records: [largest, sampleDraft(2)], blobs: [blob] })
     const [first] = await readAll(journal)
     t.is(first?.payload.length, RECORD_BYTES_MAX)

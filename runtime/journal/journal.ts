@@ -99,7 +99,7 @@ export interface Journal {
 
 export const RECORD_BYTES_MAX = 8 * 1024 * 1024
 export const BLOB_BYTES_MAX = 17 * 1024 * 1024
-export const APPEND_BYTES_MAX = 64 * 1024 * 1024
+export const APPEND_BYTES_MAX = 256 * 1024 * 1024
 export const APPEND_RECORDS_MAX = 1_024
 export const CHECKPOINT_BYTES_MAX = 512 * 1024 * 1024
 export const RECORD_ID_CHARS_MAX = 128

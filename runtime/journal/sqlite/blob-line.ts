@@ -10,6 +10,8 @@ import { bytesIn, numberIn } from './row.ts'
 
 /** So many blobs follow from one that is stored whole, at most: what damage of that one reaches is bounded. */
 export const LINE_BLOBS_MAX = 1_024
+/** Smaller blobs are stored as they are: their row is larger than what packing or a difference would save. */
+export const PACKED_BYTES_MIN = 128
 /** Larger blobs are stored as they are: packing one would hold up the appends behind it. */
 const PACKED_BYTES_MAX = 1024 * 1024
 
@@ -33,7 +35,7 @@ export interface StoredBytes {
 
 /** A blob without any that it is like. */
 export async function storedWhole(bytes: Uint8Array): Promise<StoredBytes> {
-  if (bytes.length > PACKED_BYTES_MAX) return { base: null, bytes }
+  if (bytes.length < PACKED_BYTES_MIN || bytes.length > PACKED_BYTES_MAX) return { base: null, bytes }
   const packed = await pack(bytes)
   return packed.length < bytes.length ? { base: 0, bytes: packed } : { base: null, bytes }
 }

@@ -1,11 +1,13 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Blob } from '../journal.ts'
-import { type Line, readLine, storedDifference, storedWhole } from './blob-line.ts'
+import { type Line, PACKED_BYTES_MIN, readLine, storedDifference, storedWhole } from './blob-line.ts'
 import type { Connection, SqlRow } from './connection.ts'
 import { digestBytes, digestIn } from './row.ts'
 
-const ROWS_PER_STATEMENT = 32
+const ROWS_PER_STATEMENT = 128
+/** Bytes after which a statement takes no further blob: each is in memory with its line meanwhile. */
+const STATEMENT_BYTES_MAX = 4 * 1024 * 1024
 
 /**
  * Stores blobs, within the transaction of the append that names them; one that is there already is only marked. One
@@ -20,11 +22,8 @@ export async function insertBlobs(
   const fresh: Blob[] = []
   for (const some of pagesOf(distinct)) fresh.push(...(await markKnown(connection, some, namedSeq)))
   // Those that are like nothing go first: the others may be like one of them.
-  for (const some of pagesOf(fresh.filter(({ like }) => like === undefined)))
-    await insertRows(connection, some, namedSeq, undefined)
-  for (const blob of fresh)
-    if (blob.like !== undefined)
-      await insertRows(connection, [blob], namedSeq, await lineOf(connection, blob.like))
+  const ordered = [...fresh.filter(blob => !isLikeAnother(blob)), ...fresh.filter(isLikeAnother)]
+  for (const some of independentPagesOf(ordered)) await insertRows(connection, some, namedSeq)
 }
 
 /** The bytes of a blob, checked against its digest. */
@@ -88,14 +87,18 @@ async function markKnown<Named extends Pick<Blob, 'digest'>>(
   return blobs.filter(({ digest }) => !known.has(digest))
 }
 
-async function insertRows(
-  connection: Connection,
-  blobs: readonly Blob[],
-  namedSeq: number,
-  line: Line | undefined,
-): Promise<void> {
+function isLikeAnother({ like, bytes }: Blob): boolean {
+  return like !== undefined && bytes.length >= PACKED_BYTES_MIN
+}
+
+async function insertRows(connection: Connection, blobs: readonly Blob[], namedSeq: number): Promise<void> {
+  const lines = await linesOf(
+    connection,
+    blobs.filter(isLikeAnother).flatMap(({ like }) => like ?? []),
+  )
   const rows = await Promise.all(
-    blobs.map(async ({ digest, bytes }) => {
+    blobs.map(async ({ digest, bytes, like }) => {
+      const line = like && lines.get(like)
       const stored = (line && (await storedDifference(line, bytes))) ?? (await storedWhole(bytes))
       return [namedSeq, digestBytes(digest), stored.bytes, stored.base]
     }),
@@ -106,10 +109,33 @@ async function insertRows(
   )
 }
 
-/** The blob that a new one is like, if it is there and sound: on a damaged one nothing more may rest. */
-async function lineOf(connection: Connection, like: Digest): Promise<Line | undefined> {
-  const row = await connection.get('SELECT * FROM blob WHERE digest = ?', [digestBytes(like)])
-  return row && soundLine(connection, row)
+/** The blobs that new ones are like, where they are there and sound: on a damaged one nothing more may rest. */
+async function linesOf(
+  connection: Connection,
+  likes: readonly Digest[],
+): Promise<ReadonlyMap<Digest, Line | undefined>> {
+  if (likes.length === 0) return new Map()
+  const among = likes.map(() => '?').join(', ')
+  const rows = await connection.all(`SELECT * FROM blob WHERE digest IN (${among})`, likes.map(digestBytes))
+  const lines = rows.map(async row => [digestIn(row, 'digest'), await soundLine(connection, row)] as const)
+  return new Map(await Promise.all(lines))
+}
+
+/** Pages in which no blob is like another one of the same page: that one has to be stored before. */
+function* independentPagesOf(blobs: readonly Blob[]): Generator<readonly Blob[]> {
+  let page = new Map<Digest | undefined, Blob>()
+  let bytes = 0
+  for (const blob of blobs) {
+    const isFull = page.size >= ROWS_PER_STATEMENT || bytes >= STATEMENT_BYTES_MAX
+    if (isFull || (isLikeAnother(blob) && page.has(blob.like))) {
+      yield [...page.values()]
+      page = new Map()
+      bytes = 0
+    }
+    page.set(blob.digest, blob)
+    bytes += blob.bytes.length
+  }
+  if (page.size > 0) yield [...page.values()]
 }
 
 function* pagesOf<Named>(blobs: readonly Named[]): Generator<readonly Named[]> {
