@@ -4,7 +4,16 @@ import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { On } from '../vocabulary/chart.ts'
 import { defineChart } from '../vocabulary/define-chart.ts'
 import { emit, type Instruction, type Stamp, tell } from '../vocabulary/instruction.ts'
-import type { JobContext, JobEvent, JobInput, JobOutcome } from './context.ts'
+import {
+  type JobContext,
+  type JobEvent,
+  type JobInput,
+  type JobOutcome,
+  type JobPlan,
+  plannedGroups,
+  WIDE_PLAN_GROUPS,
+} from './context.ts'
+import { isFailure, tallyOf, withOutcome } from './outcomes.ts'
 
 /** Ended jobs that stay readable; older ones are in the journal. */
 export const JOBS_KEPT_MAX = 2_000
@@ -129,17 +138,17 @@ export const jobChart = defineChart<Context>({
       plan !== null && planSeq === at.seq,
     isAnotherPlan: ({ planDigest }, { plan }: On<JobEvent, 'COMPILED'>) =>
       planDigest !== null && plan.digest !== planDigest,
-    allEnded: ({ outcomes }) => outcomes.every(({ outcome }) => outcome !== 'pending'),
-    allCommitted: ({ outcomes }) =>
-      outcomes.every(({ outcome }) => outcome === 'committed' || outcome === 'unchanged'),
-    takesSiblingsDown: ({ onFailure }, { outcome }: On<JobEvent, 'GROUP_ENDED'>) =>
-      onFailure === 'rollback-all' && isFailure(outcome),
+    allEnded: ({ outcomes }) => tallyOf(outcomes).pending === 0,
+    allCommitted: ({ outcomes }) => tallyOf(outcomes).pending + tallyOf(outcomes).failed === 0,
+    // Only once: each sibling that goes back ends as a failure, too, and would tell all the others again.
+    takesSiblingsDown: ({ onFailure, isGoingBack }, { outcome }: On<JobEvent, 'GROUP_ENDED'>) =>
+      onFailure === 'rollback-all' && isFailure(outcome) && isGoingBack !== true,
     // With a reason it says why it cannot go back.
     comesTooLate: ({ onFailure, outcomes }, { outcome, reason }: On<JobEvent, 'GROUP_ENDED'>) =>
       onFailure === 'rollback-all' &&
       outcome === 'committed' &&
       reason === null &&
-      outcomes.some(one => one.outcome !== 'pending' && isFailure(one.outcome)),
+      tallyOf(outcomes).failed > 0,
     isStaleTooOften: ({ staleCount }) => staleCount >= STALE_MAX,
     isAbort: (_, { mode }: On<JobEvent, 'CANCEL'>) => mode === 'abort-and-observe',
   },
@@ -152,7 +161,7 @@ export const jobChart = defineChart<Context>({
       reason: `superseded by job ${by}`,
     }),
     notePlan: (_, { plan, shared, at }: On<JobEvent, 'COMPILED'>) => ({
-      plan: { ...plan, groups: plan.groups.filter(({ group }) => !shared.some(one => one.group === group)) },
+      plan: withoutGroups(plan, shared),
       planSeq: at.seq,
       supersededBy: shared[0]?.job ?? null,
       outcomes: shared.map(({ group, revision, outcome, reason }) => ({ group, revision, outcome, reason })),
@@ -178,21 +187,30 @@ export const jobChart = defineChart<Context>({
     }),
     noteRollback: ({ groups }) => ({ outcomes: groups.map(pending) }),
     noteOutcome: ({ outcomes }, { group, revision }: On<JobEvent, 'GROUP_STARTED'>) => ({
-      outcomes: replaced(outcomes, { group, revision, outcome: 'pending', reason: null }),
+      outcomes: withOutcome(outcomes, { group, revision, outcome: 'pending', reason: null }),
     }),
     noteEnd: ({ outcomes }, { group, revision, outcome, reason }: On<JobEvent, 'GROUP_ENDED'>) => ({
-      outcomes: replaced(outcomes, { group, revision, outcome, reason }),
+      outcomes: withOutcome(outcomes, { group, revision, outcome, reason }),
     }),
-    reopenSiblings: ({ outcomes }, { group }: On<JobEvent, 'GROUP_ENDED'>) => ({
+    reopenSiblings: ({ outcomes }, { group, at }: On<JobEvent, 'GROUP_ENDED'>) => ({
+      ...((at.fold ?? 0) < 7 ? {} : { isGoingBack: true as const }),
       outcomes: outcomes.map(one =>
         one.group !== group && one.outcome === 'committed' ? { ...one, outcome: 'pending' as const } : one,
       ),
     }),
-    noteStale: ({ staleCount }) => ({ staleCount: staleCount + 1, plan: null, outcomes: [] }),
+    noteStale: ({ staleCount }) => ({
+      staleCount: staleCount + 1,
+      plan: null,
+      outcomes: [],
+      isGoingBack: undefined,
+    }),
     noteStaleFailure: () => ({ reason: 'the group moved each time it was planned' }),
     notePaused: (_, { reason }: On<JobEvent, 'GROUP_PAUSED'>) => ({ reason }),
     noteFailure: ({ outcomes }) => ({ reason: failureOf(outcomes) }),
-    noteFinished: (_, { at }: { readonly at: { readonly wallMs: number } }) => ({ finishedAtMs: at.wallMs }),
+    noteFinished: (context, { at }: { readonly at: Stamp }) => ({
+      finishedAtMs: at.wallMs,
+      ...namesOnly(context, at),
+    }),
   },
   instructions: {
     announceAccepted: ({ id, kind, by }) => emit('job.accepted', { job: id, kind, by }),
@@ -257,33 +275,38 @@ export const jobChart = defineChart<Context>({
   },
 })
 
-function isFailure(outcome: JobOutcome['outcome']): boolean {
-  return outcome !== 'committed' && outcome !== 'unchanged'
-}
-
 function ended(state: string) {
   return ['noteFinished', 'releaseLocks', { type: 'announceEnded', params: { state } }]
 }
 
-function mayRelease({ onFailure, outcomes }: Context, { fold = 0 }: Stamp): boolean {
-  return (
-    fold >= 5 &&
-    onFailure === 'keep' &&
-    outcomes.every(({ outcome, revision }) => outcome !== 'pending' || revision !== null)
-  )
+/** Ended jobs stay in the state by the thousand: a wide one leaves what each group was to run to the plan's blob. */
+function namesOnly(context: Context, { fold = 0 }: Stamp): Partial<Context> {
+  const { plan } = context
+  if (fold < 7 || plan === null || plan.groups.length < WIDE_PLAN_GROUPS) return {}
+  return { plan: { ...plan, groups: [] }, planned: plannedGroups(context) }
 }
+
+function withoutGroups(plan: JobPlan, shared: readonly JobOutcome[]): JobPlan {
+  const names = new Set(shared.map(({ group }) => group))
+  return { ...plan, groups: plan.groups.filter(({ group }) => !names.has(group)) }
+}
+
+function mayRelease({ onFailure, outcomes }: Context, { fold = 0 }: Stamp): boolean {
+  return fold >= 5 && onFailure === 'keep' && tallyOf(outcomes).unstarted === 0
+}
+
+/** The locks of a job never change, and it looks one up for each group that ends. */
+const lockSets = new WeakMap<readonly string[], ReadonlySet<string>>()
 
 function release({ id, locks }: Context, group: string): readonly Instruction[] {
   const resource = `group/${group}`
-  return locks.includes(resource) ? [tell(lockAddress(resource), { type: 'RELEASE', job: id })] : []
+  const held = lockSets.get(locks) ?? new Set(locks)
+  lockSets.set(locks, held)
+  return held.has(resource) ? [tell(lockAddress(resource), { type: 'RELEASE', job: id })] : []
 }
 
 function pending(group: string): JobOutcome {
   return { group, revision: null, outcome: 'pending', reason: null }
-}
-
-function replaced(outcomes: readonly JobOutcome[], one: JobOutcome): readonly JobOutcome[] {
-  return outcomes.map(other => (other.group === one.group ? one : other))
 }
 
 function unchangedGroups(

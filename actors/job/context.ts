@@ -4,6 +4,9 @@ import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { GroupPlan, Outcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 
+/** From so many groups on a plan is wide: its record holds it packed, and its ended job keeps only their names. */
+export const WIDE_PLAN_GROUPS = 100
+
 export type JobKind = 'apply' | 'rollback' | 'retry' | 'delete-group'
 
 /** What a compiler made of a job: one rollout per group. */
@@ -71,9 +74,13 @@ export interface JobContext {
   readonly locks: readonly string[]
   readonly held: number
   readonly plan: JobPlan | null
+  /** The groups of a wide plan, once the job has ended. `plan.groups` is empty then; the blob still has all. */
+  readonly planned?: readonly string[]
   /** Record at which the plan was compiled: it holds for a start in that same record only. */
   readonly planSeq: number
   readonly outcomes: readonly JobOutcome[]
+  /** Under all or nothing: a group failed, and the others were told to go back. Since fold version 7. */
+  readonly isGoingBack?: true | undefined
   readonly staleCount: number
   readonly supersededBy: string | null
   readonly reason: string | null
@@ -81,6 +88,11 @@ export interface JobContext {
   readonly createdAtMs: number
   readonly createdSeq: number
   readonly finishedAtMs: number | null
+}
+
+/** The groups that a job's plan rolls out, in its order. */
+export function plannedGroups({ plan, planned }: JobContext): readonly string[] {
+  return planned ?? plan?.groups.map(({ group }) => group) ?? []
 }
 
 export type JobEvent =

@@ -16,6 +16,7 @@ import { BlobsNeeded, type Preparation } from './leader.ts'
 import { groupNamed } from './group-named.ts'
 import { observe } from './observe.ts'
 import { refuseTooFar } from './refuse-too-far.ts'
+import { refuseTooWide } from './refuse-too-wide.ts'
 
 /**
  * A job's plan, ready to be an input: what the state keeps of it, and the blobs that must be durable with it.
@@ -53,20 +54,18 @@ export interface Wish {
 export function compileJob(preparation: Preparation, wish: Wish): CompiledJob {
   const { view } = preparation
   const paths = new Set([...wish.touched, ...wish.removed])
-  for (const document of wish.documents) {
-    if (document.kind === 'ConfigSet') paths.add(document.path)
-    if (document.kind === 'Group') for (const path of document.sets) paths.add(path)
-  }
+  for (const document of wish.documents) if (document.kind === 'ConfigSet') paths.add(document.path)
+  const declared = wish.documents.filter(document => document.kind === 'Group')
+  const listed = new Set(declared.flatMap(({ sets }) => sets))
   const groups = new Set([...wish.relayered, ...(wish.only ?? [])])
   if (wish.retry !== undefined) groups.add(wish.retry)
   const soon = wish.documents.filter(document => document.kind === 'Policy')
   const policies = new Set(soon.flatMap(document => namedBy(document.with)))
-  for (const document of wish.documents) {
-    if (document.kind !== 'Group') continue
+  for (const document of declared) {
     groups.add(document.name)
     policies.add(document.policy)
   }
-  const observed = within(observe(view, { paths, groups, policies }, soon), wish.only)
+  const observed = within(observe(view, { paths, listed, groups, policies }, soon), wish.only)
   const { documents, touched, removed, relayered, planned, retry } = wish
   const desired: Desired = { documents, touched, removed, relayered, planned }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
@@ -76,6 +75,7 @@ export function compileJob(preparation: Preparation, wish: Wish): CompiledJob {
       ? compilePlan(desired, observed, entriesOf)
       : planRetry(retry, observed, entriesOf, touched)
   refuseTooFar(view, compiled.groupPlans)
+  refuseTooWide(view, declared, compiled.groupPlans)
   const planBytes = encodePlan(compiled.plan)
   const before = new Map(
     compiled.plan.groups.map(({ generation, base }) => [generation.digest, base?.digest]),
@@ -127,7 +127,8 @@ export function sharedOutcomes(
 
 function within(observed: Observed, only: readonly string[] | undefined): Observed {
   if (only === undefined) return observed
-  const groups = Object.fromEntries(Object.entries(observed.groups).filter(([name]) => only.includes(name)))
+  const held = new Set(only)
+  const groups = Object.fromEntries(Object.entries(observed.groups).filter(([name]) => held.has(name)))
   return { ...observed, groups }
 }
 
@@ -143,5 +144,11 @@ export function entriesIn({ blob }: Preparation, needed: readonly Digest[]): (di
     }
   })
   if (missing.length > 0) throw new BlobsNeeded(missing)
-  return digest => mapInBlob(blob(digest))
+  // A shared set is asked for by every group.
+  const known = new Map<Digest, Entries>()
+  return digest => {
+    const entries = known.get(digest) ?? mapInBlob(blob(digest))
+    known.set(digest, entries)
+    return entries
+  }
 }

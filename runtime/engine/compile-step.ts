@@ -7,6 +7,7 @@ import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { compileJob, type CompiledJob, sharedOutcomes, type Wish } from './compile-job.ts'
 import { changeOf, declaredSet } from './documents-to-changes.ts'
 import type { Preparation } from './leader.ts'
+import { packPlan } from './routes/packed-plan.ts'
 import { standingEntries } from './standing-set.ts'
 import type { StepExecutor } from './step-runner.ts'
 
@@ -43,7 +44,7 @@ export const compileStep: StepExecutor = {
       return {
         event: {
           type: 'COMPILED',
-          plan: plan as unknown as CborValue,
+          plan: packPlan(plan) as unknown as CborValue,
           shared: shared as unknown as CborValue,
           ...(again.length === 0 ? {} : { redeclared: again.map(({ redeclared }) => redeclared) as never }),
         },

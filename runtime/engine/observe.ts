@@ -3,22 +3,28 @@ import type { GroupContext } from '../../actors/group/context.ts'
 import type { PolicyContext } from '../../actors/policy/chart.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../actors/vocabulary/addresses.ts'
-import type { Pin } from '../../actors/vocabulary/revision.ts'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
 import { type DeclaredPolicy, resolvePolicy } from '../../policies/resolve-policy.ts'
-import { contextOf, isDone } from '../kernel/actor-record.ts'
+import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Head, Observed, ObservedGroup } from '../planner/observed.ts'
-import { isTakenBack } from './standing-set.ts'
+import { groupsLayering, isVersionRunning, pathsOf } from './group-indexes.ts'
+import { groupNamed } from './group-named.ts'
+import { isTakenBack, runningGroups } from './standing-set.ts'
 
 /**
  * What the compiler is told of the state: the groups that layer one of `paths` or are named, the named policies, and
- * all they refer to.
+ * all they refer to. `listed` are paths that groups are about to layer: their other groups have no part in that.
  */
 export function observe(
   view: StateView,
-  { paths, groups, policies: named }: Readonly<Record<'paths' | 'groups' | 'policies', ReadonlySet<string>>>,
+  {
+    paths,
+    listed,
+    groups,
+    policies: named,
+  }: Readonly<Record<'paths' | 'listed' | 'groups' | 'policies', ReadonlySet<string>>>,
   /** Policies that are about to be declared: those that go on with one of them do so as it will be. */
   soon: readonly DeclaredPolicy[] = [],
 ): Observed {
@@ -26,46 +32,46 @@ export function observe(
   const observed: Record<string, ObservedGroup> = {}
   const policies: Record<string, ResolvedPolicy> = {}
   const noteHead = (path: string): void => {
-    const head = headOf(view, path)
+    const head = Object.hasOwn(heads, path) ? undefined : headOf(view, path)
     if (head !== undefined) heads[path] = head
   }
   const notePolicy = (name: string): void => {
-    const resolved = policyNamed(view, name, soon)
+    const resolved = Object.hasOwn(policies, name) ? undefined : policyNamed(view, name, soon)
     if (resolved !== undefined) policies[name] = resolved
   }
   for (const name of builtInPolicies.keys()) notePolicy(name)
   // A document may make a group of a policy that an earlier job declared.
   for (const name of named) notePolicy(name)
-  for (const path of paths) noteHead(path)
-  for (const record of view.list('group')) {
-    if (isDone(record)) continue
-    const group = contextOf<GroupContext>(record)
-    const concerned =
-      groups.has(group.name) ||
-      group.sets.some(path => paths.has(path)) ||
-      (group.committed?.sets.some(path => paths.has(path)) ?? false)
-    if (!concerned) continue
+  for (const path of [...paths, ...listed]) noteHead(path)
+  const unpinned = new Set(listed)
+  const concerned = [
+    ...[...groups].flatMap(name => groupNamed(view, name) ?? []),
+    ...[...paths].flatMap(path => groupsLayering(view, path)),
+  ]
+  for (const group of new Set(concerned)) {
     observed[group.name] = observedGroup(group)
     notePolicy(group.policy)
-    for (const path of [...group.sets, ...(group.committed?.sets ?? [])]) noteHead(path)
+    for (const path of pathsOf(group)) noteHead(path)
+    for (const path of group.sets) if (group.committed?.pins[path] === undefined) unpinned.add(path)
   }
-  const standing = standingHeads(view, heads)
+  const standing = standingHeads(view, heads, unpinned)
   return { heads, groups: observed, policies, ...(Object.keys(standing).length === 0 ? {} : { standing }) }
 }
 
-/** What runs of the paths whose newest version was taken back from every group. */
-function standingHeads(view: StateView, heads: Readonly<Record<string, Head>>): Record<string, Head> {
-  const newest: Record<string, Pin> = {}
-  for (const record of view.list('group')) {
-    if (isDone(record)) continue
-    for (const [path, pin] of Object.entries(contextOf<GroupContext>(record).committed?.pins ?? {}))
-      if (pin.version > (newest[path]?.version ?? 0) && Object.hasOwn(heads, path)) newest[path] = pin
+/** What runs of the paths whose newest version was taken back from every group. Only a new pin asks for that. */
+function standingHeads(
+  view: StateView,
+  heads: Readonly<Record<string, Head>>,
+  unpinned: ReadonlySet<string>,
+): Record<string, Head> {
+  const standing: Record<string, Head> = {}
+  for (const path of unpinned) {
+    const head = heads[path]
+    if (head === undefined || isVersionRunning(view, path, head.version)) continue
+    const [newest] = runningGroups(view, path)
+    if (newest !== undefined && isTakenBack(view, path, newest.pin)) standing[path] = newest.pin
   }
-  return Object.fromEntries(
-    Object.entries(newest).filter(
-      ([path, pin]) => heads[path]?.version !== pin.version && isTakenBack(view, path, pin),
-    ),
-  )
+  return standing
 }
 
 export function headOf(view: StateView, path: string): Head | undefined {

@@ -17,6 +17,7 @@ import { groupNamed } from './group-named.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import { headOf, policyNamed } from './observe.ts'
 import { type DeclareBody, ROLLBACK_ACTION, SEAL_ACTION, type SetChange } from './routes/declare-body.ts'
+import { packPlan } from './routes/packed-plan.ts'
 import { hiddenFrom } from '../governance/hidden-from.ts'
 import { refuseMisfits } from '../governance/refuse-misfits.ts'
 import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
@@ -308,7 +309,7 @@ function jobOf(
     planDigest: options.planDigest ?? null,
     onFailure: options.onFailure ?? 'keep',
     locks: groups.map(group => `group/${group}`),
-    plan: compiled?.plan ?? null,
+    plan: compiled === undefined ? null : packPlan(compiled.plan),
     restore: null,
   }
 }

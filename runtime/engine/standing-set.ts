@@ -1,6 +1,6 @@
 import type { ConfigSetContext } from '../../actors/configset/chart.ts'
-import type { GroupContext } from '../../actors/group/context.ts'
 import type { JobContext } from '../../actors/job/context.ts'
+import { outcomeIn } from '../../actors/job/outcomes.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
@@ -13,6 +13,7 @@ import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 import type { Preparation } from './leader.ts'
+import { groupsLayering } from './group-indexes.ts'
 import { groupNamed } from './group-named.ts'
 
 /** A group that committed a version of a path. */
@@ -24,11 +25,10 @@ export interface RunningGroup {
 /** What each group runs of a path, the newest first. `among`: only these groups are asked. */
 export function runningGroups(view: StateView, path: string, among?: readonly string[]): RunningGroup[] {
   const found: RunningGroup[] = []
-  for (const record of view.list('group')) {
-    if (isDone(record)) continue
-    const { name, committed } = contextOf<GroupContext>(record)
+  const asked = among && new Set(among)
+  for (const { name, committed } of groupsLayering(view, path)) {
     const pin = committed?.pins[path]
-    if (pin !== undefined && among?.includes(name) !== false) found.push({ group: name, pin })
+    if (pin !== undefined && asked?.has(name) !== false) found.push({ group: name, pin })
   }
   return found.sort((a, b) => b.pin.version - a.pin.version)
 }
@@ -52,17 +52,29 @@ export function standingEntries(
   // What nobody runs yet cannot have been taken back from anybody.
   const running = set === undefined ? [] : runningGroups(view, path, among)
   if (set === undefined || running.every(({ pin }) => pin.version === set.head.version)) return undefined
-  const found = running.map(one => ({ ...one, entries: entriesFor(preparation, set, one, !isTakenBackNow) }))
-  const [first, ...others] = found.map(({ entries }) => canonicalForm(entries).digest)
-  if (others.some(digest => digest !== first)) throw versionsDiffer(path, running)
-  return found[0]?.entries
+  // Groups that run the same version and await the same changes have the same entries: these are made once.
+  const made = new Map<string, Entries>()
+  for (const { group, pin } of running) {
+    const coming = set.versions.filter(
+      ({ version, job }) => !isTakenBackNow && version > pin.version && mayStillCome(view, job, group),
+    )
+    const key = [pin.version, ...coming.map(({ version }) => version)].join()
+    if (!made.has(key)) made.set(key, entriesAfter(preparation, path, pin, coming))
+  }
+  const found = [...made.values()]
+  if (new Set(found.map(entries => canonicalForm(entries).digest)).size > 1)
+    throw versionsDiffer(path, running)
+  return found[0]
 }
 
 /** The entries of every version of a path that a group runs, or that is on its way to one. */
 export function standingVersions({ view, blob }: Preparation, path: string): readonly Entries[] {
   const running = runningGroups(view, path)
   const coming = (setAt(view, path)?.versions ?? []).filter(
-    ({ deleted, job }) => !deleted && running.some(({ group }) => mayStillCome(view, job, group)),
+    ({ deleted, job }) =>
+      !deleted &&
+      jobNamed(view, job) !== undefined &&
+      running.some(({ group }) => mayStillCome(view, job, group)),
   )
   const digests = new Set([...running.map(({ pin }) => pin.digest), ...coming.map(({ digest }) => digest)])
   digests.delete(NO_ENTRIES_DIGEST)
@@ -70,21 +82,18 @@ export function standingVersions({ view, blob }: Preparation, path: string): rea
 }
 
 /** What a group runs, with the changes that are on their way to it. */
-function entriesFor(
+function entriesAfter(
   { view, blob }: Preparation,
-  set: ConfigSetContext,
-  { group, pin }: RunningGroup,
-  withComing: boolean,
+  path: string,
+  pin: Pin,
+  coming: ConfigSetContext['versions'],
 ): Entries {
   const entriesOf = (digest: Digest): Entries =>
     digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(digest))
-  const later = set.versions.filter(
-    ({ version, job }) => withComing && version > pin.version && mayStillCome(view, job, group),
-  )
-  return later.reduceRight((before, { job, deleted, digest }) => {
+  return coming.reduceRight((before, { job, deleted, digest }) => {
     if (deleted) return NO_ENTRIES
     const after = entriesOf(digest)
-    const edit = jobNamed(view, job)?.edits?.find(one => one.path === set.path)
+    const edit = jobNamed(view, job)?.edits?.find(one => one.path === path)
     return edit === undefined ? after : withEdit(before, pick(after, edit.set), edit.remove)
   }, entriesOf(pin.digest))
 }
@@ -92,12 +101,13 @@ function entriesFor(
 /** Whether a job may still bring a group what it declared: it is not over, neither as a whole nor there. */
 function mayStillCome(view: StateView, job: string, group: string): boolean {
   const found = jobNamed(view, job)
+  if (found === undefined) return false
   const revisions = groupNamed(view, group)?.revisions ?? []
   const isOver =
     revisions.some(one => one.job === job && one.kind !== 'restore' && one.outcome !== 'pending') ||
     // It shares the end of another job that tried the same, and has no revision of its own there.
-    found?.outcomes.some(one => one.group === group && one.outcome !== 'pending')
-  return found !== undefined && isOver !== true
+    (outcomeIn(found.outcomes, group)?.outcome ?? 'pending') !== 'pending'
+  return !isOver
 }
 
 /** Whether a version above the newest one that runs will not come any more: the head may hold what was taken back. */

@@ -24,6 +24,7 @@ class Outbox {
   readonly #happened = new Set<string>()
   #listeners = new Set<(folded: Folded) => void>()
   #runner: StepRunner | undefined
+  readonly #position = { seq: 0 }
   #life = 0
   #count = 0
   isFull = false
@@ -54,6 +55,7 @@ class Outbox {
     this.#listeners = listeners
     const leader = {
       view: { effects: () => this.#owed },
+      position: this.#position,
       submit: (prepare: (preparation: Preparation) => Prepared) => this.#write(life, prepare),
       onFolded: (listener: (folded: Folded) => void) => {
         listeners.add(listener)
@@ -78,6 +80,7 @@ class Outbox {
   }
 
   #fold(): void {
+    this.#position.seq++
     for (const listener of this.#listeners) listener({} as Folded)
   }
 

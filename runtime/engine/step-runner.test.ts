@@ -89,6 +89,7 @@ test('what an earlier leader may have done is looked at before it is done again'
   await new Promise<void>(resolve => {
     const leader = {
       view: { effects: () => new Map([['k', effect]]) },
+      position: { seq: 1 },
       onFolded: () => () => {},
       submit: async () => resolve(),
     } as unknown as Leader
@@ -112,6 +113,7 @@ test('what cannot be observed is never guessed: the effect is given up, not done
   }
   const leader = {
     view: { effects: () => new Map([['k', effect]]) },
+    position: { seq: 1 },
     onFolded: () => () => {},
     submit: async () => void did.push('told'),
   } as unknown as Leader
@@ -136,10 +138,15 @@ test('a key is free again as soon as its effect is over, also when that took sev
       sinceSeq: 1,
     } as unknown as Effect)
   let onFolded = (): void => {}
+  const position = { seq: 1 }
   const leader = {
     view: { effects: () => effects },
+    position,
     onFolded(listener: () => void) {
-      onFolded = listener
+      onFolded = () => {
+        position.seq++
+        listener()
+      }
       return () => {}
     },
     async submit() {

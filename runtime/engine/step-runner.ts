@@ -13,6 +13,11 @@ import type { Leader, Preparation } from './leader.ts'
 
 /** Attempts at one effect before it is given up with its reason. */
 export const ATTEMPTS_MAX = 12
+/**
+ * Results that wait at the leader at one time. A wide change owes an effect for each of its groups: all at once would
+ * fill the leader's queue, and every other write would wait behind them or be refused.
+ */
+export const RESULTS_WAITING_MAX = 64
 const BACKOFF: Backoff = { minMs: 50, maxMs: 10_000 }
 
 /** What an executor found or did: the event for the actor that asked, and blobs that the event names. */
@@ -64,6 +69,10 @@ class OutboxRunner implements StepRunner {
   readonly #underWay = new Set<string>()
   readonly #cancels = new Set<() => void>()
   readonly #unsubscribe: () => void
+  /** Results that wait for one of the places at the leader, oldest first. */
+  readonly #turns = new Set<() => void>()
+  #submitted = 0
+  #lookedAtSeq = -1
   #stopped = false
 
   constructor(options: StepRunnerOptions) {
@@ -82,7 +91,11 @@ class OutboxRunner implements StepRunner {
   }
 
   #takeUp(recovering: boolean): void {
-    for (const effect of this.#options.leader.view.effects().values()) {
+    const { view, position } = this.#options.leader
+    // All records of one append are told after its commit, so one look serves them all.
+    if (position.seq === this.#lookedAtSeq) return
+    this.#lookedAtSeq = position.seq
+    for (const effect of view.effects().values()) {
       if (this.#underWay.has(effect.key)) continue
       this.#underWay.add(effect.key)
       void this.#run(effect, 1, recovering).catch((cause: unknown) => {
@@ -131,6 +144,25 @@ class OutboxRunner implements StepRunner {
   }
 
   async #settle(effect: Effect, result: (preparation: Preparation) => StepResult): Promise<void> {
+    if (this.#submitted < RESULTS_WAITING_MAX) this.#submitted++
+    else await new Promise<void>(resolve => this.#turns.add(resolve))
+    try {
+      if (!this.#stopped) await this.#submit(effect, result)
+    } finally {
+      this.#passTurn()
+    }
+  }
+
+  #passTurn(): void {
+    const [next] = this.#turns
+    if (next === undefined) this.#submitted--
+    else {
+      this.#turns.delete(next)
+      next()
+    }
+  }
+
+  async #submit(effect: Effect, result: (preparation: Preparation) => StepResult): Promise<void> {
     await this.#options.leader.submit(preparation => {
       const { event, blobs } = result(preparation)
       const body = { key: effect.key, event: event as unknown as CborValue }

@@ -2,6 +2,8 @@ import test from 'ava'
 import fc from 'fast-check'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { type Instruction, spawn, tell } from '../../actors/vocabulary/instruction.ts'
+import type { ActorIndex } from './actor-index.ts'
+import { contextOf, storedRecord } from './actor-record.ts'
 import type { Draft } from './draft.ts'
 import { TestKernel } from './kernel.test.kit.ts'
 import { encodeState } from './state-codec.ts'
@@ -60,6 +62,13 @@ test('folding on stacked drafts is folding on committed state: same replies, out
   )
 })
 
+/** Keys and weights that move as an actor changes. */
+const BY_COUNT: ActorIndex = {
+  kind: 'tally',
+  keysOf: record => ['all', `rest ${contextOf<{ count: number }>(record).count % 2}`],
+  weightOf: record => contextOf<{ count: number }>(record).count,
+}
+
 function sameView(
   t: { is(a: unknown, b: unknown): boolean; deepEqual(a: unknown, b: unknown): boolean },
   draft: Draft,
@@ -70,6 +79,15 @@ function sameView(
   t.is(draft.effectCount(), state.effectCount())
   t.deepEqual([...draft.effects().keys()].sort(), [...state.effects().keys()].sort())
   t.deepEqual(draft.ended('tally'), state.ended('tally'))
+  t.is(draft.actorCount(), state.actorCount())
+  // A copy makes its indexes anew; the other two have kept theirs up.
+  const anew = state.copy()
+  for (const view of [draft, state])
+    for (const key of ['all', 'rest 0', 'rest 1']) {
+      const found = (one: typeof view) => one.listUnder(BY_COUNT, key).map(storedRecord)
+      t.deepEqual(found(view), found(anew))
+      t.deepEqual(view.totalUnder(BY_COUNT, key), anew.totalUnder(BY_COUNT, key))
+    }
   for (const list of [
     (view: typeof state | Draft) => view.list('tally'),
     (view: typeof state | Draft) => view.listBelow('tally/x/'),

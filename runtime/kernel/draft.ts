@@ -1,5 +1,6 @@
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { kindOf } from '../../actors/vocabulary/address.ts'
+import { type ActorIndex, IndexTables, type Total } from './actor-index.ts'
 import type { ActorRecord } from './actor-record.ts'
 import type { Effect, KernelState, StateView } from './kernel-state.ts'
 
@@ -14,6 +15,10 @@ export class Draft implements StateView {
   readonly #more = new Map<string, number>()
   readonly #effects = new Map<string, Effect | null>()
   readonly #ended = new Map<string, readonly Address[]>()
+  #moreActors = 0
+  #moreEffects = 0
+  /** Made when first asked: most drafts never are. */
+  #indexes: IndexTables | undefined
 
   constructor(base: StateView) {
     this.#base = base
@@ -32,6 +37,23 @@ export class Draft implements StateView {
     return this.#merge(this.#base.listBelow(prefix), address => address.startsWith(prefix))
   }
 
+  listUnder(index: ActorIndex, key: string): readonly ActorRecord[] {
+    const base = this.#base.listUnder(index, key)
+    if (this.#actors.size === 0) return base
+    const own = [...this.#changesUnder(index, key).addresses].flatMap(address => this.get(address) ?? [])
+    return [...base.filter(({ address }) => !this.#actors.has(address)), ...own].sort(byAddress)
+  }
+
+  totalUnder(index: ActorIndex, key: string): Total {
+    const base = this.#base.totalUnder(index, key)
+    const more = this.#changesUnder(index, key)
+    return { count: base.count + more.count, weight: base.weight + more.weight }
+  }
+
+  actorCount(): number {
+    return this.#base.actorCount() + this.#moreActors
+  }
+
   count(kind: string): number {
     return this.#base.count(kind) + (this.#more.get(kind) ?? 0)
   }
@@ -46,10 +68,7 @@ export class Draft implements StateView {
   }
 
   effectCount(): number {
-    let count = this.#base.effectCount()
-    for (const [key, effect] of this.#effects)
-      count += Number(effect !== null) - Number(this.#base.effect(key) !== undefined)
-    return count
+    return this.#base.effectCount() + this.#moreEffects
   }
 
   effect(key: string): Effect | undefined {
@@ -58,7 +77,9 @@ export class Draft implements StateView {
   }
 
   set(record: ActorRecord): void {
-    if (this.get(record.address) === undefined) this.#countMore(record.address, 1)
+    const before = this.get(record.address)
+    if (before === undefined) this.#countMore(record.address, 1)
+    this.#indexes?.note(record.address, before, record)
     this.#actors.set(record.address, record)
   }
 
@@ -88,15 +109,19 @@ export class Draft implements StateView {
   }
 
   delete(address: Address): void {
-    if (this.get(address) !== undefined) this.#countMore(address, -1)
+    const before = this.get(address)
+    if (before !== undefined) this.#countMore(address, -1)
+    this.#indexes?.note(address, before, undefined)
     this.#actors.set(address, null)
   }
 
   setEffect(effect: Effect): void {
+    if (this.effect(effect.key) === undefined) this.#moreEffects++
     this.#effects.set(effect.key, effect)
   }
 
   deleteEffect(key: string): void {
+    if (this.effect(key) !== undefined) this.#moreEffects--
     this.#effects.set(key, null)
   }
 
@@ -138,6 +163,16 @@ export class Draft implements StateView {
   #countMore(address: Address, by: 1 | -1): void {
     const kind = kindOf(address)
     this.#more.set(kind, (this.#more.get(kind) ?? 0) + by)
+    this.#moreActors += by
+  }
+
+  #changesUnder(index: ActorIndex, key: string): ReturnType<IndexTables['at']> {
+    this.#indexes ??= new IndexTables(kind =>
+      [...this.#actors]
+        .filter(([address]) => kindOf(address) === kind)
+        .map(([address, record]) => [this.#base.get(address), record ?? undefined]),
+    )
+    return this.#indexes.at(index, key)
   }
 
   #merge(base: readonly ActorRecord[], mine: (address: Address) => boolean): readonly ActorRecord[] {
@@ -151,6 +186,10 @@ export class Draft implements StateView {
       else merged.set(address, record)
     }
     if (!differs) return base
-    return [...merged.values()].sort((a, b) => (a.address < b.address ? -1 : a.address > b.address ? 1 : 0))
+    return [...merged.values()].sort(byAddress)
   }
+}
+
+function byAddress(a: ActorRecord, b: ActorRecord): number {
+  return a.address < b.address ? -1 : a.address > b.address ? 1 : 0
 }

@@ -9,10 +9,15 @@ import type { Audit, Folded, Input, Output, Reply, Route } from './input.ts'
 import type { Position, StateView } from './kernel-state.ts'
 import type { Step } from './step.ts'
 
-/** Effects that may wait in the outbox. */
+/** Effects that may wait in the outbox; since fold version 7 one for each actor, where that is more. */
 export const OUTBOX_MAX = 10_000
 /** Internal messages that one input may cause before it counts as a runaway. */
 export const MESSAGES_MAX = 50_000
+/**
+ * Since fold version 7 a large state allows more: so many for each of its actors. An input that concerns every actor
+ * then still fits. A group is three actors or more, and a change takes it some sixteen messages.
+ */
+export const MESSAGES_PER_ACTOR_MAX = 16
 
 export interface FoldContext {
   readonly charts: ChartRegistry
@@ -31,7 +36,7 @@ export interface SentMessage {
 
 /**
  * Folds one input to quiescence on top of `below`. Pure: same state, input and stamp give the same changes, reply and
- * outputs. A throw, or more than `MESSAGES_MAX` messages, discards every change of this input and gives the refusal
+ * outputs. A throw, or more messages than one input may cause, discards every change of this input and gives the refusal
  * `KONOR_KERNEL_INPUT_FAULTED` that its sender receives; the records before and after it are not harmed.
  */
 export function foldInput(
@@ -76,6 +81,8 @@ class Fold {
   readonly #position: Position
   readonly #queue: Message[] = []
   readonly #outputs: Output[] = []
+  readonly #messagesMax: number
+  readonly #outboxMax: number
   #reply: Reply | undefined
   #audit: Audit | undefined
   #messages = 0
@@ -87,6 +94,9 @@ class Fold {
     this.#draft = draft
     this.#at = { ...at, fold: position.foldVersion }
     this.#position = position
+    const actors = position.foldVersion < 7 ? 0 : draft.actorCount()
+    this.#messagesMax = Math.max(MESSAGES_MAX, MESSAGES_PER_ACTOR_MAX * actors)
+    this.#outboxMax = Math.max(OUTBOX_MAX, actors)
   }
 
   run(input: Input): Folded {
@@ -124,7 +134,7 @@ class Fold {
   #drain(): void {
     // The queue grows while it is walked: messages are delivered in the order they were sent, to quiescence.
     for (const message of this.#queue) {
-      if (++this.#messages > MESSAGES_MAX) throw RUNAWAY
+      if (++this.#messages > this.#messagesMax) throw RUNAWAY
       this.#deliver(message)
     }
     this.#queue.length = 0
@@ -237,7 +247,7 @@ class Fold {
       this.#draft.forgetEnded(address)
     }
     this.where = { address, event: 'spawn' }
-    if (++this.#messages > MESSAGES_MAX) throw RUNAWAY
+    if (++this.#messages > this.#messagesMax) throw RUNAWAY
     const machine = this.#context.charts.machineOf(chart ?? this.#bornWith(address))
     this.#settle(address, machine, machine.start(input, this.#at, address), {})
   }
@@ -270,7 +280,7 @@ class Fold {
 
   #enqueueEffect(from: Address, key: string, kind: string, data: CborValue): void {
     if (this.#draft.effect(key) !== undefined) return
-    if (this.#draft.effectCount() >= OUTBOX_MAX) throw new RangeError('the outbox is full')
+    if (this.#draft.effectCount() >= this.#outboxMax) throw new RangeError('the outbox is full')
     this.#draft.setEffect({ key, kind, data, from, sinceSeq: this.#at.seq })
   }
 }

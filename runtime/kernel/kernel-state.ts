@@ -1,6 +1,7 @@
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { kindOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type ActorIndex, IndexTables, type Total } from './actor-index.ts'
 import type { ActorRecord } from './actor-record.ts'
 
 /** An effect that the host owes the world: kept until its result is an input. */
@@ -20,6 +21,12 @@ export interface StateView {
   list(kind: string): readonly ActorRecord[]
   /** The actors whose address starts with `KIND/PREFIX/`, in address order. */
   listBelow(prefix: string): readonly ActorRecord[]
+  /** The actors that stand under a key of an index, in address order. */
+  listUnder(index: ActorIndex, key: string): readonly ActorRecord[]
+  /** Their number and weight, without a look at any of them. */
+  totalUnder(index: ActorIndex, key: string): Total
+  /** How many actors there are of all kinds. */
+  actorCount(): number
   /** How many actors of a kind there are, ended ones that are still readable included. */
   count(kind: string): number
   effects(): ReadonlyMap<string, Effect>
@@ -49,6 +56,7 @@ export class KernelState implements StateView {
   readonly #sorted = new Map<string, readonly Address[]>()
   readonly #effects = new Map<string, Effect>()
   readonly #ended = new Map<string, readonly Address[]>()
+  readonly #indexes = new IndexTables(kind => this.list(kind).map(record => [undefined, record]))
 
   get(address: Address): ActorRecord | undefined {
     return this.#kinds.get(kindOf(address))?.get(address)
@@ -68,6 +76,24 @@ export class KernelState implements StateView {
     let to = from
     while (to < all.length && all[to]?.startsWith(prefix)) to++
     return this.#records(actors, all.slice(from, to))
+  }
+
+  listUnder(index: ActorIndex, key: string): readonly ActorRecord[] {
+    const actors = this.#kinds.get(index.kind)
+    return actors === undefined
+      ? []
+      : this.#records(actors, [...this.#indexes.at(index, key).addresses].sort())
+  }
+
+  totalUnder(index: ActorIndex, key: string): Total {
+    const { count, weight } = this.#indexes.at(index, key)
+    return { count, weight }
+  }
+
+  actorCount(): number {
+    let count = 0
+    for (const actors of this.#kinds.values()) count += actors.size
+    return count
   }
 
   #addresses(kind: string, actors: ReadonlyMap<Address, ActorRecord>): readonly Address[] {
@@ -122,12 +148,15 @@ export class KernelState implements StateView {
       actors = new Map()
       this.#kinds.set(kind, actors)
     }
-    if (!actors.has(record.address)) this.#sorted.delete(kind)
+    const before = actors.get(record.address)
+    if (before === undefined) this.#sorted.delete(kind)
+    this.#indexes.note(record.address, before, record)
     actors.set(record.address, record)
   }
 
   delete(address: Address): void {
     const kind = kindOf(address)
+    this.#indexes.note(address, this.get(address), undefined)
     if (this.#kinds.get(kind)?.delete(address) === true) this.#sorted.delete(kind)
   }
 

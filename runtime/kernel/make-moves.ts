@@ -64,7 +64,7 @@ function makeMoves(
       status === 'active' ? eventless(chart, nodes, context, event) : undefined
     if (next === undefined) {
       const after = { ...snapshot, context, _nodes: nodes, value, status } as unknown as Snapshot
-      return { snapshot: after, ...step, handled: true }
+      return { snapshot: after, instructions: step.instructions, timers: step.timers, handled: true }
     }
     move = next === 'several' ? undefined : moves.findNext(move.to, next)
   }

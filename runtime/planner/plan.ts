@@ -6,6 +6,10 @@ import type { Generation, Pins, Revision } from '../../actors/vocabulary/revisio
 
 export const PLAN_VERSION = 1
 
+/** Bytes of a plan for each group and for each of its sets, without their names: mostly digests. */
+const GROUP_BYTES = 680
+const LAYER_BYTES = 100
+
 /** A rollback has no plan: the group itself puts older content back (`actors/group/revisions.ts`). */
 export type PlanKind = 'apply' | 'retry'
 
@@ -113,6 +117,17 @@ export function planValue(plan: Plan): CborValue {
 /** The plan's canonical bytes. */
 export function encodePlan(plan: Plan): Uint8Array {
   return encodeCanonical(planValue(plan))
+}
+
+/** About the bytes that a group and its step take in a plan that changes one of its sets, and rather more than less. */
+export function planBytesOf({
+  name,
+  sets,
+}: {
+  readonly name: string
+  readonly sets: readonly string[]
+}): number {
+  return sets.reduce((sum, path) => sum + LAYER_BYTES + 2 * path.length, GROUP_BYTES + 3 * name.length)
 }
 
 // Interfaces have no index signature; every field of a plan is JSON, which encoding would refuse to believe

@@ -54,8 +54,8 @@ export const manifestErrors = errorTable({
     status: 422,
     exit: 2,
     retryable: false,
-    title: 'The change concerns too many groups',
-    help: 'Declare fewer groups in one apply. A set that more groups layer has to become several sets, each layered by some of them.',
+    title: 'A set would be shared too widely',
+    help: 'A change of a set reaches all its groups in one job, so their number and size are bounded. The set can still be changed. Declare a copy of it under another path, and let further groups layer that.',
   },
   KONOR_PLAN_TOO_FAR: {
     status: 422,

@@ -1,4 +1,4 @@
-import type { JobContext } from '../../../actors/job/context.ts'
+import { type JobContext, plannedGroups } from '../../../actors/job/context.ts'
 import type { LockContext } from '../../../actors/lock/chart.ts'
 import { jobAddress, lockAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
@@ -95,11 +95,7 @@ function holderOf(view: StateView, { locks, held }: JobContext): string | undefi
 
 /** The groups that a job is about, whether or not it came to roll them out. */
 export function groupsOfJob(job: JobContext): ReadonlySet<string> {
-  return new Set([
-    ...job.groups,
-    ...(job.plan?.groups ?? []).map(({ group }) => group),
-    ...job.outcomes.map(({ group }) => group),
-  ])
+  return new Set([...job.groups, ...plannedGroups(job), ...job.outcomes.map(({ group }) => group)])
 }
 
 /** Who said no to a revision that went through all the same, or died of it, and why: the first few. */
@@ -148,5 +144,5 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
   // Not planned again yet, or it ended before any rollout: the groups that it would have rolled out.
   const outcome = state === 'failed' ? 'failed' : state === 'cancelled' ? 'aborted' : 'pending'
   if (job.kind === 'delete-group' || state === 'succeeded') return []
-  return (job.plan?.groups ?? []).map(({ group }) => ({ group, revision: null, outcome }))
+  return plannedGroups(job).map(group => ({ group, revision: null, outcome }))
 }

@@ -1,4 +1,5 @@
-import type { JobContext, JobOutcome } from '../../../actors/job/context.ts'
+import { type JobContext, type JobOutcome, plannedGroups } from '../../../actors/job/context.ts'
+import { outcomeIn } from '../../../actors/job/outcomes.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { JobState, StepView } from '../../engine/views.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -9,11 +10,11 @@ import { haltedGroups } from './halted-groups.ts'
  * steps are the groups it puts back. Steps never list nodes.
  */
 export function stepViews(view: StateView, job: JobContext, state: JobState): readonly StepView[] {
-  const groups = job.plan?.groups.map(({ group }) => group) ?? (job.kind === 'rollback' ? job.groups : [])
+  const groups = job.kind === 'rollback' ? job.groups : plannedGroups(job)
   const halted = state === 'paused' ? haltedGroups(view, job) : []
   const paused = new Set(halted.filter(({ isPaused }) => isPaused).map(({ group }) => group))
   return groups.map(group => {
-    const outcome = job.outcomes.find(one => one.group === group)
+    const outcome = outcomeIn(job.outcomes, group)
     const stepState = stateOf(job, state, paused.has(group), outcome)
     const error = errorOf(job, stepState, outcome)
     return {

@@ -1,7 +1,6 @@
-import type { GroupContext } from '../../../actors/group/context.ts'
+import { groupsLayering } from '../../engine/group-indexes.ts'
 import { groupNamed } from '../../engine/group-named.ts'
 import type { GroupOutcome } from '../../engine/views.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
 /**
@@ -14,14 +13,11 @@ export function versionOutcomes(
   version: number,
   ofJob: readonly GroupOutcome[],
 ): readonly GroupOutcome[] {
-  const groups = view
-    .list('group')
-    .filter(record => !isDone(record))
-    .map(record => contextOf<GroupContext>(record))
-    .filter(({ sets }) => sets.includes(path))
+  const groups = groupsLayering(view, path).filter(({ sets }) => sets.includes(path))
+  const toldOf = new Map(ofJob.map(one => [one.group, one]))
   const names = new Set([...groups.map(({ name }) => name), ...ofJob.map(({ group }) => group)])
   return [...names].flatMap(group => {
-    const told = ofJob.find(one => one.group === group)
+    const told = toldOf.get(group)
     const revisions = groupNamed(view, group)?.revisions ?? []
     const having = revisions.filter(({ pins }) => pins[path]?.version === version)
     const one = having.find(({ outcome }) => outcome === 'committed') ?? having[0]

@@ -66,9 +66,9 @@ test('once its job is forgotten, an edit is the step that it was', async t => {
   const { engine, set } = await start()
   for (const value of ['on', 'off', 'on']) await set(value)
   const { view } = engine.leader
-  const later: Pick<StateView, 'get' | 'list'> = {
+  const later: Pick<StateView, 'get' | 'listUnder'> = {
     get: address => (address.startsWith('job/') ? undefined : view.get(address)),
-    list: kind => view.list(kind),
+    listUnder: (index, key) => view.listUnder(index, key),
   }
   t.is(versionBefore(later, PATH), 2)
   await engine.stop()

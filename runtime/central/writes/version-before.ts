@@ -4,10 +4,11 @@ import type { JobContext } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { groupsThatLayered } from '../../engine/group-indexes.ts'
+import { contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
-type View = Pick<StateView, 'get' | 'list'>
+type View = Pick<StateView, 'get' | 'listUnder'>
 
 /** Versions of a path that have the same values, the newest first. */
 type Step = readonly [VersionEntry, ...VersionEntry[]]
@@ -72,9 +73,8 @@ function takenBack(
   versions: readonly VersionEntry[],
 ): (one: VersionEntry) => boolean {
   const left = new Map<number, boolean>()
-  for (const record of view.list('group')) {
-    if (isDone(record)) continue
-    for (const [version, isLeft] of leftBy(contextOf<GroupContext>(record), path))
+  for (const group of groupsThatLayered(view, path)) {
+    for (const [version, isLeft] of leftBy(group, path))
       left.set(version, isLeft || left.get(version) === true)
   }
   const newestOf = new Map(versions.toReversed().map(({ job, version }) => [job, version]))

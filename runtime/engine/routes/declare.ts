@@ -12,6 +12,7 @@ import type { DeclareBody, SetChange } from './declare-body.ts'
 import { declareDocument, type DocumentChange, versionOf } from './documents.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { refuseListedSet, refuseOnlyNamespace } from './in-use.ts'
+import { unpackPlan } from './packed-plan.ts'
 import { tellProposals, whyNotPublish } from './proposals.ts'
 import { refuse } from './refusals.ts'
 import { replacedJobs } from './replaced-jobs.ts'
@@ -90,7 +91,7 @@ export function acceptJob(view: StateView, job: JobInput): Instruction[] {
     ...job.locks
       .filter(resource => view.get(lockAddress(resource)) === undefined)
       .map(resource => spawn(lockAddress(resource), { resource })),
-    spawn(jobAddress(job.id), job as unknown as CborValue),
+    spawn(jobAddress(job.id), { ...job, plan: job.plan && unpackPlan(job.plan) } as unknown as CborValue),
   ]
 }
 

@@ -1,10 +1,10 @@
 import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Instruction, tell } from '../../../actors/vocabulary/instruction.ts'
-import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import { isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Input, Route } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
+import { groupsUsing } from '../group-indexes.ts'
 import { acceptJob, tooMany } from './declare.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { refuseGroupWithNodes } from './in-use.ts'
@@ -35,12 +35,7 @@ export const deletePolicyRoute: Route = (view, input, _, position) => {
   const settled = settledBefore(view, input, position)
   if (settled !== undefined) return settled
   if (view.get(policyAddress(policy)) === undefined) return notFound('policy', policy, audit)
-  const users = view
-    .list('group')
-    .filter(record => !isDone(record))
-    .map(record => contextOf<GroupContext>(record))
-    .filter(group => group.policy === policy)
-    .map(({ name }) => name)
+  const users = groupsUsing(view, policy).map(({ name }) => name)
   if (users.length > 0) {
     const message = `policy ${policy} is used by ${users.join(', ')}: give these groups another policy first`
     return refuse('KONOR_ENGINE_IN_USE', message, { groups: users }, audit)

@@ -21,6 +21,7 @@ import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import { FOLD_VERSION } from '../../kernel/fold-version.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupsUsing } from '../group-indexes.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -175,11 +176,8 @@ function checkPolicy(
   // A set visits what is added to it on the way: the policies that hand over to this one, and on to those.
   for (const next of changed)
     for (const other of others) if (namedBy(other.with).includes(next)) changed.add(other.name)
-  const groups = view.list('group').map(one => contextOf<GroupContext>(one))
-  return firstOf(
-    groups.filter(({ policy }) => changed.has(policy)),
-    group => checkGroup(view, person, group.name),
-  )
+  const groups = [...changed].flatMap(policy => groupsUsing(view, policy)).map(group => group.name)
+  return firstOf(groups.toSorted(), group => checkGroup(view, person, group))
 }
 
 /** Groups in which a change of somebody else is being rolled out. */

@@ -1,10 +1,10 @@
 import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { GroupContext } from '../../../actors/group/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupsLayering } from '../group-indexes.ts'
 import { refuse } from './refusals.ts'
 
 /** Names that a refusal lists; the rest it counts. */
@@ -12,10 +12,9 @@ export const USERS_NAMED_MAX = 10
 
 /** Refuses to delete a path that groups list: their processes would lose its keys. */
 export function refuseListedSet(view: StateView, path: string, audit: Audit): Routed | undefined {
-  const groups = view
-    .list('group')
-    .filter(record => !isDone(record) && contextOf<GroupContext>(record).sets.includes(path))
-    .map(record => contextOf<GroupContext>(record).name)
+  const groups = groupsLayering(view, path)
+    .filter(({ sets }) => sets.includes(path))
+    .map(({ name }) => name)
   if (groups.length === 0) return undefined
   const message = `${path} is listed by ${named(groups, 'group')}, whose processes would lose its keys`
   const details = { groups: groups.slice(0, USERS_NAMED_MAX), count: groups.length }

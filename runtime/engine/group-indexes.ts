@@ -1,0 +1,73 @@
+import type { GroupContext } from '../../actors/group/context.ts'
+import type { ActorIndex, Total } from '../kernel/actor-index.ts'
+import { contextOf, isDone } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { planBytesOf } from '../planner/plan.ts'
+
+type Indexed = Pick<StateView, 'listUnder'>
+
+const BY_SET = indexOfGroups(pathsOf, planBytesOf)
+const BUNDLES_BY_SET = indexOfGroups(
+  pathsOf,
+  ({ candidate, committed }) => (candidate ?? committed)?.sizeBytes ?? 0,
+)
+const BY_POLICY = indexOfGroups(({ policy }) => [policy])
+const BY_PIN = indexOfGroups(({ committed }) =>
+  Object.entries(committed?.pins ?? {}).map(([path, { version }]) => pinKey(path, version)),
+)
+const BY_PAST_SET = indexOfGroups(({ revisions }) => {
+  const paths = new Set<string>()
+  for (const { sets } of revisions) for (const path of sets) paths.add(path)
+  return paths
+})
+
+/** The paths whose change concerns a group: those that it lists, and those that it still runs. */
+export function pathsOf({ sets, committed }: GroupContext): ReadonlySet<string> {
+  return new Set([...sets, ...(committed?.sets ?? [])])
+}
+
+/** The groups that list or run a path, by name. */
+export function groupsLayering(view: Indexed, path: string): readonly GroupContext[] {
+  return view.listUnder(BY_SET, path).map(contextOf<GroupContext>)
+}
+
+/** The groups that have a path in a revision that is kept, by name. */
+export function groupsThatLayered(view: Indexed, path: string): readonly GroupContext[] {
+  return view.listUnder(BY_PAST_SET, path).map(contextOf<GroupContext>)
+}
+
+/** The groups that name a policy, by name. */
+export function groupsUsing(view: Indexed, policy: string): readonly GroupContext[] {
+  return view.listUnder(BY_POLICY, policy).map(contextOf<GroupContext>)
+}
+
+/** Whether any group has committed this version of a path. */
+export function isVersionRunning(view: StateView, path: string, version: number): boolean {
+  return view.totalUnder(BY_PIN, pinKey(path, version)).count > 0
+}
+
+/** How many groups a change of a path concerns, and the bytes that they take in its plan. */
+export function widthOf(view: StateView, path: string): Total {
+  return view.totalUnder(BY_SET, path)
+}
+
+/** The bytes of the bundles of those groups. A bundle that several of them have counts for each. */
+export function bundleBytesOf(view: StateView, path: string): number {
+  return view.totalUnder(BUNDLES_BY_SET, path).weight
+}
+
+function pinKey(path: string, version: number): string {
+  return `${version} ${path}`
+}
+
+/** A deleted group stands under no key. */
+function indexOfGroups(
+  keysOf: (group: GroupContext) => Iterable<string>,
+  weightOf: (group: GroupContext) => number = () => 0,
+): ActorIndex {
+  return {
+    kind: 'group',
+    keysOf: record => (isDone(record) ? [] : keysOf(contextOf(record))),
+    weightOf: record => weightOf(contextOf(record)),
+  }
+}
