@@ -4,6 +4,7 @@ import { crowdBench } from './benches/crowd.ts'
 import { diskBench } from './benches/disk.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
+import { growthBench } from './benches/growth.ts'
 import { inspectorBench } from './benches/inspector.ts'
 import { kernelBench } from './benches/kernel.ts'
 import { languagesBench } from './benches/languages.ts'
@@ -23,6 +24,7 @@ export const allBenches: readonly Bench[] = [
   logBench,
   changeBench,
   crowdBench,
+  growthBench,
   gossipBench,
   gossipStallsBench,
   gossipLossBench,

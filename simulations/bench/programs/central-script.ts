@@ -10,7 +10,7 @@ import { createHttpClient, type HttpClient } from './http-client.ts'
 /** A script of this folder that composes a central as `konor up` does, with something to look into it. */
 export async function startCentralScript(
   context: BenchContext,
-  script: 'weighed-central.js',
+  script: 'weighed-central.js' | 'timed-central.js',
 ): Promise<{ readonly program: ChildProgram; readonly http: HttpClient }> {
   const directory = tempDir(context)
   const address = `127.0.0.1:${await freePort()}`

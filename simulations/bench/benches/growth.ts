@@ -1,0 +1,137 @@
+import type { Bench, BenchContext } from '../bench.ts'
+import type { Figure } from '../figure.ts'
+import { startCentralScript } from '../programs/central-script.ts'
+import { expectStatus, type HttpClient } from '../programs/http-client.ts'
+import { saidAfter } from '../programs/said-after.ts'
+import { quantile } from '../quantile.ts'
+
+const FEW = 200
+const MANY = 2_000
+const MOST = 10_000
+const GROUPS_PER_APPLY = 400
+const ROUNDS = 3
+const WRITES_PER_ROUND = 300
+const WAIT = { prefer: 'wait=60' }
+
+/** Processor time of central: all of it, and the most in one turn of its event loop, in which it answers nobody. */
+interface Spent {
+  readonly totalMs: number
+  readonly longestMs: number
+}
+
+interface Fleet {
+  readonly http: HttpClient
+  /** What central spends while `work` is done. */
+  spentOn(work: () => Promise<void>): Promise<Spent>
+}
+
+export const growthBench: Bench = {
+  name: 'growth',
+  about: `processor time of centrals with ${FEW}, ${MANY} and ${MOST} groups: a write to one, a change of a set that all layer`,
+  async run(context) {
+    const fleets = [await startFleet(context, FEW), await startFleet(context, MANY)]
+    const [few, many] = await mediansOf(fleets, writeToOneGroup)
+    const [, wide] = await mediansOf(fleets, changeSharedSet)
+    const [widest] = await mediansOf([await startFleet(context, MOST)], changeSharedSet)
+    if (!few || !many || !wide || !widest) throw new TypeError('a central was not measured')
+    return [
+      {
+        name: `a write to one group of ${MANY}`,
+        unit: 'ms',
+        ours: { value: many.totalMs / WRITES_PER_ROUND },
+        beside: { name: `of ${FEW}`, value: few.totalMs / WRITES_PER_ROUND },
+        goals: [{ of: 'ratio', atMost: 1.2 }],
+      },
+      ...wideFigures(wide, widest),
+    ]
+  },
+}
+
+function wideFigures(wide: Spent, widest: Spent): Figure[] {
+  const figure = (name: string, what: keyof Spent): Figure => ({
+    name,
+    unit: 'ms',
+    ours: { value: widest[what] },
+    beside: { name: `${MANY} groups`, value: wide[what] },
+    goals: [{ of: 'ratio', atMost: (1.5 * MOST) / MANY }],
+  })
+  return [
+    figure(`a change of a set that ${MOST} groups layer, until its job has ended`, 'totalMs'),
+    figure('the longest that it holds up others', 'longestMs'),
+  ]
+}
+
+/** The centrals take turns, so that each meets the same load of the machine. The first round warms them up. */
+async function mediansOf(
+  fleets: readonly Fleet[],
+  work: (http: HttpClient, round: number) => Promise<void>,
+): Promise<Spent[]> {
+  const rounds = fleets.map((): Spent[] => [])
+  for (let round = 0; round <= ROUNDS; round++) {
+    for (const [index, fleet] of fleets.entries()) {
+      const spent = await fleet.spentOn(() => work(fleet.http, round))
+      if (round > 0) rounds[index]?.push(spent)
+    }
+  }
+  return rounds.map(all => {
+    const median = (what: keyof Spent): number =>
+      quantile(
+        all.map(one => one[what]),
+        0.5,
+      )
+    return { totalMs: median('totalMs'), longestMs: median('longestMs') }
+  })
+}
+
+async function writeToOneGroup(http: HttpClient, round: number): Promise<void> {
+  for (let write = 0; write < WRITES_PER_ROUND; write++)
+    expectStatus(
+      await http.send('PUT', '/api/v1/config/own/g0/key', { value: `${round}.${write}` }, WAIT),
+      200,
+    )
+}
+
+async function changeSharedSet(http: HttpClient, round: number): Promise<void> {
+  expectStatus(await http.send('PUT', '/api/v1/config/shared/level', { value: round }, WAIT), 200)
+}
+
+/** A central with groups that each layer the shared set and one of their own: no two have the same bundle. */
+async function startFleet(context: BenchContext, groups: number): Promise<Fleet> {
+  const { program, http } = await startCentralScript(context, 'timed-central.js')
+  await apply(http, [setOf('/shared', { level: 'first' })])
+  for (let from = 0; from < groups; from += GROUPS_PER_APPLY) {
+    const names = Array.from(
+      { length: Math.min(GROUPS_PER_APPLY, groups - from) },
+      (_, at) => `g${from + at}`,
+    )
+    await apply(
+      http,
+      names.flatMap(name => [
+        setOf(`/own/${name}`, { key: name }),
+        {
+          kind: 'Group',
+          metadata: { name },
+          spec: { sets: ['/shared', `/own/${name}`], policy: 'eventual' },
+        },
+      ]),
+    )
+  }
+  context.say(`${groups} groups are declared`)
+  return {
+    http,
+    async spentOn(work) {
+      await saidAfter<Spent>(program, 'spent')
+      await work()
+      return saidAfter<Spent>(program, 'spent')
+    },
+  }
+}
+
+function setOf(path: string, entries: object): object {
+  return { kind: 'ConfigSet', metadata: { path }, spec: { entries } }
+}
+
+async function apply(http: HttpClient, documents: readonly object[]): Promise<void> {
+  const body = documents.map(document => ({ apiVersion: 'konorkestra/v1', ...document }))
+  expectStatus(await http.send('POST', '/api/v1/apply', body, WAIT), 200)
+}
