@@ -13,6 +13,11 @@ groups:
         for: 1m
         annotations:
           summary: '{{ $labels.instance }} can write nothing: its disk may be full, or servers of the log away.'
+      - alert: KonorLogStorageLow
+        # Only with several centrals, and where a limit is known.
+        expr: max(konor_log_storage_bytes / konor_log_storage_max_bytes) > 0.75
+        annotations:
+          summary: The storage of NATS is three quarters full. `/health/ready` has the figures.
       - alert: KonorGroupDegraded
         expr: sum(konor_groups{state="degraded"}) > 0
         annotations:

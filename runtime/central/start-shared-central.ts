@@ -138,10 +138,7 @@ class SharedCentral {
       clock,
       logger,
       metrics: this.#metrics,
-      onDenied: () =>
-        void this.#handOver
-          ?.stepDown()
-          .catch((err: unknown) => logger.warn({ err }, 'the lead was not let go in good order')),
+      onDenied: () => this.#letGoIfDenied(),
     })
     this.#writes = new WriteWatch(clock, this.#metrics, () => this.#log.refusal() !== undefined)
     this.#operations = watchOperations(options, this.#metrics, 'on-log-service')
@@ -311,6 +308,15 @@ class SharedCentral {
     if (composed !== undefined) this.#writes.follow(composed.leader)
     this.#switching.switched()
     this.#board.tell()
+    // A permission may have gone while the claim was under way.
+    this.#letGoIfDenied()
+  }
+
+  #letGoIfDenied(): void {
+    if (this.#log.unable === undefined) return
+    this.#handOver
+      ?.stepDown()
+      .catch((err: unknown) => this.#options.logger.warn({ err }, 'the lead was not let go in good order'))
   }
 
   #leaderLink(): string | undefined {

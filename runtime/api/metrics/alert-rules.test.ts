@@ -18,7 +18,13 @@ tests:
       - { series: 'konor_journal_writable{instance="b"}', values: '1x10 0x5' }
       - { series: 'konor_nodes{liveness="absent"}', values: '3x15' }
       - { series: 'konor_nodes{liveness="offline"}', values: '0x15' }
+      - { series: 'konor_log_storage_bytes{of="server"}', values: '10+5x15' }
+      - { series: 'konor_log_storage_max_bytes{of="server"}', values: '100x15' }
     alert_rule_test:
+      - { eval_time: 10m, alertname: KonorLogStorageLow }
+      - eval_time: 15m
+        alertname: KonorLogStorageLow
+        exp_alerts: [{ exp_annotations: { summary: 'The storage of NATS is three quarters full. \`/health/ready\` has the figures.' } }]
       - { eval_time: 5m, alertname: KonorNobodyLeads }
       - eval_time: 8m
         alertname: KonorNobodyLeads
