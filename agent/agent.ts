@@ -23,6 +23,7 @@ import type { GroupService } from './groups/group-service.ts'
 import { openBundles } from './groups/open-bundles.ts'
 import { Measurements } from './measurements/measurements.ts'
 import { Membership } from './membership/membership.ts'
+import { MissedKeys } from './membership/missed-keys.ts'
 import { type SeenMember, seenMembers } from './membership/seen-members.ts'
 import { createVitals, type Vitals } from './vitals/vitals.ts'
 import { type PlaceInGroup, placeInGroup } from './membership/place-in-group.ts'
@@ -143,6 +144,7 @@ class Agent implements RunningAgent {
   readonly #store: AgentStore
   readonly #central: CentralLink
   readonly #membership: Membership
+  readonly #missedKeys: MissedKeys
   readonly #peers: PeerLastGood
   readonly #release: ReleaseDirectory
   #end: (error: Error | undefined) => void = () => {}
@@ -195,6 +197,7 @@ class Agent implements RunningAgent {
     const { groups } = this
     const membership = this.#membership
     membership.onHost(host => host.serve(PEER_REQUEST, payload => this.#peers.answer(payload)))
+    this.#missedKeys = new MissedKeys({ membership, clock, logger })
     this.#peers = new PeerLastGood({
       network: createMembershipNetwork(membership),
       groupKeys: () => store.state.bundleKeys.filter(({ group }) => groups.belongs(group)),
@@ -214,8 +217,8 @@ class Agent implements RunningAgent {
       ...(options.apps === undefined ? {} : { apps: options.apps }),
       platform,
       onHopeless,
-      onUp: () => this.#peers.linkUp(),
-      onDown: () => this.#peers.linkDown(),
+      onUp: () => this.#linkUp(),
+      onDown: () => this.#linkDown(),
     })
     this.#measurements = new Measurements({ clock, send: message => this.#central.sendMeasured(message) })
   }
@@ -266,6 +269,16 @@ class Agent implements RunningAgent {
     return this.#stopping
   }
 
+  #linkUp(): void {
+    this.#peers.linkUp()
+    this.#missedKeys.linkUp()
+  }
+
+  #linkDown(): void {
+    this.#peers.linkDown()
+    this.#missedKeys.linkDown()
+  }
+
   #placeOf(group: string): PlaceInGroup {
     const key = this.#store.state.bundleKeys.find(one => one.group === group)?.key
     return placeInGroup(this.#membership.host?.member.self.id, this.members, key)
@@ -280,7 +293,7 @@ class Agent implements RunningAgent {
         if (this.#stopping !== undefined) return
         tellKeptName(logger, this.#options.name, this.node)
         this.#membership.start()
-        this.#peers.linkDown()
+        this.#linkDown()
         return this.#central.start()
       } catch (error) {
         logger.error({ err: error }, 'cannot write the agent state: serving what is known, trying again')
@@ -294,6 +307,7 @@ class Agent implements RunningAgent {
     this.#measurements.stop()
     await this.#linking
     this.#peers.stop()
+    this.#missedKeys.stop()
     await this.#membership.leave()
     await this.#central.stop()
     await this.groups.stop()

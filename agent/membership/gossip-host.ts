@@ -2,9 +2,10 @@ import type { Member } from '../../runtime/gossip/core/member.ts'
 import type { UdpHost, UdpHostOptions } from '../../runtime/gossip/udp/udp-host.ts'
 
 type Parts = 'address' | 'keyring' | 'stats' | 'join' | 'leave' | 'describe' | 'request' | 'serve' | 'close'
+type ParcelParts = 'keepParcels' | 'askForParcel'
 
 /** What a node needs of its gossip member, on real sockets or others. */
-export interface GossipHost extends Pick<UdpHost<Member>, Parts> {
+export interface GossipHost extends Pick<UdpHost<Member>, Parts | ParcelParts> {
   readonly member: Pick<Member, 'self' | 'get' | 'records' | 'liveCount'>
 }
 

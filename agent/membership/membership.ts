@@ -104,6 +104,16 @@ export class Membership {
     this.#hostListeners.add(listener)
   }
 
+  /** The newest that central said, on the link or in a parcel; null while the node is not invited. */
+  get invitation(): GossipInvitation | null {
+    return this.#wanted.invitation
+  }
+
+  /** Where members were, and the seeds that central named. */
+  get knownAddresses(): readonly string[] {
+    return [...new Set([...this.#members, ...(this.#wanted.invitation?.seeds ?? [])])]
+  }
+
   get heartbeat(): Uint8Array | undefined {
     return this.#heartbeats?.latest
   }

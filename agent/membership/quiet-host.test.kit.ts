@@ -74,6 +74,8 @@ export class QuietHost {
       describe: ({ metaHash }) => void (metaHash === undefined || this.described.push(metaHash)),
       request: unused,
       serve: unused,
+      keepParcels: unused,
+      askForParcel: unused,
       close: async () => void (this.isClosed = true),
     }
   }

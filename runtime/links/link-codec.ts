@@ -20,6 +20,9 @@ import {
   LINK_HEARTBEAT_BYTES_MAX,
   LINK_KEY_BYTES,
   LINK_MEASURED_MEANS_MAX,
+  LINK_PARCEL_BYTES_MAX,
+  LINK_PARCEL_LABEL_BYTES,
+  LINK_PARCELS_MAX,
   LINK_PROOF_BYTES_MAX,
   LINK_REASON_LENGTH_MAX,
   LINK_TEXT_LENGTH_MAX,
@@ -32,6 +35,7 @@ import type {
   ChunkMessage,
   FetchMessage,
   GossipInvitation,
+  ParcelPost,
   Refused,
 } from './protocol.ts'
 
@@ -268,6 +272,19 @@ function decodeInvitation(fields: MessageFields): GossipInvitation {
     seeds: fields.list('seeds', LINK_GOSSIP_SEEDS_MAX, (item, path) =>
       new MessageFields({ seed: item }, path).text('seed', LINK_TEXT_LENGTH_MAX),
     ),
+    ...(fields.has('post') ? { post: fields.map('post', decodePost) } : {}),
+  }
+}
+
+function decodePost(fields: MessageFields): ParcelPost {
+  return {
+    key: decodeKey(fields, 'key'),
+    issue: fields.map('issue', issue => ({ epoch: issue.integer('epoch'), stage: issue.integer('stage') })),
+    parcels: fields.list('parcels', LINK_PARCELS_MAX, (item, path) => {
+      const parcel = new MessageFields(item, path)
+      const label = decodeKey(parcel, 'label', LINK_PARCEL_LABEL_BYTES)
+      return { label, bytes: parcel.bytes('bytes', LINK_PARCEL_BYTES_MAX) }
+    }),
   }
 }
 

@@ -19,6 +19,10 @@ export const LINK_APP_SERVICES_MAX = 20
 export const LINK_GOSSIP_KEYS_MAX = 8
 export const LINK_GOSSIP_SEEDS_MAX = 16
 export const LINK_KEY_BYTES = 32
+/** Parcels of gossip keys that one agent keeps for others; bytes of the label of one, and of one. */
+export const LINK_PARCELS_MAX = 64
+export const LINK_PARCEL_LABEL_BYTES = 16
+export const LINK_PARCEL_BYTES_MAX = 160
 /** Addresses of centrals in one message. */
 export const LINK_CENTRALS_MAX = 8
 /** Keys of sealed values in one message: a bundle names one for each of its ConfigSets. */

@@ -204,6 +204,30 @@ export interface GossipInvitation {
   readonly keys: readonly Uint8Array[]
   /** Members that let others in, `IP:PORT`: central, then some that live. */
   readonly seeds: readonly string[]
+  /** An older central says none, and an older agent ignores it. */
+  readonly post?: ParcelPost
+}
+
+/** When central issued gossip keys: its own epoch in gossip, then the stage of the rotation. Both only grow. */
+export interface KeyIssue {
+  readonly epoch: number
+  readonly stage: number
+}
+
+/** Gossip keys, sealed for one node that was away (`key-parcel.ts`). */
+export interface KeyParcel {
+  readonly label: Uint8Array
+  readonly bytes: Uint8Array
+}
+
+/** How nodes that missed a rotation get the new keys from members. */
+export interface ParcelPost {
+  /** Opens the parcels for this node. Only it and central have that key. */
+  readonly key: Uint8Array
+  /** Of the keys in the invitation. */
+  readonly issue: KeyIssue
+  /** For other nodes: to be kept, and handed to them when they ask. */
+  readonly parcels: readonly KeyParcel[]
 }
 
 /** The keyring moved on, or the seeds did. Repeating it is harmless. */

@@ -22,6 +22,8 @@ export interface CrashClusterOptions {
   readonly processesPerNode?: number
   /** Further flags of `konor up`. */
   readonly up?: readonly string[]
+  /** Further flags of `konor agent`. */
+  readonly agent?: readonly string[]
 }
 
 /** What a reader is: its place, its node and where it writes down what it observes. */
@@ -54,15 +56,17 @@ export class CrashCluster {
   readonly linkPort: number
   readonly groups: readonly string[]
   readonly #t: TeardownContext
+  readonly #agentFlags: readonly string[]
 
   private constructor(
     t: TeardownContext,
     directory: string,
     ports: readonly [number, number],
-    { groups, up = [] }: CrashClusterOptions,
+    { groups, up = [], agent = [] }: CrashClusterOptions,
   ) {
     const [httpPort, linkPort] = ports
     this.#t = t
+    this.#agentFlags = agent
     this.groups = groups.map(({ name }) => name)
     this.directory = directory
     this.linkPort = linkPort
@@ -96,7 +100,9 @@ export class CrashCluster {
     const tokens: string[] = []
     for (const group of this.groups) tokens.push('--token', await this.token(group))
     const place = ['--data', join(this.directory, name), '--socket', this.socketOf(name), '--name', name]
-    const agent = new Member(this.#t, name, 'agent', () => konorArgs(['agent', ...place, ...tokens]))
+    const agent = new Member(this.#t, name, 'agent', () =>
+      konorArgs(['agent', ...place, ...tokens, ...this.#agentFlags]),
+    )
     this.agents.push(agent)
     agent.start()
     return agent

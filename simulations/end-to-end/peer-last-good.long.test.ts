@@ -18,7 +18,12 @@ function writesOf(log: string): readonly { readonly cause?: string; readonly rev
 test.serial('a node that was off during a commit has it from a peer while central is gone', async t => {
   t.timeout(3 * 60_000)
   const groups = [{ name: 'web', uses: 'eventual' }]
-  const cluster = await CrashCluster.start(t, { groups, nodes: 3, processesPerNode: 0 })
+  const cluster = await CrashCluster.start(t, {
+    groups,
+    nodes: 3,
+    processesPerNode: 0,
+    agent: ['--log-level', 'debug'],
+  })
   const { control, agents, central } = cluster
   const [n1, n2, n3] = agents
   if (!n1 || !n2 || !n3) return t.fail()

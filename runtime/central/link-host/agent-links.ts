@@ -256,8 +256,12 @@ export class AgentLinks implements SessionHost<Session> {
   #tellGossip(): void {
     const { membership } = this
     if (membership === undefined) return
-    const notice = encodeCentralMessage({ t: 'gossip', gossip: membership.invitation() })
-    for (const session of this.#welcomed.values()) session.tellGossip(notice, membership.keyStage)
+    membership.packParcels(node => this.#welcomed.has(node))
+    const invitation = membership.invitation()
+    for (const [node, session] of this.#welcomed) {
+      const gossip = { ...invitation, ...membership.postFor(node) }
+      session.tellGossip(encodeCentralMessage({ t: 'gossip', gossip }), membership.keyStage)
+    }
   }
 
   #tellCentrals(): void {

@@ -20,6 +20,12 @@ class SpokenGossip {
     }
   }
 
+  postFor() {
+    return {}
+  }
+
+  packParcels(): void {}
+
   bundleKey(group: string): Uint8Array {
     return new Uint8Array(32).fill(group.length)
   }

@@ -54,7 +54,7 @@ export function welcomeOf(
     ...(keeps.length === 0 ? {} : { keeps }),
     // All that the node needs to take part in gossip, and to read what its groups pass on to one another.
     ...(membership && {
-      gossip: membership.invitation(),
+      gossip: { ...membership.invitation(), ...membership.postFor(node) },
       bundleKeys: groups.map(group => ({ group, key: membership.bundleKey(group) })),
     }),
   }

@@ -1,5 +1,5 @@
 import { kindOf, restOf } from '../../../actors/vocabulary/address.ts'
-import { KEYRING } from '../../../actors/vocabulary/addresses.ts'
+import { KEYRING, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Folded, Leader } from '../../engine/leader.ts'
 import type { MemberEvent } from '../../gossip/core/events.ts'
 import { isLive, type MemberRecord } from '../../gossip/core/member-record.ts'
@@ -10,9 +10,10 @@ import type { Random } from '../../ports/random.ts'
 import type { CentralMember } from './central-member.ts'
 import { deriveBundleKey, groupKeys } from './derive-keys.ts'
 import type { HeartbeatSink } from './heartbeat-sink.ts'
+import { KeyParcels } from './key-parcels.ts'
 import { generationsOf, keyStageOf, stageNumber } from './key-stage.ts'
 import type { LinkMembership, Sighting } from './link-membership.ts'
-import { MemberRoster } from './member-roster.ts'
+import { countsAsLive, MemberRoster } from './member-roster.ts'
 
 /** Living members that an invitation names beside central: enough that one of them is still there. */
 export const SEEDS_TOLD_MAX = 4
@@ -48,6 +49,7 @@ export class ClusterGossip implements LinkMembership {
   readonly #moved = new Set<() => void>()
   readonly #unsubscribe: readonly (() => void)[]
   #keyStage: number
+  #parcels: KeyParcels
 
   constructor(options: ClusterGossipOptions) {
     const { leader, member } = options
@@ -56,6 +58,8 @@ export class ClusterGossip implements LinkMembership {
     this.roster = new MemberRoster(() => leader.view)
     this.#keyStage = stageNumber(keyStageOf(leader.view))
     this.#holdKeys()
+    // No node is linked yet. The rotations of earlier leaders waited for those that the journal counts as living.
+    this.#parcels = this.#parcelsFor(node => !countsAsLive(leader.view.get(nodeAddress(node))))
     for (const record of member.host.member.records()) this.#note(record)
     this.#unsubscribe = [
       member.onEvent(event => this.#take(event)),
@@ -71,6 +75,17 @@ export class ClusterGossip implements LinkMembership {
     const { leader, secret } = this.#options
     const keys = groupKeys(secret, generationsOf(keyStageOf(leader.view)))
     return { preset: this.member.preset, keys, seeds: [this.member.host.address, ...this.#someAlive()] }
+  }
+
+  postFor(node: string): Pick<GossipInvitation, 'post'> {
+    const member = this.roster.memberOf(node)
+    if (member === undefined) return {}
+    this.#parcels.drop(member)
+    return { post: this.#parcels.postFor(member) }
+  }
+
+  packParcels(isLinked: (node: string) => boolean): void {
+    this.#parcels = this.#parcelsFor(node => !isLinked(node))
   }
 
   bundleKey(group: string): Uint8Array {
@@ -108,6 +123,14 @@ export class ClusterGossip implements LinkMembership {
 
   stop(): void {
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
+  }
+
+  #parcelsFor(isAway: (node: string) => boolean): KeyParcels {
+    const { leader, secret } = this.#options
+    const stage = keyStageOf(leader.view)
+    const issue = { epoch: this.member.host.member.self.epoch, stage: stageNumber(stage) }
+    const away = stage.generation === 1 ? [] : this.roster.membersOf(isAway)
+    return new KeyParcels(secret, { issue, keys: groupKeys(secret, generationsOf(stage)) }, away)
   }
 
   #someAlive(): string[] {
@@ -149,7 +172,9 @@ export class ClusterGossip implements LinkMembership {
 
   /** A node that is new may be known to gossip already. */
   #noteNode(node: string): void {
+    const former = this.roster.memberOf(node)
     if (!this.roster.note(node)) return
+    if (former !== undefined) this.#parcels.drop(former)
     const id = this.roster.memberOf(node)
     const sighting = id === undefined ? undefined : this.#sightings.get(id)
     // A death or farewell from before is of a node that was removed, and had the same key.

@@ -20,6 +20,11 @@ export function deriveBundleKey(secret: Uint8Array, group: string): Uint8Array {
   return derive(secret, `konorkestra/bundle/v1/${group}`)
 }
 
+/** The key that seals gossip keys for one member; that member alone is told it. */
+export function deriveParcelKey(secret: Uint8Array, member: string): Uint8Array {
+  return derive(secret, `konorkestra/parcel/v1/${member}`)
+}
+
 function derive(secret: Uint8Array, info: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secret, new Uint8Array(), info, KEY_BYTES))
 }

@@ -4,11 +4,12 @@ import type { Leader } from '../../engine/leader.ts'
 import { inputOf } from '../../engine/input-of.ts'
 import { isLive } from '../../gossip/core/member-record.ts'
 import type { PeerKeys } from '../../gossip/wire/rotation.ts'
-import { contextOf, valueOf } from '../../kernel/actor-record.ts'
+import { contextOf } from '../../kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { ClusterGossip } from './cluster-gossip.ts'
 import { type KeyStage, keyStageOf, stageNumber } from './key-stage.ts'
+import { countsAsLive } from './member-roster.ts'
 
 /** How often a rotation looks whether its phase is through. */
 export const ROTATION_LOOK_MS = 500
@@ -152,11 +153,6 @@ export class KeyRotation {
  * Added to the stage number while a rotation is owed, so that `#look` sees a new stage and the debounce starts anew.
  */
 const OWED_STEP = 0.5
-
-function countsAsLive(record: Parameters<typeof valueOf>[0]): boolean {
-  const { liveness } = valueOf(record) as { readonly liveness: string }
-  return liveness === 'alive' || liveness === 'suspect'
-}
 
 /** What is known of one living or linked node about the keys of a phase. */
 export interface Holder {

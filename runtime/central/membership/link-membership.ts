@@ -12,6 +12,10 @@ export interface Sighting {
 export interface LinkMembership {
   /** How an agent takes part in gossip now. */
   invitation(): GossipInvitation
+  /** The part of an invitation that is for one node, which is told the keys now and needs no parcel any more. */
+  postFor(node: string): Pick<GossipInvitation, 'post'>
+  /** The keys moved on: each node without a link gets a parcel. */
+  packParcels(isLinked: (node: string) => boolean): void
   /** Number of the keys in the invitation; it grows as they move on. */
   readonly keyStage: number
   bundleKey(group: string): Uint8Array

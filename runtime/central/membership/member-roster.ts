@@ -2,12 +2,18 @@ import type { NodeContext } from '../../../actors/node/chart.ts'
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { memberIdOf } from '../../gossip/wire/member-identity.ts'
 import type { MemberId } from '../../gossip/core/messages.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
 interface Entry {
   readonly key: string
   readonly member: MemberId
+}
+
+/** Whether the journal counts the node of this record among the living. */
+export function countsAsLive(record: ActorRecord | undefined): boolean {
+  const liveness = record && (valueOf(record) as { readonly liveness: string }).liveness
+  return liveness === 'alive' || liveness === 'suspect'
 }
 
 /** Which member of gossip speaks for which node: whoever holds the key that the journal knows of it. */
@@ -36,6 +42,11 @@ export class MemberRoster {
     this.#byNode.set(node, { key, member })
     this.#byMember.set(member, node)
     return true
+  }
+
+  /** The members of the nodes that `isWanted` picks. */
+  membersOf(isWanted: (node: string) => boolean): MemberId[] {
+    return [...this.#byMember].filter(([, node]) => isWanted(node)).map(([member]) => member)
   }
 
   nodeOf(member: MemberId): string | undefined {

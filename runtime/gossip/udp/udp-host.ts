@@ -21,6 +21,7 @@ import type { GossipSockets } from './gossip-sockets.ts'
 import { HonestDeadline } from './honest-deadline.ts'
 import type { MemberBoot, MemberPort } from './member-port.ts'
 import { nodeSockets } from './node-sockets.ts'
+import { ParcelDesk, type ParcelKeeper } from './parcel-desk.ts'
 import { RequestDesk, type RequestHandler } from './request-desk.ts'
 import { INPUTS_WAITING_MAX } from './udp-limits.ts'
 
@@ -72,6 +73,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
   readonly #sockets: BoundSockets
   readonly #channel: PacketChannel
   readonly #desk: RequestDesk
+  readonly #parcels: ParcelDesk
   readonly #deadline: HonestDeadline
   readonly #logger: Logger
   readonly #waiting: Untimed<Input>[] = []
@@ -85,6 +87,12 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     this.#sockets = parts.sockets
     this.#channel = parts.channel
     this.#desk = parts.desk
+    this.#parcels = new ParcelDesk({
+      clusterId,
+      keyring: options.keyring,
+      admits: from => parts.channel.admitsStranger(from, clock.monotonicMs()),
+      send: (datagram, to) => parts.sockets.datagrams.send(datagram, to, () => {}),
+    })
     this.#logger = options.logger ?? silentLogger
     this.keyring = options.keyring
     this.address = parts.address
@@ -198,6 +206,16 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     this.#desk.serve(name, handler)
   }
 
+  /** Hands out the keeper's parcels from now on, and tells it the answers to `askForParcel`. */
+  keepParcels(keeper: ParcelKeeper): void {
+    this.#parcels.keeper = keeper
+  }
+
+  /** Asks once, whatever group key the member at that address has. */
+  askForParcel(to: MemberAddress, label: Uint8Array): void {
+    this.#parcels.ask(to, label)
+  }
+
   /** Falls silent at once, as a crash would; say `leave` before to part in peace. */
   async close(): Promise<void> {
     this.#closed = true
@@ -212,6 +230,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
 
   #takeDatagram(datagram: Uint8Array, from: MemberAddress): void {
     this.#deadline.noteRead()
+    if (this.#parcels.take(datagram, from)) return
     const receipt = this.#channel.receive(datagram, from, this.#options.clock.monotonicMs())
     for (const reply of receipt.replies) this.#sockets.datagrams.send(reply, from, () => {})
     if (receipt.verdict === 'message')

@@ -157,6 +157,11 @@ export class PacketChannel {
     return { verdict: 'message', sender: { ...speaker, address: from }, message, replies: NO_REPLIES }
   }
 
+  /** Whether one more packet that proves nothing may be looked at from this address; it is counted against its host. */
+  admitsStranger(from: MemberAddress, nowMs: number): boolean {
+    return this.#limiter.admits(hostOf(from), nowMs)
+  }
+
   /** Checks what costs nothing first, and the tag before anything is read, kept or answered. */
   #open(datagram: Uint8Array, from: MemberAddress, nowMs: number): Opened | Receipt {
     const header = datagram.length > DATAGRAM_BYTES_MAX ? undefined : readHeader(datagram)
@@ -174,7 +179,7 @@ export class PacketChannel {
       const body = openPacket(peer.pair.incoming(header.keyId, groupKey), datagram, this.#context)
       if (body !== undefined) return { ...arrival, body }
     }
-    if (!this.#limiter.admits(hostOf(from), nowMs)) return this.#refuse('limited')
+    if (!this.admitsStranger(from, nowMs)) return this.#refuse('limited')
     // Nobody's, or for a session that this process had before it was started anew: whoever it is has to meet us first.
     if (paired)
       return this.#refuse(peer === undefined ? 'unproven' : 'unsealed', this.#ask(arrival, undefined))
@@ -204,7 +209,7 @@ export class PacketChannel {
 
   /** Another version cannot be read, so nothing about it is known but its length: the answer is no longer. */
   #otherVersion(datagram: Uint8Array, from: MemberAddress, nowMs: number): Receipt {
-    if (!this.#limiter.admits(hostOf(from), nowMs)) return this.#refuse('limited')
+    if (!this.admitsStranger(from, nowMs)) return this.#refuse('limited')
     return this.#refuse('version', this.#within(datagram.length, [this.#seal(VERSION_ERROR, undefined)]))
   }
 

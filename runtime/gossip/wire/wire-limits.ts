@@ -44,3 +44,6 @@ export const REQUEST_BYTES_MAX = 1_024
 export const REPLY_BYTES_MAX = 64 * 1_024 + 256
 /** Pieces of one answer. */
 export const REPLY_PIECES_MAX = 1_024
+/** Bytes of the label of a parcel, and of a parcel. */
+export const PARCEL_LABEL_BYTES = 16
+export const PARCEL_BYTES_MAX = 160

@@ -1,0 +1,71 @@
+import { join } from 'node:path'
+import test from 'ava'
+import { CrashCluster } from '../crash/crash-cluster.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { spawnKonor } from '../kit/spawn-konor.ts'
+
+test.serial(
+  'without central, a node that missed two rotations gets in again, and a removed one stays out',
+  async t => {
+    t.timeout(5 * 60_000)
+    const groups = [{ name: 'web', uses: 'eventual' }]
+    const cluster = await CrashCluster.start(t, {
+      groups,
+      nodes: 3,
+      processesPerNode: 0,
+      agent: ['--log-level', 'debug'],
+    })
+    const { control, agents, central } = cluster
+    const [keeper, away, removed] = agents
+    if (!keeper || !away || !removed) return t.fail()
+    const until = (what: string, check: () => unknown): Promise<unknown> =>
+      pollUntil(what, check, {
+        timeoutMs: 90_000,
+        onTimeout: () =>
+          [central, ...agents].map(({ name, log }) => `${name}\n${log.slice(-4_000)}`).join('\n'),
+      })
+    const limitOf = async ({ name }: { readonly name: string }): Promise<string> =>
+      (await cluster.konor('read', 'web', 'limit', '--socket', cluster.socketOf(name))).stdout.trim()
+    const count = (text: string, words: string): number => text.split(words).length - 1
+    const rotated = (times: number): Promise<unknown> =>
+      until(`${times} rotations are through`, () => count(central.log, 'gossip keys moved on') >= 3 * times)
+
+    await control.put('/web/limit', 1)
+    for (const agent of agents) {
+      await until(`${agent.name} reads 1`, async () => (await limitOf(agent)) === '1')
+      await until(`${agent.name} is a member`, () =>
+        agent.log.includes('a member let this node into the gossip'),
+      )
+    }
+    // In good order, so that they have written down where the others are.
+    await Promise.all([away.program.stop(), removed.program.stop()])
+    t.is((await cluster.konor('gossip', 'rotate')).code, 0)
+    await rotated(1)
+    t.is((await cluster.konor('node', 'remove', removed.name)).code, 0)
+    await rotated(2)
+
+    // The parcels outlast a restart of central, and one of the member that keeps them.
+    await central.restart()
+    await until('the keeper is linked again', () => count(keeper.log, 'central welcomed this node') >= 2)
+    await control.put('/web/limit', 2)
+    const { committed } = await control.group('web')
+    const isProved = (line: string): boolean =>
+      line.includes('"cause":"proved"') && line.includes(`"revision":${committed?.revision}`)
+    await until('the keeper has central’s word for it', () => keeper.log.split('\n').some(isProved))
+    await central.kill()
+    await keeper.program.stop()
+    const address = /"gossip":"([^"]+)"/.exec(keeper.log)?.[1] ?? ''
+    const place = ['--data', join(cluster.directory, keeper.name), '--socket', cluster.socketOf(keeper.name)]
+    spawnKonor(t, ['agent', ...place, '--gossip', address])
+
+    removed.start()
+    await until('the removed node says what keeps it out', () =>
+      removed.log.includes('is kept out of the gossip'),
+    )
+    away.start()
+    await until('the other serves what the group committed', async () => (await limitOf(away)) === '2')
+    t.regex(away.log, /handed over the gossip keys/)
+    t.notRegex(removed.log, /handed over the gossip keys/)
+    t.is(await limitOf(removed), '1')
+  },
+)
