@@ -2,6 +2,7 @@ import type { Logger } from '../../ports/logger.ts'
 import type { LinkTransport, PublicKey } from '../link.ts'
 import { createTcpTransport } from '../tcp-link.ts'
 import type { DhtOptions } from './create-dht.ts'
+import { loadHyperswarm } from './load-hyperswarm.ts'
 import { openSwarmDoor } from './swarm-door.ts'
 import { SwarmDialler } from './swarm-dialler.ts'
 import { topicOfCluster } from './swarm-topic.ts'
@@ -20,9 +21,12 @@ export interface SwarmTransport extends LinkTransport {
 /**
  * Links that find each other through hyperswarm, by a topic and whatever lies between them. Below, the swarm encrypts
  * for whoever came; the link on it is the one that TCP has, and proves the same keys.
+ * Throws `KONOR_LINK_SWARM_MISSING`.
  */
 export function createSwarmTransport(options: SwarmTransportOptions): SwarmTransport {
   const { topicOf = ({ key }) => topicOfCluster(key) } = options
+  // At once: a dial that fails is tried again for ever, and no retry installs a package.
+  loadHyperswarm()
   const tcp = createTcpTransport()
   let dialler: SwarmDialler | undefined
   return {
