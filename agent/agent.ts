@@ -15,7 +15,7 @@ import { parseGossipAddress } from '../runtime/gossip/udp/gossip-address.ts'
 import { type AgentHost, nodeAgentHost } from './agent-host.ts'
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
 import type { AppsHost } from './central-link/central-link-options.ts'
-import { withTokens } from './central-link/join-tokens.ts'
+import { mustHaveToken, withTokens } from './central-link/join-tokens.ts'
 import { tellKeptName } from './central-link/kept-name.ts'
 import { createBundleSource } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
@@ -103,7 +103,9 @@ export interface RunningAgent {
  */
 export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
   const { host = nodeAgentHost } = options
-  const tokens = options.tokens.map(decodeToken)
+  const tokens = options.tokens.map((text, index, { length }) =>
+    decodeToken(text, length === 1 ? 'the token' : `token ${index + 1} of ${length}`),
+  )
   const name = options.name ?? nameOfHost(host.name())
   if (!isName(name))
     throw new KonorError(
@@ -120,11 +122,7 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
     const startOf = (state: NodeState): NodeState =>
       begun(withTokens(state, tokens), name, options.name !== undefined, options.labels)
     // Looked at before anything is served, so that a mistake of the person who starts it is told at once.
-    if (startOf(store.state).cluster === null)
-      throw new KonorError(
-        'KONOR_AGENT_NOT_JOINED',
-        'this agent was never given a token: start it with --token',
-      )
+    mustHaveToken(startOf(store.state))
     const agent = new Agent({ ...options, host }, name, store, release)
     await agent.start(startOf)
     return agent
@@ -256,7 +254,9 @@ class Agent implements RunningAgent {
       await this.groups.start()
       const onMeasured = this.#measurements.take.bind(this.#measurements)
       const placeOf = this.#placeOf.bind(this)
-      this.#socket = await startSocketServer({ path, service: this.groups, onMeasured, placeOf, ...ports })
+      const whyUnserved = (group: string) => this.#central.whyUnserved(group)
+      const served = { service: this.groups, onMeasured, placeOf, whyUnserved }
+      this.#socket = await startSocketServer({ path, ...served, ...ports })
     } catch (error) {
       await this.groups.stop()
       throw error

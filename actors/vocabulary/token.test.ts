@@ -42,6 +42,56 @@ test('a token that is cut, altered or invented is refused, and its text is not r
     refused(wrong)
 })
 
+test('a token is taken in quotes, behind a byte-order mark, and wrapped as mail programs and shells do', t => {
+  const text = encodeToken(token)
+  const quotes = fc.constantFrom(
+    ['', ''],
+    ['"', '"'],
+    ["'", "'"],
+    ['`', '`'],
+    ['“', '”'],
+    ['„', '“'],
+    ['<', '>'],
+  )
+  const breaks = fc.constantFrom(
+    '\n',
+    '\r\n',
+    '\r',
+    ' ',
+    '\r\n> ',
+    '\n>> ',
+    '=\r\n',
+    '\\\n',
+    '\u200b',
+    '\u00ad\n',
+  )
+  fc.assert(
+    fc.property(quotes, breaks, fc.integer({ min: 1, max: 200 }), ([open, close], lineBreak, width) => {
+      const lines = text.match(new RegExp(`.{1,${width}}`, 'g')) ?? []
+      t.deepEqual(decodeToken(`\ufeff${open}${lines.join(lineBreak)}${close}\r\n`), token)
+    }),
+  )
+})
+
+test('what is wrong with a token is named as just that', t => {
+  const text = encodeToken(token)
+  const newer = `konor1.${Buffer.from(encodeCanonical({ ...token, v: 2 })).toString('base64url')}`
+  for (let length = 1; length < text.length; length++)
+    t.throws(() => decodeToken(text.slice(0, length)), { message: /^the token is cut/ })
+  const named: readonly (readonly [string, RegExp])[] = [
+    ['""', /is empty/],
+    [`${text.slice(0, 60)}…`, /is cut/],
+    [text.slice(20), /its beginning is cut off/],
+    [text.replace('konor1', 'konor2'), /newer version/],
+    [newer, /newer version/],
+    ['konor_abc', /is an API key/],
+    [`${text}\n${text}`, /several tokens/],
+    [`KONOR_TOKEN=${text}`, /other text before/],
+    [`${text}\nRegards`, /other text after/],
+  ]
+  for (const [wrong, message] of named) t.throws(() => decodeToken(wrong), { message })
+})
+
 test('a well-formed map with wrong fields is refused', t => {
   const base = { v: 1, ...token, bundleKey: new Uint8Array(32) }
   const wrongs = [

@@ -27,6 +27,10 @@ const PREFIX = 'konor1.'
 const VERSION = 1
 const KEY_BYTES = 32
 const TEXT_LENGTH_MAX = 256
+const CUT = 'is cut: a part of it is missing. Copy it whole, with all its lines'
+const ALTERED = 'is altered, or a part of it is missing: copy it again as it was printed'
+const FOLLOWED = 'has other text after its end: give the token alone'
+const NEWER = 'is of a newer version of Konorkestra than this agent: upgrade the agent'
 
 /** The token as one word of text: `konor1.` and the base64url of its canonical CBOR map. */
 export function encodeToken(token: Token): string {
@@ -37,33 +41,73 @@ export function encodeToken(token: Token): string {
 }
 
 /**
- * Reads a token; white space around it is fine. Anything else throws `KONOR_AGENT_BAD_TOKEN`, which never repeats any
- * part of the text: it may be a secret that was only cut.
+ * Reads a token, also one in quotes or wrapped over lines. Anything else throws `KONOR_AGENT_BAD_TOKEN`, which begins
+ * with `called` and never repeats any part of the text: it may be a secret that was only cut.
  */
-export function decodeToken(text: string): Token {
-  const fields = decodeFields(text.trim())
-  const { address, cluster, key, bundleKey, group, id, secret } = fields
-  if (fields['v'] !== VERSION) throw bad('it is of another version')
-  if (!isKey(key) || !(bundleKey === undefined || isKey(bundleKey))) throw bad('a key of it is no key')
-  if (!isText(address) || !isText(cluster) || !isText(id) || !isText(secret)) throw bad('a field is missing')
-  if (!isText(group) || !isName(group)) throw bad('its group is no name')
+export function decodeToken(text: string, called = 'the token'): Token {
+  const token = readToken(unwrapped(text))
+  if (typeof token === 'string') throw new KonorError('KONOR_AGENT_BAD_TOKEN', `${called} ${token}`)
+  return token
+}
+
+/** Whether a text has the beginning of a token in it, and so must not be printed. */
+export function holdsToken(text: string): boolean {
+  return /konor\d+\.[\w-]{40}/.test(unwrapped(text))
+}
+
+/** Takes off what editors, shells and mail programs put in and around a long word. No token has these characters. */
+function unwrapped(text: string): string {
+  return (
+    text
+      // The marks of a quoted mail, and those that continue a line in a shell or in quoted-printable.
+      .replaceAll(/^[> \t]+|[\\=]$/gm, '')
+      // Format characters are invisible: byte-order marks, soft hyphens, spaces without width.
+      .replaceAll(/[\s\p{Cf}]/gu, '')
+      .replaceAll(/^["'`<„‚\p{Pi}\p{Pf}]+|["'`>\p{Pi}\p{Pf}]+$/gu, '')
+  )
+}
+
+/** The token, or what is wrong with it. */
+function readToken(word: string): Token | string {
+  const fields = faultOfWord(word) ?? readFields(word.slice(PREFIX.length))
+  if (typeof fields === 'string') return fields
+  const { v: version, address, cluster, key, bundleKey, group, id, secret } = fields
+  if (typeof version === 'number' && version > VERSION) return NEWER
+  if (version !== VERSION || !isKey(key) || !(bundleKey === undefined || isKey(bundleKey))) return ALTERED
+  if (!isText(address) || !isText(cluster) || !isText(id) || !isText(secret)) return ALTERED
+  if (!isText(group) || !isName(group)) return ALTERED
   return { address, cluster, key, group, id, secret, ...(bundleKey === undefined ? {} : { bundleKey }) }
 }
 
-function decodeFields(text: string): Readonly<Record<string, CborValue | undefined>> {
-  if (!text.startsWith(PREFIX)) throw bad(`it does not begin with ${PREFIX}`)
-  if (text.length > TOKEN_LENGTH_MAX) throw bad('it is too long')
-  const encoded = text.slice(PREFIX.length)
-  if (!/^[A-Za-z0-9_-]+$/.test(encoded)) throw bad('it holds characters that no token has')
+function faultOfWord(word: string): string | undefined {
+  if (word === '') return 'is empty: look whether the command or the variable that should give it did'
+  if (PREFIX.startsWith(word)) return CUT
+  if (word.startsWith('konor_'))
+    return 'is an API key: an agent joins with a token from "konor token create GROUP"'
+  if (Number(/^konor(\d+)\./.exec(word)?.[1]) > VERSION) return NEWER
+  if (word.split(PREFIX).length > 2) return 'is several tokens: give each a --token or a file of its own'
+  if (word.indexOf(PREFIX) > 0) return `has other text before ${PREFIX}: give the token alone`
+  if (!word.startsWith(PREFIX))
+    return `does not begin with ${PREFIX}: its beginning is cut off, or it is an id or the name of a file`
+  if (word.length > TOKEN_LENGTH_MAX) return FOLLOWED
+  if (/(…|\.\.\.)/.test(word)) return CUT
+  return /^[\w-]+$/.test(word.slice(PREFIX.length))
+    ? undefined
+    : 'holds characters that no token has: give the token alone, as it was printed'
+}
+
+function readFields(encoded: string): Readonly<Record<string, CborValue | undefined>> | string {
   let value: CborValue
   try {
     value = decodeCanonical(Buffer.from(encoded, 'base64url'))
-  } catch {
-    // The cause may quote what it read; the text must not get into a log.
-    throw bad('it is cut or altered')
+  } catch (cause) {
+    // The cause is not kept: it may quote what it read, and that must not get into a log.
+    const { message } = cause as Error
+    if (/cut short|longer than its bytes/.test(message)) return CUT
+    return message.includes('bytes after the item') ? FOLLOWED : ALTERED
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array)
-    throw bad('it is cut or altered')
+    return ALTERED
   return value as Readonly<Record<string, CborValue | undefined>>
 }
 
@@ -73,11 +117,4 @@ function isKey(value: CborValue | undefined): value is Uint8Array {
 
 function isText(value: CborValue | undefined): value is string {
   return typeof value === 'string' && value.length > 0 && value.length <= TEXT_LENGTH_MAX
-}
-
-function bad(why: string): KonorError {
-  return new KonorError(
-    'KONOR_AGENT_BAD_TOKEN',
-    `this is not a token: ${why}. Copy it whole, or create a new one`,
-  )
 }

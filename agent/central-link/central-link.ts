@@ -15,6 +15,7 @@ import { FollowedHistory } from './followed-history.ts'
 import { OutageLog } from './outage-log.ts'
 import { Reporter } from './reporter.ts'
 import { ValueKeyAsks } from './value-key-asks.ts'
+import { inWordsOfJoining, whyUnserved } from './why-unserved.ts'
 
 /** How an agent looks for central: a fleet that lost it is back within seconds and does not come as one wave. */
 export const CENTRAL_BACKOFF: Backoff = { minMs: 200, maxMs: 5_000 }
@@ -38,6 +39,7 @@ export class CentralLink {
   readonly #run: string
   #sent = 0
   #status: CentralLinkStatus = 'down'
+  #trouble: Error | undefined
 
   constructor(options: CentralLinkOptions) {
     this.#options = options
@@ -65,6 +67,12 @@ export class CentralLink {
     return this.#status
   }
 
+  /** Why joining the group has not worked yet; undefined when the node is not waiting for that. */
+  whyUnserved(group: string): string | undefined {
+    const { store, groups } = this.#options
+    return whyUnserved(store.state, { group, isMember: groups.belongs(group) }, this.#trouble)
+  }
+
   /** Begins to look for central. The state must name the cluster, and count this start, durably. */
   start(): void {
     const { store, transport, clock, random } = this.#options
@@ -89,7 +97,10 @@ export class CentralLink {
         timeoutMs: DIAL_TIMEOUT_MS,
       },
       onLink: (link, address) => this.#open(link, address),
-      onDown: down => this.#outages.down(down),
+      onDown: down => {
+        this.#trouble = inWordsOfJoining(down.reason, store.state)
+        this.#outages.down({ ...down, reason: this.#trouble })
+      },
     })
   }
 
@@ -139,6 +150,7 @@ export class CentralLink {
       onWelcomed: () => {
         if (this.#session !== session) return
         this.#status = 'up'
+        this.#trouble = undefined
         this.#outages.welcomed(link.remoteAddress)
         this.#fetcher.linkUp(link)
         this.#reporter.linkUp()

@@ -271,8 +271,8 @@ export class CentralSession implements LinkHandler {
       return this.#options.link.close(refusalOf(message))
     }
     logger.error(fields, 'central refused')
-    if (mayBeGrantedLater(code)) return this.#options.link.close()
-    await store.update(state => withTokenSettled(state, about, 'refused'))
+    if (mayBeGrantedLater(code)) return this.#options.link.close(refusalOf(message))
+    await store.update(state => withTokenSettled(state, about, 'refused', message.message))
     this.#giveUpWithoutGroups(message)
     this.#settled(about)
   }

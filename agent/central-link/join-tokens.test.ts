@@ -22,8 +22,18 @@ test('the first token names the cluster, a later one brings its newer address; a
   const moved = withTokens(first, [tokenOf('db', { address: '10.0.0.2:7601' })])
   t.is(moved.cluster?.address, '10.0.0.2:7601')
   t.is(moved.tokens.length, 2)
-  for (const foreign of [{ cluster: 'c2' }, { key: new Uint8Array(32) }])
-    t.throws(() => withTokens(first, [tokenOf('db', foreign)]), { code: 'KONOR_AGENT_OTHER_CLUSTER' })
+  const joined = withTokenSettled(first, 'token of web', 'redeemed')
+  const code = 'KONOR_AGENT_OTHER_CLUSTER'
+  for (const foreign of [{ cluster: 'c2' }, { key: new Uint8Array(32) }]) {
+    t.throws(() => withTokens(joined, [tokenOf('db', foreign)]), { code })
+    t.throws(() => withTokens(emptyNodeState, [tokenOf('web'), tokenOf('db', foreign)]), { code })
+  }
+})
+
+test('a token that never let the node in gives way to one of another cluster', t => {
+  const other = tokenOf('db', { cluster: 'c2' })
+  const mistaken = withTokens(emptyNodeState, [tokenOf('web', { bundleKey: key })])
+  t.deepEqual(withTokens(mistaken, [other]), withTokens(emptyNodeState, [other]))
 })
 
 test('a redeemed token forgets its secret and is not redeemed again; a refused one is tried again', t => {

@@ -6,13 +6,33 @@ import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'
 export const TOKENS_MAX = 1_024
 
 /**
- * The state with new tokens in it, to be redeemed. The first token ever names the cluster; each newer one brings the
- * address where central is now. A redeemed token that is given again is fine; a refused one is tried again.
+ * The state with new tokens in it, to be redeemed. The first token that is redeemed settles the cluster; each newer
+ * one brings the address where central is now. A redeemed token that is given again is fine; a refused one is tried
+ * again.
  * Past the bound those of groups that the node has left make room. Throws `KONOR_AGENT_OTHER_CLUSTER` for a token of
  * another cluster, `KONOR_AGENT_TOO_MANY_GROUPS` when there is no room for one.
  */
 export function withTokens(state: NodeState, tokens: readonly Token[]): NodeState {
-  return tokens.reduce(withToken, state)
+  const [first] = tokens
+  return tokens.reduce(withToken, first === undefined ? state : withoutFalseStart(state, first))
+}
+
+/** A token that never let the node in does not tie its data directory to that cluster. */
+function withoutFalseStart(state: NodeState, token: Token): NodeState {
+  const hasJoined = state.epoch > 0 || state.tokens.some(one => one.state === 'redeemed')
+  if (hasJoined || state.cluster === null || isSameCluster(state.cluster, token)) return state
+  return { ...state, cluster: null, tokens: [], bundleKeys: [] }
+}
+
+/** Throws `KONOR_AGENT_NOT_JOINED` unless the node has joined, or has a token to try. */
+export function mustHaveToken({ cluster, tokens }: NodeState): void {
+  if (cluster !== null && tokens.some(token => token.state !== 'refused')) return
+  const last = tokens.at(-1)
+  const message =
+    last === undefined
+      ? 'this agent was never given a token: start it with --token'
+      : `this agent has no token left. Central refused token ${last.id}: ${last.refusal ?? 'create a new one'}`
+  throw new KonorError('KONOR_AGENT_NOT_JOINED', message)
 }
 
 function withToken(state: NodeState, token: Token): NodeState {
@@ -68,9 +88,15 @@ function isSameCluster(cluster: NonNullable<NodeState['cluster']>, token: Token)
 }
 
 /** The state once central said what became of a token; the secret has done its work and is forgotten. */
-export function withTokenSettled(state: NodeState, id: string, outcome: 'redeemed' | 'refused'): NodeState {
+export function withTokenSettled(
+  state: NodeState,
+  id: string,
+  outcome: 'redeemed' | 'refused',
+  refusal?: string,
+): NodeState {
+  const why = refusal === undefined ? {} : { refusal }
   const tokens = state.tokens.map(token =>
-    token.id === id ? { ...token, secret: null, state: outcome } : token,
+    token.id === id ? { ...token, secret: null, state: outcome, ...why } : token,
   )
   return { ...state, tokens }
 }

@@ -200,26 +200,24 @@ class CommandRun {
     cancel()
   }
 
-  async #openClient(require: boolean, connectTimeoutMs: number): Promise<SocketClient> {
+  #openClient(require: boolean, connectTimeoutMs: number): Promise<SocketClient> {
     const { group, command, socket } = this.#options
-    const stopTelling = this.#clock.startTimer(TELL_OF_WAIT_MS, () =>
-      this.#say(`waiting for an agent that serves group ${group}`),
-    )
     const name = this.#options.process ?? basename(command[0] ?? '')
-    try {
-      return await connectClient(
-        { group, process: name, require, connectTimeoutMs, ...(socket === undefined ? {} : { socket }) },
-        {
-          clock: this.#clock,
-          random: this.#random,
-          warn: this.#say,
-          onStart: (next, owed) => this.#answer(next, owed, 'begin'),
-          signal: this.#over.signal,
-        },
-      )
-    } finally {
-      stopTelling()
-    }
+    let why = ''
+    const stopTelling = this.#clock.startTimer(TELL_OF_WAIT_MS, () =>
+      this.#say(`waiting for an agent that serves group ${group}${why}`),
+    )
+    return connectClient(
+      { group, process: name, require, connectTimeoutMs, ...(socket === undefined ? {} : { socket }) },
+      {
+        clock: this.#clock,
+        random: this.#random,
+        warn: this.#say,
+        onStart: (next, owed) => this.#answer(next, owed, 'begin'),
+        onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
+        signal: this.#over.signal,
+      },
+    ).finally(stopTelling)
   }
 
   async #beginWith(last: Readonly<Record<string, string>>): Promise<void> {

@@ -38,6 +38,8 @@ export interface ConnectOptions {
 
 /** What runners and tests set besides. */
 export interface ConnectInternals {
+  /** Hears why an attempt failed, or a connection ended. */
+  readonly onParted?: (reason: KonorError) => void
   readonly clock?: Clock
   readonly random?: Random
   readonly faults?: Faults
@@ -127,6 +129,7 @@ export async function connectClient(
     warn,
     onParted: reason => {
       refusal = reason
+      internals.onParted?.(reason)
       if (!reason.spec.retryable) settle(reason)
     },
   })

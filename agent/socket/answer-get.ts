@@ -12,11 +12,12 @@ type GetRequest = Extract<SocketRequest, { op: 'get' }>
  * The answer to `get`: one key of the active generation. A missing key is `found: false`. Throws
  * `KONOR_SOCKET_GROUP_UNKNOWN` and `KONOR_SOCKET_VALUE_TOO_LARGE`.
  */
-export function answerGet({ service }: SessionContext, { id, group, key }: GetRequest): Uint8Array {
+export function answerGet(context: SessionContext, { id, group, key }: GetRequest): Uint8Array {
+  const { service } = context
   const values = service.values(group)
   const revision = service.state(group)?.revision
   if (values === undefined || revision === undefined) {
-    mustBelong(service, group)
+    mustBelong(context, group)
     return encodeCanonical({ id, ok: true, revision: 0, found: false, value: null })
   }
   const value = values.get(key)

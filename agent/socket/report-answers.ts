@@ -28,7 +28,7 @@ export class ReportAnswers {
   answer({ id, group, revision, metrics }: ReportRequest): Uint8Array {
     const { service, onMeasured } = this.#context
     this.#mustBeInTime()
-    mustBelong(service, group)
+    mustBelong(this.#context, group)
     const ran = revision ?? service.state(group)?.revision
     const checked = checkedMetrics(metrics)
     // A group that holds nothing yet has nothing that could be judged by it.

@@ -40,6 +40,8 @@ export interface SessionContext {
   readonly onMeasured?: ((measured: Measured) => void) | undefined
   /** Which one of the nodes of a group this is; without it the only one. */
   readonly placeOf?: ((group: string) => { readonly index: number; readonly of: number }) | undefined
+  /** Why a group is not served although the agent was given a token for it, if that is so. */
+  readonly whyUnserved?: ((group: string) => string | undefined) | undefined
   /** Which session holds an instance's registration, so that a reconnect takes it over. */
   readonly holders: Map<string, RegistrationHolder>
   /** Unread and unsent bytes of all sessions. */

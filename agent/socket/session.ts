@@ -245,7 +245,7 @@ export class Session implements RegistrationHolder {
       const message = `${hello.groups.length} groups in one hello: at most ${REGISTRATIONS_PER_CONNECTION_MAX}`
       throw new KonorError('KONOR_SOCKET_REGISTRATIONS_FULL', message)
     }
-    for (const { group } of hello.groups) mustBelong(this.#context.service, group)
+    for (const { group } of hello.groups) mustBelong(this.#context, group)
   }
 
   /** Registers every group of the hello; answers which of them owe an acknowledgement. */

@@ -45,7 +45,7 @@ export class SnapshotAnswers {
   #generationFor({ group, activation, offset }: SnapshotRequest): ServedGeneration {
     const fetching = this.#fetching
     if (activation === undefined && offset > 0 && fetching?.group === group) return fetching.generation
-    mustBelong(this.#context.service, group)
+    mustBelong(this.#context, group)
     const generation = this.#context.states.generation(group, activation)
     if (generation === undefined) {
       const message = `activation ${activation ?? 'now'} of ${JSON.stringify(group)} is not held`

@@ -27,6 +27,8 @@ export interface SocketServerOptions {
   readonly connectionsMax?: number
   /** As `SessionContext.placeOf`. */
   readonly placeOf?: SessionContext['placeOf']
+  /** As `SessionContext.whyUnserved`. */
+  readonly whyUnserved?: SessionContext['whyUnserved']
   /** As `SessionContext.onMeasured`. */
   readonly onMeasured?: (measured: Measured) => void
 }
@@ -67,11 +69,22 @@ class SocketHostServer implements SocketServer {
   constructor(options: SocketServerOptions) {
     this.path = options.path
     this.#options = options
-    const { service, clock, logger, faults, onMeasured, placeOf } = options
+    const { service, clock, logger, faults, onMeasured, placeOf, whyUnserved } = options
     const states = new ServedStates(service)
     const holders = new Map()
     const buffered = { bytes: 0 }
-    this.#context = { service, states, clock, logger, faults, onMeasured, placeOf, holders, buffered }
+    this.#context = {
+      service,
+      states,
+      clock,
+      logger,
+      faults,
+      onMeasured,
+      placeOf,
+      whyUnserved,
+      holders,
+      buffered,
+    }
   }
 
   async listen(): Promise<void> {

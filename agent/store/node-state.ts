@@ -42,6 +42,8 @@ export interface HeldToken {
   readonly group: string
   readonly secret: string | null
   readonly state: 'pending' | 'redeemed' | 'refused'
+  /** Why central refused it, in its words. */
+  readonly refusal?: string
 }
 
 /** Everything the agent knows across restarts, besides its keys and the generations. */

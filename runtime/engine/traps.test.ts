@@ -265,17 +265,21 @@ test('a token: the same key again is fine, another past its uses is not, nor any
   await engine.submit(ADMIN, 'create-token', { ...token, id: 'unused' })
   const redeem = (name: string, secretDigest = token.secretDigest, id = token.id) =>
     engine.submit(NODE, 'redeem', { token: id, secretDigest, key: digestOf(name), name })
-  t.is((await refusalOf(redeem('n2', digestOf('guess')))).code, 'KONOR_ENGINE_TOKEN_REFUSED')
+  const refusedAs = async (reason: string, redeemed: ReturnType<typeof redeem>) =>
+    t.like(await refusalOf(redeemed), { code: 'KONOR_ENGINE_TOKEN_REFUSED', details: { reason } })
+  await refusedAs('unknown', redeem('n2', digestOf('guess')))
   const first = await redeem('n2')
   t.deepEqual((await redeem('n2')).body, first.body, 'that takes no further use')
   await redeem('n3')
-  t.is((await refusalOf(redeem('n4'))).code, 'KONOR_ENGINE_TOKEN_REFUSED')
+  await refusedAs('exhausted', redeem('n4'))
   engine.clock.advanceBy(2_000)
   t.deepEqual((await redeem('n2')).body, first.body, 'also when it is used up and expired')
-  t.is((await refusalOf(redeem('n4', token.secretDigest, 'unused'))).code, 'KONOR_ENGINE_TOKEN_REFUSED')
+  await refusedAs('expired', redeem('n4', token.secretDigest, 'unused'))
   t.is(engine.group('web').nodes, 3)
   await engine.submit(ADMIN, 'revoke-token', { id: 'twice' })
-  t.is((await refusalOf(redeem('n2'))).code, 'KONOR_ENGINE_TOKEN_REFUSED')
+  await refusedAs('revoked', redeem('n2'))
+  // Without the secret nobody learns what became of a token.
+  await refusedAs('unknown', redeem('n2', digestOf('guess')))
 })
 
 test('a name that another key holds is taken', async t => {

@@ -6,7 +6,7 @@ export const agentErrors = errorTable({
     exit: 2,
     retryable: false,
     title: 'A subscription token cannot be used',
-    help: 'Copy the token whole, as `konor token create` printed it, or create a new one: it may be cut, spent, expired or revoked.',
+    help: 'Copy the token whole, as `konor token create GROUP` printed it, or create a new one; `konor token ls` shows those that central knows.',
   },
   KONOR_AGENT_BAD_NAME: {
     status: 422,

@@ -139,7 +139,7 @@ export const engineErrors = errorTable({
     exit: 5,
     retryable: false,
     title: 'The token is not valid',
-    help: 'It was revoked, it expired, all its uses are taken, or it is of another cluster. Create one with `konor token create GROUP`.',
+    help: 'The message says whether it was revoked, expired, is used up, or is not known. Create one with `konor token create GROUP`.',
   },
   KONOR_ENGINE_NAME_TAKEN: {
     status: 409,

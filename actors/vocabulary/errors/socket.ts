@@ -104,7 +104,7 @@ export const socketErrors = errorTable({
     exit: 3,
     retryable: true,
     title: 'The node does not belong to this group',
-    help: 'Make a token with "konor token create GROUP" and start the agent with --token once: it adds the group.',
+    help: 'An agent that waits for central joins by itself once central answers. Otherwise make a token with "konor token create GROUP" and start the agent with --token once: it adds the group.',
   },
   KONOR_SOCKET_NOT_REGISTERED: {
     status: 409,

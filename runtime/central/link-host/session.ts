@@ -233,7 +233,10 @@ export class Session implements LinkHandler, Receiver, Watched {
     } catch (thrown) {
       if (!isKonorError(thrown)) throw thrown
       const { code, message: why } = thrown
-      logger.warn({ code, tokenId: token, from: this.link.remoteAddress }, 'a redemption was refused')
+      logger.warn(
+        { code, reason: why, tokenId: token, from: this.link.remoteAddress },
+        'a redemption was refused',
+      )
       if (code === 'KONOR_LINK_ATTEMPTS' || ++this.#failures >= REDEEM_FAILURES_PER_LINK_MAX)
         return this.refuse(code, why, token)
       this.#host.counters.refused++

@@ -69,6 +69,9 @@ export const revokeTokenRoute: Route = (view, input) => {
   return { audit, instructions: [tell(tokenAddress(id), { type: 'REVOKE', expectsReply: true })] }
 }
 
+const UNKNOWN =
+  'central does not know the token: it is altered, ended long ago, or is newer than a backup that was restored'
+
 interface RedeemBody {
   readonly token: string
   readonly secretDigest: string
@@ -89,12 +92,17 @@ export const redeemRoute: Route = (view, input, at) => {
   }
   const record = view.get(tokenAddress(body.token))
   const token = record === undefined ? undefined : contextOf<TokenContext>(record)
-  // One refusal for everything that is wrong with a token: an outsider learns nothing by trying.
+  // One refusal for an unknown id and a wrong secret: only the holder of a token learns what became of it.
   if (record === undefined || token === undefined || token.secretDigest !== body.secretDigest)
-    return refused(audit)
-  const repeated = token.redeemedBy.includes(body.key)
-  const expired = at.wallMs > token.expiresAtMs
-  if (isIn(record, 'revoked') || (!repeated && (expired || isIn(record, 'exhausted')))) return refused(audit)
+    return refused('unknown', UNKNOWN, audit)
+  if (isIn(record, 'revoked')) return refused('revoked', 'the token was revoked', audit)
+  if (!token.redeemedBy.includes(body.key)) {
+    const nodes = token.uses === 1 ? 'one node, which has' : `${token.uses} nodes, which have`
+    if (isIn(record, 'exhausted'))
+      return refused('exhausted', `the token is used up: it was for ${nodes} joined`, audit)
+    if (at.wallMs > token.expiresAtMs)
+      return refused('expired', `the token expired at ${new Date(token.expiresAtMs).toISOString()}`, audit)
+  }
   const known = view.get(identityAddress(body.key))
   const node = known === undefined ? body.name : contextOf<IdentityContext>(known).node
   const existing = view.get(nodeAddress(node))
@@ -125,6 +133,10 @@ function isSubscribed(view: StateView, group: string, node: string): boolean {
   return record !== undefined && !isDone(record)
 }
 
-function refused(audit: Audit): Routed {
-  return refuse('KONOR_ENGINE_TOKEN_REFUSED', 'the token is not valid: ask an admin for a new one', {}, audit)
+function refused(
+  reason: 'unknown' | 'revoked' | 'exhausted' | 'expired',
+  message: string,
+  audit: Audit,
+): Routed {
+  return refuse('KONOR_ENGINE_TOKEN_REFUSED', `${message}. Ask an admin for a new one`, { reason }, audit)
 }

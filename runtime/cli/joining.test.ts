@@ -1,0 +1,66 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { privateKeyOf, publicBytesOf } from '../../actors/vocabulary/raw-keys.ts'
+import { decodeToken, encodeToken } from '../../actors/vocabulary/token.ts'
+import { connect } from '../../agent/sdk/connect.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { startCluster } from './cluster.test.kit.ts'
+import { runKonor } from './run-konor.test.kit.ts'
+
+test('an agent that is not let in tells its programs and its operator why, and a good token mends it', async t => {
+  const { home, up, agent, konor } = await startCluster(t)
+  await up()
+  await konor(['apply', '-f', 'payments.yaml', '--wait'])
+  const token = (await konor(['token', 'create', 'payments', '--uses', '1'])).out.trim()
+  const publicKey = publicBytesOf(privateKeyOf('Ed25519', new Uint8Array(32)))
+  const foreign = encodeToken({ ...decodeToken(token), cluster: 'elsewhere', key: publicKey })
+  const socket = join(home, 'n1.sock')
+
+  const mistaken = await agent('n1', foreign)
+  await pollUntil('its log names the cause', () => mistaken.stderr.includes('is of another cluster'))
+  const why = /central has not welcomed this agent yet: the token is of cluster elsewhere/
+  t.regex((await konor(['read', 'payments', '--socket', socket])).err, why)
+  await pollUntil('the SDK says the same', () =>
+    connect({ group: 'payments', socket, connectTimeoutMs: 200 }).then(
+      client => client.close(),
+      (error: Error) => why.test(error.message),
+    ),
+  )
+  const run = spawnKonor(t, ['run', '--group', 'payments', '--socket', socket, '--', 'true'])
+  await pollUntil('konor run says the same', () => why.test(run.stderr))
+  await mistaken.stop()
+
+  const joined = await agent('n1', `"${token.slice(0, 76)}\r\n${token.slice(76)}"`)
+  await pollUntil('it has joined', () => joined.stderr.includes('central welcomed this node'))
+
+  const second = ['agent', '--data', 'n2', '--name', 'n2', '--socket', join(home, 'n2.sock')]
+  const late = await konor(second, { env: { KONOR_TOKEN: `'${token}'` } })
+  t.like(late, { code: 2 })
+  t.regex(late.err, /the token is used up: it was for one node/)
+  t.false(late.err.includes(decodeToken(token).secret))
+  t.regex((await konor(second)).err, /no token left.*used up/)
+})
+
+test('without hyperswarm an agent with --swarm ends with the command that installs it', async t => {
+  const home = tempDir(t)
+  // Stands for an installation without the optional packages.
+  const hidden = join(home, 'without-hyperswarm.cjs')
+  writeFileSync(
+    hidden,
+    `const Module = require('node:module')
+     const load = Module._load
+     Module._load = (name, ...rest) => load(name === 'hyperswarm' ? 'hyperswarm-not-installed' : name, ...rest)`,
+  )
+  const fields = { address: '127.0.0.1:1', cluster: 'c', group: 'web', id: 'T', secret: 's' }
+  const token = encodeToken({ ...fields, key: new Uint8Array(32) })
+  const own = ['--data', 'n1', '--socket', join(home, 'n1.sock'), '--token', token]
+  const swarm = ['--swarm', '--swarm-bootstrap', '127.0.0.1:1']
+  const { code, err } = await runKonor(home, ['agent', ...own, ...swarm], {
+    env: { NODE_OPTIONS: `--require ${hidden}` },
+  })
+  t.is(code, 20)
+  t.regex(err, /KONOR_LINK_SWARM_MISSING[^]*npm install hyperswarm/)
+})
