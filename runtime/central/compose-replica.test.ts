@@ -2,6 +2,7 @@ import test from 'ava'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { LEASE_MS } from '../engine/silence.ts'
+import { compacted } from '../journal/retention.ts'
 import { ADMIN, TestCentrals } from './centrals.test.kit.ts'
 import type { Replica } from './compose-replica.ts'
 
@@ -79,6 +80,20 @@ test('a follower that was cut off from an idle log deposes nobody when it is bac
   t.is(one.composed?.leader.position.epoch, 1)
   await one.close()
   await centrals.until('the second leads', () => leads(two))
+  await two.close()
+})
+
+test('a follower that fell behind the history that is kept folds anew, and follows on', async t => {
+  const centrals = new TestCentrals()
+  const one = centrals.start('central-1').replica
+  await centrals.until('the first leads', () => leads(one))
+  const { journal, replica: two } = centrals.start('central-2')
+  await centrals.until('the second follows', () => two.role === 'follows')
+  centrals.log.break(journal, compacted(1))
+  await one.control?.freeze(ADMIN)
+  await centrals.until('it is folded', () => two.control?.frozen() === true)
+  t.deepEqual([one.role, two.role], ['leads', 'follows'])
+  await one.close()
   await two.close()
 })
 

@@ -152,6 +152,14 @@ class RunningReplica implements Replica {
       } catch (cause) {
         kept = undefined
         if (this.#isClosing) return
+        if (isKonorError(cause, 'KONOR_JOURNAL_COMPACTED')) {
+          logger.warn(
+            cause.details,
+            'this central is behind the history that is kept: it begins from a checkpoint',
+          )
+          await this.#wait()
+          continue
+        }
         if (!isKonorError(cause) || !cause.spec.retryable) {
           logger.error({ err: cause }, 'this central cannot follow the log any more')
           onFailed?.(cause)

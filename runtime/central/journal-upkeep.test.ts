@@ -3,10 +3,11 @@ import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.t
 import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { ADMIN, declare, SYSTEM, TestEngine } from '../engine/engine.test.kit.ts'
 import { openKernel } from '../engine/open-kernel.ts'
-import { compactJournal, LIVE_RECORDS_MIN } from '../journal/compact.ts'
+import { compactJournal } from '../journal/compact.ts'
 import { MemoryJournal } from '../journal/memory-journal.ts'
+import { LIVE_RECORDS_MIN, outdated } from '../journal/retention.ts'
+import { sqliteHistory } from '../journal/sqlite-history.ts'
 import { SqliteJournal } from '../journal/sqlite-journal.ts'
-import { outdated } from '../journal/sqlite/checkpoints.ts'
 import { temporaryDirectory } from '../journal/temporary-directory.test.kit.ts'
 import { verifyJournal } from '../journal/verify-journal.ts'
 import { encodeState } from '../kernel/state-codec.ts'
@@ -41,7 +42,7 @@ test('history beyond what is kept goes, and nothing that the state names', async
   await Promise.allSettled(idle)
   await engine.submit(SYSTEM, 'liveness', { changes: [] })
 
-  const options = { journal, clock: nodeClock, logger: silentLogger }
+  const options = { history: sqliteHistory(journal), clock: nodeClock, logger: silentLogger }
   const { blobs } = await verifyJournal(journal)
   for (const keepHistoryMs of [undefined, 11 * DAY_MS]) {
     const upkeep = startUpkeep({ ...options, ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }) })

@@ -1,10 +1,4 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
-import { checkpointBefore } from '../journal/checkpoint-before.ts'
-import { collectBlobs } from '../journal/collect-blobs.ts'
-import { compactJournal } from '../journal/compact.ts'
-import type { SqliteJournal } from '../journal/sqlite-journal.ts'
+import { cutSeqFor, type History, sweepBlobs } from '../journal/retention.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 
@@ -12,17 +6,17 @@ import type { Logger } from '../ports/logger.ts'
 export const UPKEEP_EVERY_MS = 60 * 60 * 1_000
 /** Not in the first minute, in which agents come back. */
 const FIRST_AFTER_MS = 60 * 1_000
-/** Records archived at once: few enough that an append behind them waits some ten milliseconds. */
-const SEGMENT_RECORDS = 1_024
 /** After each piece of work the central has the disk and the processor to itself for so long. */
 const REST_MS = 100
 
 export interface UpkeepOptions {
-  readonly journal: SqliteJournal
+  readonly history: History
   readonly clock: Clock
   readonly logger: Logger
   /** How much history is kept, in journal time, which goes on only while a central runs. Left out: all of it. */
   readonly keepHistoryMs?: number
+  /** Of several centrals only the leader looks after the journal. Left out: this central is alone. */
+  leads?(): boolean
 }
 
 export interface Upkeep {
@@ -35,7 +29,7 @@ export interface Upkeep {
 class Stopped extends Error {}
 
 /**
- * Keeps the files of a journal small while its central runs: moves old records into archives, and, when it was
+ * Keeps a journal small while its central runs: moves old records into archives where it has those, and, when it was
  * told to keep only so much history, drops what is older with the blobs that nothing names any more. It works in
  * pieces between which appends go on, each of which may be cut short by a crash. A failure is told, and tried
  * again with the next look.
@@ -54,7 +48,7 @@ export function startUpkeep(options: UpkeepOptions): Upkeep {
   const run = (): Promise<void> => {
     underWay = underWay
       .then(async () => {
-        sweptSeq = await tidy(options, sweptSeq, between)
+        if (options.leads?.() !== false) sweptSeq = await tidy(options, sweptSeq, between)
       })
       .catch((err: unknown) => {
         if (!(err instanceof Stopped))
@@ -82,50 +76,18 @@ export function startUpkeep(options: UpkeepOptions): Upkeep {
 
 /** Answers the sequence up to which history is dropped and swept; `sweptSeq` is what the last time answered. */
 async function tidy(
-  { journal, logger, keepHistoryMs }: UpkeepOptions,
+  { history, logger, keepHistoryMs }: UpkeepOptions,
   sweptSeq: number,
   between: () => Promise<void>,
 ): Promise<number> {
-  const { timeMs } = await journal.head()
-  const keptAfter =
-    keepHistoryMs === undefined ? undefined : await checkpointBefore(journal, timeMs - keepHistoryMs)
-  const retained = keptAfter === undefined ? {} : { retainFromSeq: keptAfter + 1 }
-  const { archivedRecords, anchorSeq } = await compactJournal(journal, {
-    ...retained,
-    segmentRecords: SEGMENT_RECORDS,
-    between,
-  })
+  const cutSeq = keepHistoryMs === undefined ? undefined : await cutSeqFor(history, keepHistoryMs)
+  const { archivedRecords, anchorSeq } = await history.compact(cutSeq, between)
   if (archivedRecords > 0) logger.info({ records: archivedRecords }, 'archived old records')
   if (anchorSeq === sweptSeq) return anchorSeq
-  const { removed, removedBytes } = await collectBlobs(
-    journal,
-    await namedAt(journal, anchorSeq),
-    anchorSeq,
-    between,
-  )
+  const { removed, removedBytes } = await sweepBlobs(history, anchorSeq, between)
   logger.info(
     { upToSeq: anchorSeq, blobs: removed, removedBytes },
     'dropped history that is older than what is kept',
   )
   return anchorSeq
-}
-
-/**
- * Every digest in the state at the anchor. Whatever a kept record or a later state names was in that state, or was
- * named by a kept record when it was new, which its mark tells.
- */
-async function namedAt(journal: SqliteJournal, anchorSeq: number): Promise<ReadonlySet<Digest>> {
-  const digests = new Set<Digest>()
-  const look = (value: CborValue): void => {
-    if (typeof value === 'string') {
-      if (isDigest(value)) digests.add(value)
-    } else if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array))
-      for (const [key, inner] of Object.entries(value)) {
-        look(key)
-        look(inner)
-      }
-  }
-  const checkpoint = await journal.getCheckpoint(anchorSeq)
-  if (checkpoint !== undefined) look(decodeCanonical(checkpoint.state))
-  return digests
 }

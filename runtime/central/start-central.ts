@@ -13,6 +13,7 @@ import type { Control } from '../engine/control.ts'
 import type { Leader } from '../engine/leader.ts'
 import type { IdentityProvider } from '../identity/identity-provider.ts'
 import { journalPaths } from '../journal/journal-paths.ts'
+import { sqliteHistory } from '../journal/sqlite-history.ts'
 import { SqliteJournal } from '../journal/sqlite-journal.ts'
 import type { Kind } from '../kinds/kind.ts'
 import { KINDS } from '../kinds/kinds.ts'
@@ -259,7 +260,7 @@ function keepUp(
   { clock, logger, keepHistoryMs }: CentralOptions,
 ): () => Promise<void> {
   const kept = keepHistoryMs === undefined ? {} : { keepHistoryMs }
-  const upkeep = startUpkeep({ journal, clock, logger, ...kept })
+  const upkeep = startUpkeep({ history: sqliteHistory(journal), clock, logger, ...kept })
   return () => upkeep.stop()
 }
 

@@ -13,8 +13,7 @@ import type { GossipSockets } from '../gossip/udp/gossip-sockets.ts'
 import { awaitJetStream } from '../journal/jetstream/await-jetstream.ts'
 import type { JetStreamLogService } from '../journal/jetstream/jetstream-log-service.ts'
 import type { NatsAddress } from '../journal/jetstream/nats-address.ts'
-import type { SharedJournal } from '../journal/shared-journal.ts'
-import { StreamJournal } from '../journal/stream/stream-journal.ts'
+import type { StreamJournal } from '../journal/stream/stream-journal.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { createTcpTransport } from '../links/tcp-link.ts'
 import type { KeyRing } from '../sealing/key-ring.ts'
@@ -25,6 +24,7 @@ import { closeAll } from './close-all.ts'
 import type { Closers } from './compose-options.ts'
 import { composeReplica, type Replica, type ReplicaRole } from './compose-replica.ts'
 import { readArrival } from './history/arrival-file.ts'
+import { startUpkeep } from './journal-upkeep.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
 import { createThreadReader } from './read-in-thread.ts'
@@ -39,6 +39,7 @@ import { HandOver } from './several/hand-over.ts'
 import { holdGossipPort } from './several/held-gossip-port.ts'
 import { LinkRelay } from './several/link-relay.ts'
 import { demandPermissions, LogHealth } from './several/log-health.ts'
+import { openSharedJournal } from './several/open-shared-journal.ts'
 import { reachableLink } from './several/reachable-link.ts'
 import { reachableUrl } from './several/reachable-url.ts'
 import { feedRole } from './several/feed-role.ts'
@@ -72,15 +73,14 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
   const closers: Closers = []
   const close = (): Promise<void> => closeAll(closers)
   try {
-    const { logger, clock, random, faults } = options
+    const { logger, clock, random } = options
     await mkdir(options.dataDir, { recursive: true, mode: 0o700 })
     const keys = givenClusterKeys(options.clusterKeyFile)
     const service = await awaitJetStream(options.log, `konor ${options.http}`, { clock, random, logger })
     closers.push(() => service.close())
     service.watchLoss(cause => options.onDeposed?.(cause))
     await demandPermissions(service, clock)
-    const journal = new StreamJournal({ service, clock, random, logger, faults })
-    closers.push(() => journal.close())
+    const journal = await openSharedJournal(service, options, closers)
     const isBorn = async (): Promise<boolean> => (await journal.head()).seq > 0
     const ring = await openSharedRing(options.dataDir, options.valueKeysFile, keys.tokenSecret, {
       clock,
@@ -99,7 +99,7 @@ interface Parts {
   readonly keys: ClusterKeys
   readonly ring: KeyRing
   readonly service: JetStreamLogService
-  readonly journal: SharedJournal
+  readonly journal: StreamJournal
   readonly closers: Closers
 }
 
@@ -195,6 +195,12 @@ class SharedCentral {
     }
     const { ring, journal } = this.#parts
     const { view } = replica
+    const upkeep = startUpkeep({
+      ...this.#options,
+      history: journal.history,
+      leads: () => replica.role === 'leads',
+    })
+    closers.push(() => upkeep.stop())
     await this.#adminKey.keep()
     void warnOfLost(
       { view, getBlob: digest => journal.getBlob(digest) },

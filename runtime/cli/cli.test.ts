@@ -38,13 +38,6 @@ test('version and help need no central; wrong usage ends with 2 and a hint', asy
   t.regex(grace.err, /--grace soon: expected a duration such as 30s/)
 })
 
-test('a journal on NATS keeps its history: --keep-history is refused with it', async t => {
-  const several = ['up', '--journal', 'nats://127.0.0.1:1', '--cluster-key', 'none']
-  const ran = await runKonor(tempDir(t), [...several, '--keep-history', '400d'])
-  t.is(ran.code, 2)
-  t.regex(ran.err, /KONOR_CLI_USAGE: --keep-history: a journal on NATS keeps all/)
-})
-
 test('a certificate that cannot be used is refused before anything is started', async t => {
   const home = tempDir(t)
   writeFileSync(join(home, 'none.pem'), 'no certificate')

@@ -1,3 +1,4 @@
+import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { AppendRequest, JournalHead } from '../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../journal/memory-journal.ts'
 import type { JournalFollower, SharedJournal } from '../journal/shared-journal.ts'
@@ -28,6 +29,11 @@ export class TestSharedLog {
         one.follower.onRecord(record)
       }
     }
+  }
+
+  /** Tells the followers of one central that the log cannot be followed any more. */
+  break(of: TestSharedJournal, error: KonorError): void {
+    for (const one of this.#followers) if (one.of === of) one.follower.onBroken(error)
   }
 
   beat(epoch: number, lastSeq?: number): void {

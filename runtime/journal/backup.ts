@@ -4,6 +4,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { lookInto } from './look-into.ts'
 import { decodeSegment, readSegmentFile } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
+import { hasCopyMark } from './sqlite/copy-mark.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
 import { isThere, openDatabase } from './sqlite/open-database.ts'
 import { readSegments } from './sqlite/segments.ts'
@@ -45,7 +46,7 @@ async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<J
     await syncFile(partial)
     await rename(partial, targetFile)
     await syncDirectory(dirname(targetFile))
-    return report
+    return (await hasCopyMark(journal.store.paths)) ? { ...report, isUnfinishedCopy: true } : report
   } catch (error) {
     await rm(partial, { force: true })
     throw error
@@ -61,7 +62,9 @@ export async function backupDataDirectory(dataDir: string, targetFile: string): 
     return report
   }
   try {
-    return await lookInto(dataDir, copy, () => SqliteJournal.open(dataDir, { create: false }))
+    return await lookInto(dataDir, copy, () =>
+      SqliteJournal.open(dataDir, { create: false, mayBeUnfinished: true }),
+    )
   } catch (error) {
     // The central went on with what was copied.
     if (isMade) await rm(targetFile, { force: true })

@@ -1,6 +1,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { APPEND_RECORDS_MAX, type JournalRecord } from './journal.ts'
+import type { JournalRecord } from './journal.ts'
+import { LIVE_RECORDS_MIN } from './retention.ts'
 import {
   SEGMENT_BYTES_MAX,
   SEGMENT_RECORDS_MAX,
@@ -16,8 +17,6 @@ import { insertSegment } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
 import { syncDirectory } from './sync-directory.ts'
 
-/** So many of the newest records always stay rows: an ambiguous append is looked up among them. */
-export const LIVE_RECORDS_MIN = APPEND_RECORDS_MAX
 /** Rows deleted in one turn, so that appends need not wait for all of them. */
 const DELETED_ROWS_MAX = 4_096
 

@@ -23,6 +23,9 @@ export interface SharedJournal extends Journal {
 export interface JournalFollower {
   onRecord(record: JournalRecord): void
   onBeat(epoch: number, lastSeq?: number): void
-  /** The chain does not hold (`KONOR_JOURNAL_CORRUPT`), or the log cannot be followed any more; nothing comes after. */
+  /**
+   * The chain does not hold (`KONOR_JOURNAL_CORRUPT`), the next record went with old history (`…_COMPACTED`), or the
+   * log cannot be followed any more; nothing comes after.
+   */
   onBroken(error: KonorError): void
 }

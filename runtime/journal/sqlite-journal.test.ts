@@ -1,8 +1,10 @@
 import type { ExecutionContext } from 'ava'
 import test from 'ava'
 import { journalConformance } from './conformance.ts'
+import { historyConformance } from './history-conformance.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'
+import { sqliteHistory } from './sqlite-history.ts'
 import { SqliteJournal, type SqliteJournalOptions } from './sqlite-journal.ts'
 import { temporaryDirectory } from './temporary-directory.test.kit.ts'
 
@@ -76,4 +78,10 @@ test('a fault before the commit writes nothing; one after it has written everyth
   t.is(await journal.find('record-3'), 3)
   t.is((await fillJournal(journal, 1)).seq, 4)
   t.is((await readAll(journal)).length, 4)
+})
+
+historyConformance(test, async t => {
+  const dataDir = await temporaryDirectory(t)
+  const open = async () => sqliteHistory(await openIn(t, dataDir))
+  return { history: await open(), reopen: open }
 })

@@ -4,12 +4,15 @@ import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-e
 import { type Faults, noFaults } from '../ports/fault-points.ts'
 import { checkAppend, invalid } from './check-append.ts'
 import { checkCheckpoint } from './check-checkpoint.ts'
-import type { AppendRequest, Checkpoint, Journal, JournalHead, JournalRecord } from './journal.ts'
+import { type CopiedJournal, unfinishedCopy } from './copy-journal.ts'
+import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from './journal.ts'
 import type { DataPaths, JournalPaths } from './journal-paths.ts'
 import { chainRecords } from './record-hash.ts'
+import { anchorGone, compacted } from './retention.ts'
 import { appendRecords } from './sqlite/append-records.ts'
 import { markBlobs, readBlob } from './sqlite/blobs.ts'
-import { insertCheckpoint, readCheckpoint, storedCheckpoint } from './sqlite/checkpoints.ts'
+import { insertCheckpoint, readCheckpoint, storedCheckpoint, writeCheckpoint } from './sqlite/checkpoints.ts'
+import { hasCopyMark, setCopyMark } from './sqlite/copy-mark.ts'
 import { hasRoom } from './sqlite/has-room.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
 import { writeMeta } from './sqlite/meta.ts'
@@ -30,6 +33,8 @@ import { settleWriteAheadLog } from './sqlite/write-ahead-log.ts'
 
 export interface SqliteJournalOptions extends StoreOptions {
   readonly faults?: Faults
+  /** Opens it also when a copy into it has not finished. */
+  readonly mayBeUnfinished?: boolean
 }
 
 /**
@@ -38,7 +43,7 @@ export interface SqliteJournalOptions extends StoreOptions {
  * who passes together what came together. See the README beside this file for the guarantees and for what
  * each damage gives.
  */
-export class SqliteJournal implements Journal {
+export class SqliteJournal implements CopiedJournal {
   /** For the journal's own modules (compaction, verification, backup) only. */
   readonly store: SqliteStore
   readonly #faults: Faults
@@ -54,15 +59,16 @@ export class SqliteJournal implements Journal {
 
   /**
    * Opens the journal of a data directory, or makes it. Throws `KONOR_JOURNAL_LOCKED`, `…_FOREIGN`,
-   * `…_NEWER_FORMAT`, `…_CORRUPT` (a damaged end, or acknowledged records that are gone), `…_MISSING` or
-   * `…_IO`.
+   * `…_NEWER_FORMAT`, `…_CORRUPT` (a damaged end, or acknowledged records that are gone), `…_MISSING`,
+   * `…_UNFINISHED_COPY` or `…_IO`.
    */
   static async open(dataDir: string, options: SqliteJournalOptions = {}): Promise<SqliteJournal> {
-    const { faults = noFaults, ...storeOptions } = options
+    const { faults = noFaults, mayBeUnfinished = false, ...storeOptions } = options
     const store = await withCodedErrors(`open the journal in ${dataDir}`, () =>
       openStore(dataDir, storeOptions),
     )
     try {
+      if (!mayBeUnfinished && (await hasCopyMark(store.paths))) throw unfinishedCopy(`in ${dataDir}`)
       await verifyTail(store)
     } catch (error) {
       await closeStore(store)
@@ -120,12 +126,40 @@ export class SqliteJournal implements Journal {
     })
   }
 
-  /** Spares the blobs that are there as an append that names them would. Answers those that are not there. */
-  keepBlobs(digests: readonly Digest[]): Promise<readonly Digest[]> {
+  beginCopy(): Promise<void> {
+    return setCopyMark(this.store.paths, true)
+  }
+
+  endCopy(): Promise<void> {
+    return setCopyMark(this.store.paths, false)
+  }
+
+  async anchorSeq(): Promise<number> {
+    return this.store.meta.anchor.seq
+  }
+
+  async beginAtAnchor(checkpoint: Checkpoint, first: JournalRecord): Promise<void> {
+    const stored = await storedCheckpoint(checkpoint)
+    return this.#settled(async () => {
+      const { store } = this
+      await this.#upgrade()
+      const meta = { ...store.meta, anchor: { seq: checkpoint.seq, hash: first.prevHash } }
+      // One commit: a journal with an anchor and no record counts as damaged.
+      await store.connection.transaction(async () => {
+        await writeMeta(store.connection, meta)
+        await writeCheckpoint(store.connection, stored)
+        await this.#writer.insert([first])
+      })
+      store.meta = meta
+      this.#advance(first)
+    })
+  }
+
+  keepBlobs(digests: readonly Digest[], namedSeq: number): Promise<readonly Digest[]> {
     return this.#settled(async () => {
       await this.#upgrade()
-      const { connection, head } = this.store
-      return await connection.transaction(() => markBlobs(connection, digests, head.seq + 1))
+      const { connection } = this.store
+      return await connection.transaction(() => markBlobs(connection, digests, namedSeq))
     })
   }
 
@@ -150,8 +184,9 @@ export class SqliteJournal implements Journal {
       const found = await readCheckpoint(connection, limit, seq => {
         logger.warn({ seq }, 'a checkpoint is damaged and is not used')
       })
-      if (found === undefined && meta.anchor.seq > 0) throw noAnchorCheckpoint(limit, meta.anchor.seq)
-      return found
+      const { seq: anchorSeq } = meta.anchor
+      if (found !== undefined || anchorSeq === 0) return found
+      throw limit < anchorSeq ? compacted(anchorSeq) : anchorGone(anchorSeq)
     })
   }
 
@@ -230,14 +265,4 @@ async function nameFull({ paths }: SqliteStore, error: unknown): Promise<unknown
   return new KonorError('KONOR_JOURNAL_FULL', 'no space is left for the journal; free some and try again', {
     cause: error,
   })
-}
-
-/** Once history was dropped, a reader without a checkpoint cannot begin from the start instead. */
-function noAnchorCheckpoint(limit: number, anchorSeq: number): KonorError {
-  const details = { details: { anchorSeq } }
-  if (limit >= anchorSeq) {
-    const what = `the journal is damaged: the checkpoint at its anchor ${anchorSeq} is gone; restore a backup`
-    return new KonorError('KONOR_JOURNAL_CORRUPT', what, details)
-  }
-  return new KonorError('KONOR_JOURNAL_COMPACTED', `the journal begins at its anchor ${anchorSeq}`, details)
 }

@@ -7,7 +7,7 @@ const ROWS_AT_ONCE = 1_000
 
 /** The journal of a data directory whose central is stopped; throws as `SqliteJournal.open`. */
 export async function openSqliteToCopy(dataDir: string, create: boolean): Promise<CopySource> {
-  const journal = await SqliteJournal.open(dataDir, { create })
+  const journal = await SqliteJournal.open(dataDir, { create, mayBeUnfinished: create })
   const { connection, turns } = journal.store
   return {
     journal,

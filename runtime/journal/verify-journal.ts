@@ -10,6 +10,7 @@ import type { Line } from './sqlite/blob-line.ts'
 import { soundLine } from './sqlite/blobs.ts'
 import { wholeCheckpoint } from './sqlite/checkpoints.ts'
 import type { Connection } from './sqlite/connection.ts'
+import { hasCopyMark } from './sqlite/copy-mark.ts'
 import type { Anchor } from './sqlite/meta.ts'
 import { isInline, loadRecord, readPage } from './sqlite/record-reader.ts'
 import { digestIn, numberIn } from './sqlite/row.ts'
@@ -36,6 +37,8 @@ export interface JournalReport {
   readonly toSeq: number
   /** Where dropped history ends; absent when all of it is there. */
   readonly anchor?: Anchor
+  /** A copy into it has begun and not ended: what is there may be sound, and is not all. */
+  readonly isUnfinishedCopy?: true
   readonly headHash: Digest
   readonly timeline: number
   readonly firstEpoch: number
@@ -67,6 +70,7 @@ export async function verifyJournal(journal: SqliteJournal): Promise<JournalRepo
     fromSeq: anchor.seq + 1,
     toSeq: head.seq,
     ...(anchor.seq === 0 ? {} : { anchor }),
+    ...((await hasCopyMark(store.paths)) ? { isUnfinishedCopy: true } : {}),
     headHash: head.hash,
     timeline: head.timeline,
     lastEpoch: head.epoch,

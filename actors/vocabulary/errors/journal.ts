@@ -29,6 +29,13 @@ export const journalErrors = errorTable({
     title: 'The journal no longer holds this sequence',
     help: 'History below the anchor was dropped by a compaction with `--keep-history`. Begin from the checkpoint at the anchor.',
   },
+  KONOR_JOURNAL_UNFINISHED_COPY: {
+    status: 503,
+    exit: 4,
+    retryable: true,
+    title: 'A copy into this journal has not finished',
+    help: 'It may lack accepted writes, so no central leads on it. Wait for `konor journal copy` to end, or run the same command again: it goes on where it was. If its source is lost for good, `konor backup` and `konor restore` make a data directory of what a data directory has got so far.',
+  },
   KONOR_JOURNAL_LOCKED: {
     status: 503,
     exit: 4,

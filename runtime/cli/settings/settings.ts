@@ -166,7 +166,7 @@ export const SETTINGS: readonly Setting[] = [
     section: 'up',
     type: 'duration',
     value: 'duration',
-    help: 'Drops records, with their audit, that are older, as in 400d; they are gone then, but for backups. Without it all are kept, and always with a journal on NATS.',
+    help: 'Drops records, with their audit, that are older, as in 400d; they are gone then, but for backups. Without it all are kept. Give several centrals the same: that of the leader counts.',
   },
   {
     name: 'tls-cert',

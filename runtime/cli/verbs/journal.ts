@@ -11,6 +11,8 @@ import { openSession, type Session } from '../session.ts'
 import { defaultDataDir } from '../settings/default-paths.ts'
 import { teach } from '../teach.ts'
 
+const UNFINISHED = 'UNFINISHED: sound as far as it goes, but `konor journal copy` did not get to its end'
+
 interface DataOptions {
   readonly data?: string
 }
@@ -39,7 +41,7 @@ function declareVerify(journal: Command): void {
       const report =
         backup === undefined ? await verifyDataDirectory(dataDirOf(options)) : await verifyBackup(backup)
       await printReport(session, report)
-      if (report.problemCount > 0) throw new ExitWith(1)
+      if (report.problemCount > 0 || report.isUnfinishedCopy === true) throw new ExitWith(1)
     })
   teach(verify, {
     examples: [
@@ -83,7 +85,7 @@ function declareCopy(journal: Command): void {
     .command('copy')
     .summary('move a cluster between one central and several')
     .description(
-      'Copies a journal, record for record, and compares both ends of the chain. Each place is a data directory, or nats://HOST:PORT[,…]. Centrals on NATS may run while their journal is copied, which is their backup; all others are stopped meanwhile. What is copied from stays as it is.',
+      'Copies a journal, record for record, and compares both ends of the chain. Each place is a data directory, or nats://HOST:PORT[,…]. Centrals on NATS may run while their journal is copied, which is their backup; all others are stopped meanwhile. What is copied from stays as it is. An interrupted copy goes on when the command is repeated; until then no central starts on it.',
     )
     .argument('<from>', 'a data directory, or the servers of NATS')
     .argument('<to>', 'the same: empty, or an earlier copy, which goes on')
@@ -143,7 +145,8 @@ export function dataDirOf(options: DataOptions): string {
 /** Prints what a verification found, each problem on a line. */
 export function printReport(session: Session, report: JournalReport): Promise<void> {
   const { records, fromSeq, toSeq, timeline, segments, blobs, checkpoints, problemCount, problems } = report
-  const verdict = problemCount === 0 ? 'whole' : `DAMAGED: ${problemCount} problems`
+  const sound = report.isUnfinishedCopy === true ? UNFINISHED : 'whole'
+  const verdict = problemCount === 0 ? sound : `DAMAGED: ${problemCount} problems`
   const anchor = report.anchor === undefined ? '' : `, anchored after ${report.anchor.seq}`
   const lines = [
     `journal ${verdict}`,

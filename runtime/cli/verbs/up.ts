@@ -144,11 +144,6 @@ function sharedJournal(settings: Settings): SharedJournal | undefined {
       'KONOR_CLI_USAGE',
       'several centrals need one --cluster-key FILE: `konor cluster-key FILE` makes it',
     )
-  if (settings.durationMs('keep-history') !== undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      '--keep-history: a journal on NATS keeps all of its history; leave it out, and watch the disks of the servers',
-    )
   const advertiseHttp = settings.text('advertise-http')
   const maxFileStore = settings.text('nats-max-file-store')
   return {

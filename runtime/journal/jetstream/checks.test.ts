@@ -31,7 +31,8 @@ test('a stream that may lose what it took is described by what is wrong with it'
   const good = { ...wanted, num_replicas: 3 } as StreamConfig
   t.deepEqual(faultsOf(good, wanted), [])
   t.deepEqual(faultsOf({ ...good, storage: StorageType.Memory }, wanted), ['storage memory and not file'])
-  t.is(faultsOf({ ...good, deny_purge: false, max_age: 5, subjects: ['a'] }, wanted).length, 3)
+  t.is(faultsOf({ ...good, deny_delete: false, max_age: 5, subjects: ['a'] }, wanted).length, 3)
+  t.deepEqual(faultsOf({ ...good, deny_purge: true }, wanted), [], 'as earlier versions made it')
 })
 
 test('what became of a publication is never guessed', t => {

@@ -101,7 +101,7 @@ test('a connection that ends for good is told, unless the service was closed', a
   const open = async () => {
     const connection = await connectNats(address, 'test')
     const manager = await jetstreamManager(connection, { checkAPI: false })
-    const service = new JetStreamLogService({ connection, manager, names: logNames('x') })
+    const service = new JetStreamLogService({ connection, manager, names: logNames('x'), canCut: true })
     service.watchLoss(cause => void losses.push(cause.code))
     return { connection, service }
   }

@@ -1,4 +1,4 @@
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { type NatsServers, startNats } from '../../../simulations/kit/nats-servers.ts'
 import { needSystemProgram } from '../../../simulations/kit/system-program.ts'
 import { testWithout } from '../../../simulations/kit/test-with.ts'
@@ -7,6 +7,7 @@ import type { Clock } from '../../ports/clock.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import { journalConformance } from '../conformance.ts'
+import { historyConformance } from '../history-conformance.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
 import { natsAddressOf } from './nats-address.ts'
 import { openJetStream } from './open-jetstream.ts'
@@ -31,7 +32,7 @@ else {
   })
   let started: Promise<NatsServers> | undefined
   let journals = 0
-  journalConformance(test, async t => {
+  const makeJournal = async (t: ExecutionContext) => {
     const { url } = await (started ??= startNats({ teardown: end => void ends.push(end) }, path, 1))
     const name = `j${++journals}`
     const open = async (): Promise<StreamJournal> => {
@@ -41,5 +42,11 @@ else {
       return journal
     }
     return { journal: await open(), reopen: open }
+  }
+  journalConformance(test, makeJournal)
+  // One at a time: beside the largest appends, on a busy machine, the hasty clock would run out.
+  historyConformance(test.serial, async t => {
+    const { journal, reopen } = await makeJournal(t)
+    return { history: journal.history, reopen: async () => (await reopen()).history }
   })
 }

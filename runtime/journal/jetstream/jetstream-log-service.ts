@@ -7,6 +7,7 @@ import {
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
 import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type {
+  KeyedValue,
   LogDraft,
   LogMessage,
   LogService,
@@ -14,7 +15,7 @@ import type {
   PublishOutcome,
   PutOutcome,
 } from '../stream/log-service.ts'
-import { unlessUnreachable, unreachable } from '../stream/service-error.ts'
+import { unreachable } from '../stream/service-error.ts'
 import { LastingSubscriptions } from './lasting-subscriptions.ts'
 import { type Fill, readFills } from './log-storage.ts'
 import type { LogStanding } from './log-watch.ts'
@@ -37,6 +38,8 @@ export interface JetStreamParts {
   readonly connection: NatsConnection
   readonly manager: JetStreamManager
   readonly names: LogNames
+  /** False for a stream with `deny_purge`. */
+  readonly canCut: boolean
 }
 
 /**
@@ -46,6 +49,7 @@ export interface JetStreamParts {
  */
 export class JetStreamLogService implements LogService {
   readonly payloadBytesMax: number
+  readonly canCut: boolean
   readonly #connection: NatsConnection
   readonly #manager: JetStreamManager
   readonly #client: JetStreamClient
@@ -54,7 +58,8 @@ export class JetStreamLogService implements LogService {
   #untaken: 'full' | 'unanswered' | undefined
   #isClosing = false
 
-  constructor({ connection, manager, names }: JetStreamParts) {
+  constructor({ connection, manager, names, canCut }: JetStreamParts) {
+    this.canCut = canCut
     this.#connection = connection
     this.#manager = manager
     this.#names = names
@@ -108,6 +113,11 @@ export class JetStreamLogService implements LogService {
     }
   }
 
+  async cut(firstSeq: number): Promise<void> {
+    // To the server a sequence of 0 means everything.
+    if (firstSeq > 1) await this.#purge(this.#names.log, { seq: firstSeq })
+  }
+
   async put(key: string, bytes: Uint8Array, expectedRevision?: number): Promise<PutOutcome> {
     const expect = expectedRevision === undefined ? {} : { lastSubjectSequence: expectedRevision }
     try {
@@ -130,9 +140,14 @@ export class JetStreamLogService implements LogService {
     return found === undefined ? undefined : { revision: found.seq, bytes: found.data }
   }
 
-  async remove(key: string): Promise<void> {
-    const { values } = this.#names
-    await unlessUnreachable(this.#ask(this.#manager.streams.purge(values, { filter: this.#subjectOf(key) })))
+  async readValues(fromRevision: number, most: number): Promise<readonly KeyedValue[]> {
+    const begin = this.#subjectOf('').length
+    const found = await readBatch(this.#connection, this.#names.values, fromRevision, most)
+    return found.map(({ subject, seq, bytes }) => ({ key: subject.slice(begin), revision: seq, bytes }))
+  }
+
+  remove(key: string, upToRevision: number): Promise<void> {
+    return this.#purge(this.#names.values, { filter: this.#subjectOf(key), seq: upToRevision + 1 })
   }
 
   async tell(word: Uint8Array): Promise<void> {
@@ -205,6 +220,11 @@ export class JetStreamLogService implements LogService {
     if (failure.kind === 'full') this.#untaken = 'full'
     else if (failure.kind === 'unknown') this.#untaken ??= 'unanswered'
     return failure
+  }
+
+  async #purge(stream: string, below: { readonly seq: number; readonly filter?: string }): Promise<void> {
+    const answer = await this.#ask(this.#manager.streams.purge(stream, below))
+    if (answer?.success !== true) throw unreachable(`the log service does not purge ${stream}`)
   }
 
   #subjectOf(key: string): string {

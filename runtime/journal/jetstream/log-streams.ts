@@ -19,14 +19,16 @@ const NOT_CLUSTERED = 10_074
 /** What a stream must be so that what it took stays, and keeps its place. */
 type Wanted = Partial<StreamConfig> & { readonly name: string; readonly subjects: string[] }
 
-/** The log: one subject, whose messages are neither changed nor removed, and are repeated to whoever follows. */
+/**
+ * The log: one subject, whose messages are repeated to followers. No single message can be removed. Purging is
+ * allowed: old history is dropped by it, and NATS never lifts `deny_purge` from a stream that has it.
+ */
 export function logStream({ log, logSubject, storedSubject }: LogNames): Wanted {
   return {
     name: log,
     subjects: [logSubject],
     ...kept(),
     deny_delete: true,
-    deny_purge: true,
     republish: { src: logSubject, dest: storedSubject },
   }
 }
@@ -68,7 +70,6 @@ export function faultsOf(config: StreamConfig, wanted: Wanted): string[] {
     'max_age',
     'allow_direct',
     'deny_delete',
-    'deny_purge',
   ]
   const faults = must
     .filter(key => wanted[key] !== undefined && config[key] !== wanted[key])

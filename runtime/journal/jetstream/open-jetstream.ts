@@ -41,7 +41,7 @@ export async function openJetStream(
       { stream: config.name },
       'clients are not told whether servers sync what they acknowledge: set sync_interval: always on each',
     )
-    return new JetStreamLogService({ connection, manager, names })
+    return new JetStreamLogService({ connection, manager, names, canCut: !config.deny_purge })
   } catch (cause) {
     await connection.close()
     if (isKonorError(cause)) throw cause

@@ -4,9 +4,10 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
-import type { CopySource } from '../copy-journal.ts'
+import { type CopySource, unfinishedCopy } from '../copy-journal.ts'
 import { decodeBeat } from '../stream/beat.ts'
 import type { LogService } from '../stream/log-service.ts'
+import { BLOB_PREFIX } from '../stream/stream-blobs.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
 import { awaitJetStream } from './await-jetstream.ts'
 import type { NatsAddress } from './nats-address.ts'
@@ -20,27 +21,44 @@ interface Ports {
   readonly logger: Logger
 }
 
-/** The journal of several centrals, which may go on meanwhile: nothing that it holds ever changes or goes. */
+/** The journal of several centrals, which may go on meanwhile. Throws `KONOR_JOURNAL_UNFINISHED_COPY`. */
 export async function openStreamToCopy(address: NatsAddress, ports: Ports): Promise<CopySource> {
-  const service = await awaitJetStream(address, 'konor journal copy', ports)
-  const isLed = hearLeader(service, ports.clock)
-  return {
-    journal: new StreamJournal({ service, ...ports }),
-    isLed: () => isLed,
-    async *blobDigests(): AsyncGenerator<Digest> {
-      for (const name of await service.keys('blob')) if (isDigest(name)) yield name
-    },
+  const { service, source, isUnfinished } = await openStream(address, ports)
+  if (isUnfinished) {
+    await source.journal.close()
+    throw unfinishedCopy('on NATS')
   }
+  const isLed = hearLeader(service, ports.clock)
+  return { ...source, isLed: () => isLed }
 }
 
 /** A journal for the copy of another one: `KONOR_JOURNAL_LOCKED` when a central leads on it. */
 export async function openStreamToFill(address: NatsAddress, ports: Ports): Promise<CopySource> {
-  const target = await openStreamToCopy(address, ports)
-  if ((await target.isLed?.()) !== true) return target
+  const { service, source: target, isUnfinished, isEmpty } = await openStream(address, ports)
+  // A leader has written its claim, and none leads on an unfinished copy.
+  if (isEmpty || isUnfinished || !(await hearLeader(service, ports.clock))) return target
   await target.journal.close()
   throw new KonorError('KONOR_JOURNAL_LOCKED', 'a central leads on the journal that is to be written', {
     help: 'Stop all centrals of that journal first, or name another one with `--journal-name`.',
   })
+}
+
+async function openStream(address: NatsAddress, ports: Ports) {
+  const service = await awaitJetStream(address, 'konor journal copy', ports)
+  const journal = new StreamJournal({ service, ...ports })
+  const source: CopySource = {
+    journal,
+    async *blobDigests(): AsyncGenerator<Digest> {
+      for (const name of await service.keys(BLOB_PREFIX)) if (isDigest(name)) yield name
+    },
+  }
+  try {
+    const isUnfinished = await journal.isUnfinishedCopy()
+    return { service, source, isUnfinished, isEmpty: (await journal.head()).seq === 0 }
+  } catch (thrown) {
+    await journal.close()
+    throw thrown
+  }
 }
 
 /** Whether a leader beats within the time in which it would. */

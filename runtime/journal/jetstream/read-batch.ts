@@ -7,15 +7,19 @@ const READ_TIMEOUT_MS = 5_000
 const READ_BYTES_MAX = 8 * 1024 * 1024
 const NOT_FOUND = 404
 
-/** Messages from `fromSeq` on, of whichever replica answers. */
+export interface StoredMessage extends LogMessage {
+  readonly subject: string
+}
+
+/** Messages from `fromSeq` on, of whichever replica answers. Those that were removed are passed over. */
 export async function readBatch(
   connection: NatsConnection,
   stream: string,
   fromSeq: number,
   most: number,
-): Promise<readonly LogMessage[]> {
-  const request = JSON.stringify({ seq: fromSeq, batch: most, max_bytes: READ_BYTES_MAX })
-  const messages: LogMessage[] = []
+): Promise<readonly StoredMessage[]> {
+  const request = JSON.stringify({ seq: fromSeq, next_by_subj: '>', batch: most, max_bytes: READ_BYTES_MAX })
+  const messages: StoredMessage[] = []
   try {
     const answers = await connection.requestMany(`$JS.API.DIRECT.GET.${stream}`, request, {
       strategy: 'sentinel',
@@ -30,6 +34,7 @@ export async function readBatch(
       messages.push({
         seq: Number(headers?.get('Nats-Sequence')),
         messageId: headers?.get('Nats-Msg-Id') ?? '',
+        subject: headers?.get('Nats-Subject') ?? '',
         bytes: data,
       })
     }

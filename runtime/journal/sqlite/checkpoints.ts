@@ -1,5 +1,6 @@
 import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { CHECKPOINT_BYTES_MAX, CHECKPOINTS_KEPT_MAX, type Checkpoint } from '../journal.ts'
+import { CHECKPOINT_BYTES_MAX, type Checkpoint } from '../journal.ts'
+import { outdated } from '../retention.ts'
 import type { Connection, SqlRow, SqlValue } from './connection.ts'
 import { pack, unpack } from './packed.ts'
 import { bytesIn, digestBytes, digestIn, numberIn } from './row.ts'
@@ -16,17 +17,22 @@ export async function storedCheckpoint(checkpoint: Checkpoint): Promise<StoredCh
   return { seq, values: [seq, hash, seal, await pack(state), 1] }
 }
 
+/** Stores a checkpoint within the caller's transaction. */
+export function writeCheckpoint(connection: Connection, { values }: StoredCheckpoint): Promise<void> {
+  return connection.run(
+    'INSERT OR REPLACE INTO checkpoint (seq, state_hash, seal, state, packed) VALUES (?, ?, ?, ?, ?)',
+    values,
+  )
+}
+
 /** Stores a checkpoint and lets go of old ones, but never of the anchor's. */
 export async function insertCheckpoint(
   connection: Connection,
-  { values }: StoredCheckpoint,
+  checkpoint: StoredCheckpoint,
   anchorSeq: number,
 ): Promise<void> {
   await connection.transaction(async () => {
-    await connection.run(
-      'INSERT OR REPLACE INTO checkpoint (seq, state_hash, seal, state, packed) VALUES (?, ?, ?, ?, ?)',
-      values,
-    )
+    await writeCheckpoint(connection, checkpoint)
     const rows = await connection.all('SELECT seq FROM checkpoint ORDER BY seq DESC')
     for (const seq of outdated(
       rows.map(row => numberIn(row, 'seq')),
@@ -34,23 +40,6 @@ export async function insertCheckpoint(
     ))
       await connection.run('DELETE FROM checkpoint WHERE seq = ?', [seq])
   })
-}
-
-/**
- * Which checkpoints are let go, of all there are, newest first. Beyond `CHECKPOINTS_KEPT_MAX` one is kept only
- * where the gap would be large without it, for its age in records. So there are some dozens at most, and
- * history can be read from near any record, and cut near any age.
- */
-export function outdated(seqs: readonly number[], anchorSeq: number): number[] {
-  const headSeq = seqs[0] ?? 0
-  const gone: number[] = []
-  let olderSeq = anchorSeq
-  for (let index = seqs.length - 1; index >= CHECKPOINTS_KEPT_MAX; index--) {
-    const [seq, newerSeq] = [seqs[index] ?? 0, seqs[index - 1] ?? 0]
-    if (seq > anchorSeq && newerSeq - olderSeq <= (headSeq - newerSeq) / 4) gone.push(seq)
-    else olderSeq = seq
-  }
-  return gone
 }
 
 /** The newest whole checkpoint at or below `atSeq`; `onDamaged` hears of each newer one that is passed over. */

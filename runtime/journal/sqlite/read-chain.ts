@@ -2,6 +2,7 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JournalRecord } from '../journal.ts'
 import { type ChainEnd, damagedLink, GENESIS, linkProblem } from '../record-hash.ts'
+import { compacted } from '../retention.ts'
 import { decodeSegment, type Segment } from '../segment-file.ts'
 import type { Connection, SqlRow } from './connection.ts'
 import { isInline, loadRecord, readHashAt, readPage, recordIn } from './record-reader.ts'
@@ -119,14 +120,7 @@ async function chainEndBefore(store: SqliteStore, fromSeq: number): Promise<Chai
 }
 
 function assertKept({ meta: { anchor } }: SqliteStore, seq: number): void {
-  if (seq > anchor.seq) return
-  throw new KonorError(
-    'KONOR_JOURNAL_COMPACTED',
-    `the journal begins after sequence ${anchor.seq}, its anchor`,
-    {
-      details: { anchorSeq: anchor.seq },
-    },
-  )
+  if (seq <= anchor.seq) throw compacted(anchor.seq)
 }
 
 function missing(seq: number): KonorError {

@@ -1,5 +1,6 @@
 import { isKonorError, type KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Logger } from '../../ports/logger.ts'
+import { compacted } from '../retention.ts'
 import type { JournalFollower } from '../shared-journal.ts'
 import { decodeBeat } from './beat.ts'
 import { findMessage } from './find-message.ts'
@@ -29,6 +30,7 @@ export interface FollowOptions {
  * Follows the log by a consumer that may stall, repeat itself and leave things out: what comes twice is
  * dropped, and after what is left out, or when the log goes on and nothing comes, a new consumer begins at
  * what is next. A hole that stays is damage, as is a message that does not follow from the one before.
+ * A follower that falls behind the anchor ends with `KONOR_JOURNAL_COMPACTED`.
  */
 export function followStream(options: FollowOptions): () => void {
   const following = new Following(options)
@@ -124,6 +126,9 @@ class Following {
   async #take(message: LogMessage): Promise<void> {
     const { values, fromSeq, follower } = this.#options
     const { end, records } = await takeMessage(this.#end, message, values)
+    const firstSeq = records[0]?.seq ?? 0
+    // A copy that began at an anchor has no messages before it that could be missed.
+    if ((this.#end?.chain.seq ?? 0) === 0 && firstSeq > fromSeq) throw compacted(firstSeq - 1)
     this.#end = end
     this.#nextSeq = end.messageSeq + 1
     for (const record of records) if (record.seq >= fromSeq && !this.#isStopped) follower.onRecord(record)

@@ -3,8 +3,8 @@
  * (shaped after NATS JetStream; `docs/adr/0011-shared-journal-on-a-log-service.md` maps each member). Three
  * things on one service:
  *
- * - **The log**: messages with gapless sequences from 1. What is stored stays and keeps its place. `publish`
- *   names the sequence that must be last, and the service refuses it otherwise: that refusal is the only
+ * - **The log**: messages with gapless sequences from 1. What is stored keeps its place until it is `cut`.
+ *   `publish` names the sequence that must be last, and the service refuses it otherwise: that refusal is the only
  *   decision that holds. Nothing is learnt for certain by reading: any replica may answer, also one that
  *   lags.
  * - **Values** by key, for what is too large for a message and for caches. They are read from any replica,
@@ -12,7 +12,7 @@
  * - **Words** to whoever listens now. They are kept nowhere and may be lost, doubled or late.
  *
  * An adapter makes one try: it repeats nothing by itself. What it cannot read it answers by throwing
- * `KONOR_JOURNAL_UNREACHABLE`; what became of something that it wrote is an outcome, never a throw.
+ * `KONOR_JOURNAL_UNREACHABLE`; what became of a `publish` or a `put` is an outcome, never a throw.
  */
 export interface LogService {
   /** The largest message or value in bytes. */
@@ -20,7 +20,8 @@ export interface LogService {
   publish(draft: LogDraft): Promise<PublishOutcome>
   /**
    * Messages from `fromSeq` on, in order, at most `most` of them. Fewer, or none, when the replica that
-   * answers has no more. The first one has a higher sequence only where the log has lost what was there.
+   * answers has no more. The first one has a higher sequence only where the log was cut, or has lost what
+   * was there.
    */
   read(fromSeq: number, most: number): Promise<readonly LogMessage[]>
   /** The last message that the replica which answers has; undefined when it has none. */
@@ -30,12 +31,19 @@ export interface LogService {
    * again after later ones; some may be left out; and it may fall silent without a word.
    */
   consume(fromSeq: number, onMessage: (message: LogMessage) => void): () => void
-  /** Stores a value. With `expectedRevision` only when that is its newest; 0: when there is none. */
+  /** Drops the messages before `firstSeq`; the others keep their sequences. Throws unless it is known to be done. */
+  cut(firstSeq: number): Promise<void>
+  /**
+   * Stores a value under a revision above all before it, of any key. With `expectedRevision` only when that is its
+   * newest; 0: when there is none.
+   */
   put(key: string, bytes: Uint8Array, expectedRevision?: number): Promise<PutOutcome>
   /** `any` replica, or the one that leads now or did until lately. */
   get(key: string, from: 'any' | 'leader'): Promise<LogValue | undefined>
-  /** Removes a value; fine when there is none. It may come to nothing. */
-  remove(key: string): Promise<void>
+  /** The values from `fromRevision` on, in the order of their revisions, at most `most`, from any replica. */
+  readValues(fromRevision: number, most: number): Promise<readonly KeyedValue[]>
+  /** Removes a value unless its revision is above `upToRevision`. Throws unless it is known to be done. */
+  remove(key: string, upToRevision: number): Promise<void>
   tell(word: Uint8Array): Promise<void>
   listen(onWord: (word: Uint8Array) => void): () => void
   close(): Promise<void>
@@ -61,6 +69,10 @@ export interface LogMessage {
 export interface LogValue {
   readonly revision: number
   readonly bytes: Uint8Array
+}
+
+export interface KeyedValue extends LogValue {
+  readonly key: string
 }
 
 /** What one try to publish came to. */

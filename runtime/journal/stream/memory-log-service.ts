@@ -1,4 +1,12 @@
-import type { LogDraft, LogMessage, LogService, LogValue, PublishOutcome, PutOutcome } from './log-service.ts'
+import type {
+  KeyedValue,
+  LogDraft,
+  LogMessage,
+  LogService,
+  LogValue,
+  PublishOutcome,
+  PutOutcome,
+} from './log-service.ts'
 
 /** What outlives a `MemoryLogService`. Several services on one log are several connections to one server. */
 export class MemoryLog {
@@ -8,6 +16,8 @@ export class MemoryLog {
   readonly listeners = new Set<(word: Uint8Array) => void>()
   readonly consumers = new Set<(message: LogMessage) => void>()
   revisions = 0
+  /** Messages before it were cut. They stay in `messages`, where no reader gets them. */
+  firstSeq = 1
 }
 
 export interface MemoryLogServiceOptions {
@@ -47,7 +57,12 @@ export class MemoryLogService implements LogService {
   }
 
   async read(fromSeq: number, most: number): Promise<readonly LogMessage[]> {
-    return this.log.messages.slice(fromSeq - 1, fromSeq - 1 + most)
+    const at = Math.max(fromSeq, this.log.firstSeq) - 1
+    return this.log.messages.slice(at, at + most)
+  }
+
+  async cut(firstSeq: number): Promise<void> {
+    this.log.firstSeq = Math.max(this.log.firstSeq, firstSeq)
   }
 
   async last(): Promise<LogMessage | undefined> {
@@ -59,7 +74,8 @@ export class MemoryLogService implements LogService {
     let isStopped = false
     // Not within the call: no consumer of a real service is that fast.
     queueMicrotask(() => {
-      for (const message of messages.slice(fromSeq - 1)) if (!isStopped) onMessage(message)
+      for (const message of messages.slice(Math.max(fromSeq, this.log.firstSeq) - 1))
+        if (!isStopped) onMessage(message)
       if (!isStopped) consumers.add(onMessage)
     })
     return () => {
@@ -82,8 +98,16 @@ export class MemoryLogService implements LogService {
     return this.log.values.get(key)
   }
 
-  async remove(key: string): Promise<void> {
-    this.log.values.delete(key)
+  async readValues(fromRevision: number, most: number): Promise<readonly KeyedValue[]> {
+    return [...this.log.values]
+      .map(([key, value]) => ({ key, ...value }))
+      .filter(({ revision }) => revision >= fromRevision)
+      .toSorted((a, b) => a.revision - b.revision)
+      .slice(0, most)
+  }
+
+  async remove(key: string, upToRevision: number): Promise<void> {
+    if ((this.log.values.get(key)?.revision ?? 0) <= upToRevision) this.log.values.delete(key)
   }
 
   async tell(word: Uint8Array): Promise<void> {

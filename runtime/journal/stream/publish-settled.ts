@@ -5,8 +5,12 @@ import type { Waits } from './patience.ts'
 import { readAt } from './read-messages.ts'
 import { full, unreachable } from './service-error.ts'
 
-/** Where a message came to stand, or what took its place: then it is nowhere, and will be nowhere. */
-export type Settled = { readonly kind: 'stored'; readonly seq: number } | { readonly kind: 'moved' }
+export type Settled =
+  | { readonly kind: 'stored'; readonly seq: number }
+  /** Another message took its place: it is nowhere, and will be nowhere. */
+  | { readonly kind: 'moved' }
+  /** Its place went with old history: it will not be stored any more, and nobody can tell whether it was. */
+  | { readonly kind: 'dropped' }
 
 /**
  * Publishes until it is known what became of it: always the same bytes under the same message id and the same
@@ -61,6 +65,7 @@ async function settleRefused(service: LogService, draft: LogDraft): Promise<Sett
   const seq = draft.expectedSeq + 1
   const there = await readAt(service, seq)
   if (there === undefined) return undefined
+  if (there === 'dropped') return { kind: 'dropped' }
   return there.messageId === draft.messageId ? { kind: 'stored', seq } : { kind: 'moved' }
 }
 

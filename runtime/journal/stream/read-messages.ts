@@ -1,7 +1,11 @@
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { compacted } from '../retention.ts'
+import { readList, type StreamAnchor } from './checkpoint-list.ts'
 import type { LogMessage, LogService } from './log-service.ts'
 import type { Waits } from './patience.ts'
 import { unlessUnreachable, unreachable } from './service-error.ts'
 import { damagedMessage } from './stream-message.ts'
+import { MISSING_AFTER_MS } from './stream-values.ts'
 
 /** Messages asked for at one time. */
 export const READ_MESSAGES_MAX = 64
@@ -9,17 +13,19 @@ export const READ_MESSAGES_MAX = 64
 const HOLE_SIGHTINGS = 5
 
 /**
- * The message of that sequence; undefined when the replica that answers does not show it, or none answers.
+ * The message of that sequence, or `dropped` when it went with old history. Undefined when the replica that answers
+ * does not show it, or none answers.
  */
-export async function readAt(service: LogService, seq: number): Promise<LogMessage | undefined> {
+export async function readAt(service: LogService, seq: number): Promise<LogMessage | 'dropped' | undefined> {
   const [message] = (await unlessUnreachable(service.read(seq, 1))) ?? []
-  return message?.seq === seq ? message : undefined
+  if (message === undefined || message.seq === seq) return message
+  return ((await anchorOf(service))?.messageSeq ?? 0) > seq ? 'dropped' : undefined
 }
 
 /**
- * Messages from `fromSeq` on, of which the first is known to exist: asked for until a replica has it.
- * `KONOR_JOURNAL_CORRUPT` when replicas show later ones and not this one; `…_UNREACHABLE` when none shows
- * anything.
+ * Messages from `fromSeq` on, of which the first is known to have existed: asked for until a replica has it.
+ * `KONOR_JOURNAL_COMPACTED` when it went with old history; `…_CORRUPT` when replicas show later ones and no anchor
+ * explains the hole; `…_UNREACHABLE` when none shows anything.
  */
 export async function readKnownFrom(
   service: LogService,
@@ -28,15 +34,31 @@ export async function readKnownFrom(
   waits: Waits,
 ): Promise<readonly LogMessage[]> {
   const patience = waits.begin()
+  // A server that was cut off may not show the anchor for so long.
+  const sureAtMs = waits.nowMs() + MISSING_AFTER_MS
   let holes = 0
   do {
     const messages = (await unlessUnreachable(service.read(fromSeq, most))) ?? []
     const first = messages[0]?.seq
     if (first === fromSeq) return messages.slice(0, gaplessLength(messages))
-    if (first !== undefined && ++holes >= HOLE_SIGHTINGS)
+    const anchor = first === undefined ? undefined : await anchorOf(service)
+    if (anchor === undefined) continue
+    if (anchor.messageSeq > fromSeq) throw compacted(anchor.seq, { message: anchor.messageSeq })
+    if (++holes >= HOLE_SIGHTINGS && waits.nowMs() >= sureAtMs)
       throw damagedMessage(fromSeq, `it is gone, and message ${first} is there`)
   } while (await patience.pause())
   throw unreachable(`no replica of the log service shows message ${fromSeq}`)
+}
+
+/** The anchor that `readKnownFrom` ran into. Every other failure is thrown on. */
+export function anchorIn(thrown: unknown): StreamAnchor {
+  if (!isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED')) throw thrown
+  return { seq: Number(thrown.details['anchorSeq']), messageSeq: Number(thrown.details['message']) }
+}
+
+/** Undefined when the service cannot be asked now. */
+async function anchorOf(service: LogService): Promise<StreamAnchor | undefined> {
+  return (await unlessUnreachable(readList(service, 'leader')))?.anchor
 }
 
 /** How many of them follow one another without a hole. */

@@ -4,12 +4,14 @@ import { type Digest, digestOfBytes, isDigest } from '../../../actors/vocabulary
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Blob } from '../journal.ts'
-import type { StreamValues } from './stream-values.ts'
+import type { LogService } from './log-service.ts'
+import type { StreamValues, TreeRef } from './stream-values.ts'
 
 /**
  * Where parts of blobs, and records too large for a message, are. Named by their digests, they may be shared.
  */
 export const PART_PREFIX = 'part'
+export const BLOB_PREFIX = 'blob'
 /** Blobs on their way at one time. Servers sync together what comes together. */
 const BLOBS_AT_ONCE = 32
 
@@ -38,21 +40,30 @@ async function storeBlob(values: StreamValues, { digest, bytes }: Blob): Promise
 export async function loadBlob(values: StreamValues, digest: Digest): Promise<Uint8Array | undefined> {
   const named = await values.load(keyOf(digest))
   if (named === undefined) return undefined
-  const bytes = await bytesOf(values, named)
-  if (bytes === undefined || digestOfBytes(bytes) !== digest) throw damaged(digest)
+  const content = contentOf(named)
+  if (content === undefined) throw damaged(digest)
+  const bytes = content instanceof Uint8Array ? content : await values.loadTree(PART_PREFIX, content)
+  if (digestOfBytes(bytes) !== digest) throw damaged(digest)
   return bytes
 }
 
+/** Where the parts of a large blob are, by one look at the leader. Undefined for a small one, and when there is none. */
+export async function treeOfBlob(service: LogService, digest: Digest): Promise<TreeRef | undefined> {
+  const named = await service.get(keyOf(digest), 'leader')
+  const content = named === undefined ? undefined : contentOf(named.bytes)
+  return content instanceof Uint8Array ? undefined : content
+}
+
 /** Undefined for a value that no blob has. */
-async function bytesOf(values: StreamValues, named: Uint8Array): Promise<Uint8Array | undefined> {
+function contentOf(named: Uint8Array): Uint8Array | TreeRef | undefined {
   const [top, depth] = decodeCanonical(named) as readonly CborValue[]
   if (top instanceof Uint8Array) return top
   if (typeof top !== 'string' || !isDigest(top) || typeof depth !== 'number') return undefined
-  return await values.loadTree(PART_PREFIX, { digest: top, depth })
+  return { digest: top, depth }
 }
 
 function keyOf(digest: Digest): string {
-  return `blob.${digest}`
+  return `${BLOB_PREFIX}.${digest}`
 }
 
 function damaged(digest: Digest): KonorError {

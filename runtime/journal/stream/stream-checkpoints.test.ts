@@ -14,20 +14,23 @@ const PART_BYTES = 320
 
 test('what an old checkpoint shares with those that are kept stays when it goes, and nothing else of it', async t => {
   const service = new MemoryLogService({ payloadBytesMax: ENVELOPE_BYTES_MAX + PART_BYTES })
+  // The list of checkpoints is not stored in parts.
+  const roomy = new MemoryLogService({ log: service.log })
   const waits = new Waits(createImpatientClock(), new SeededRandom('checkpoints'))
-  const checkpoints = new StreamCheckpoints(service, new StreamValues(service, waits), waits)
+  const checkpoints = new StreamCheckpoints(roomy, new StreamValues(service, waits), waits)
   /** Its parts are the same each time but for the third. */
   const stateOf = (seq: number): Uint8Array => {
     const state = new Uint8Array(12 * PART_BYTES)
     for (let part = 0; part < 12; part++) state.fill(part === 2 ? 100 + seq : part, part * PART_BYTES)
     return state
   }
-  const sizes: number[] = []
   for (let seq = 1; seq <= 2 * CHECKPOINTS_KEPT_MAX; seq++) {
     const state = stateOf(seq)
     await checkpoints.put({ seq, stateHash: digestOfBytes(state), state })
     t.deepEqual((await checkpoints.get(seq))?.state, state)
-    sizes.push(service.log.values.size)
   }
-  t.is(sizes.at(-1), sizes.at(CHECKPOINTS_KEPT_MAX - 1), 'nothing is left of those that went')
+  const { entries } = await checkpoints.list()
+  t.true(entries.length < 2 * CHECKPOINTS_KEPT_MAX)
+  // Eleven parts and one list of parts are shared; a part and two lists are each one's own.
+  t.is(service.log.values.size, 1 + 12 + 3 * entries.length, 'nothing is left of those that went')
 })

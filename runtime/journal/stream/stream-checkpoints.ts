@@ -1,40 +1,34 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { type Checkpoint, CHECKPOINTS_KEPT_MAX } from '../journal.ts'
+import type { Checkpoint } from '../journal.ts'
+import { compacted, outdated } from '../retention.ts'
+import {
+  type CheckpointList,
+  EMPTY_LIST,
+  encodeList,
+  LIST_KEY,
+  readList,
+  type StoredList,
+  type StreamAnchor,
+} from './checkpoint-list.ts'
 import type { LogService } from './log-service.ts'
 import type { Waits } from './patience.ts'
-import { unreachable } from './service-error.ts'
+import { insist, unreachable } from './service-error.ts'
 import type { StreamValues, TreeRef } from './stream-values.ts'
 
-const LIST_KEY = 'checkpoints'
-const STATE_PREFIX = 'state'
+export const STATE_PREFIX = 'state'
 /** How long the state of a checkpoint is looked for that may have been let go: an older one serves as well. */
 const STATE_MISSING_AFTER_MS = 3_000
 
-interface Entry {
-  readonly seq: number
-  readonly stateHash: Digest
-  readonly ref: TreeRef
-}
-
-interface List {
-  readonly revision: number
-  /** In rising order of `seq`. */
-  readonly entries: readonly Entry[]
-}
-
 /**
- * Checkpoints beside the log: one list of the newest, swapped by its revision, since every central may take
- * one. They are a cache that the chain must vouch for: a stale list gives an older checkpoint, which costs a
- * longer restart.
+ * Checkpoints beside the log: one list, swapped by its revision, since every central may take one. They are a cache
+ * that the chain must vouch for: a stale list gives an older checkpoint, which costs a longer restart. The one at the
+ * anchor is no cache: it stands for all that was dropped.
  */
 export class StreamCheckpoints {
   readonly #service: LogService
   readonly #values: StreamValues
   readonly #waits: Waits
+  #known = EMPTY_LIST
 
   constructor(service: LogService, values: StreamValues, waits: Waits) {
     this.#service = service
@@ -42,50 +36,86 @@ export class StreamCheckpoints {
     this.#waits = waits
   }
 
+  /** The anchor as it was last seen; it may have moved on. */
+  get knownAnchor(): StreamAnchor {
+    return this.#known.anchor
+  }
+
+  /** The list as the leader of the log service has it. */
+  list(): Promise<CheckpointList> {
+    return insist(this.#waits.begin(), () => this.#read('leader'))
+  }
+
   /** The newest at or below `atSeq` whose state is there, undamaged. */
   async get(atSeq: number): Promise<Checkpoint | undefined> {
-    const { entries } = await this.#list('any')
+    const { entries, anchor } = await this.#read('any')
+    if (anchor.seq > 0 && atSeq < anchor.seq) throw compacted(anchor.seq)
     for (const { seq, stateHash, ref } of entries.toReversed()) {
       if (seq > atSeq) continue
-      const state = await this.#stateOf(ref)
+      const state = await (seq === anchor.seq ? this.#values.loadTree(STATE_PREFIX, ref) : this.#stateOf(ref))
       if (state !== undefined) return { seq, stateHash, state }
     }
     return undefined
   }
 
-  /** The state is durable before the list names it; what the list lets go is removed afterwards. */
+  /** The state is durable before the list names it. */
   async put({ seq, stateHash, state }: Checkpoint): Promise<void> {
     const ref = await this.#values.storeTree(STATE_PREFIX, state)
-    const patience = this.#waits.begin()
-    do {
-      const { revision, entries } = await this.#list('leader')
+    await this.#swap(({ entries, anchor }) => {
+      if (seq <= anchor.seq) return undefined
       const others = entries.filter(entry => entry.seq !== seq)
       const all = [...others, { seq, stateHash, ref }].toSorted((a, b) => a.seq - b.seq)
-      const kept = all.slice(-CHECKPOINTS_KEPT_MAX)
-      const outcome = await this.#service.put(LIST_KEY, encodeList(kept), revision)
+      const gone = outdated(all.map(entry => entry.seq).toReversed(), anchor.seq)
+      return { anchor, entries: all.filter(entry => !gone.includes(entry.seq)) }
+    })
+  }
+
+  /** Moves the anchor up to a checkpoint, and lets the older ones go. Nothing happens unless its state is whole. */
+  async anchorAt(anchor: StreamAnchor): Promise<void> {
+    if ((await this.get(anchor.seq))?.seq !== anchor.seq) return
+    await this.#swap(list => {
+      const entries = list.entries.filter(({ seq }) => seq >= anchor.seq)
+      return list.anchor.seq < anchor.seq && entries[0]?.seq === anchor.seq ? { anchor, entries } : undefined
+    })
+  }
+
+  /** For a log without records: makes this checkpoint its anchor, or leaves it without any. */
+  async beginWith(checkpoint: Checkpoint | undefined): Promise<void> {
+    if (checkpoint === undefined)
+      return await this.#swap(({ entries }) => (entries.length === 0 ? undefined : EMPTY_LIST))
+    const { seq, stateHash, state } = checkpoint
+    const ref = await this.#values.storeTree(STATE_PREFIX, state)
+    await this.#swap(() => ({ anchor: { seq, messageSeq: 1 }, entries: [{ seq, stateHash, ref }] }))
+  }
+
+  /** Stores what `change` makes of the list, unless that is undefined. What the list lets go is removed afterwards. */
+  async #swap(change: (list: CheckpointList) => CheckpointList | undefined): Promise<void> {
+    const patience = this.#waits.begin()
+    do {
+      const before = await this.#read('leader')
+      const after = change(before)
+      if (after === undefined) return
+      const outcome = await this.#service.put(LIST_KEY, encodeList(after), before.revision)
       // An outcome that is not known is settled by the next look at the list.
-      if (outcome.kind === 'stored') return await this.#removeDropped(entries, kept)
+      if (outcome.kind !== 'stored') continue
+      this.#known = { ...after, revision: outcome.revision }
+      return await this.#removeDropped(before, after)
     } while (await patience.pause())
     throw unreachable('the log service does not take a checkpoint')
   }
 
-  async #removeDropped(before: readonly Entry[], kept: readonly Entry[]): Promise<void> {
-    const refs = kept.map(({ ref }) => ref)
+  async #removeDropped(before: StoredList, after: CheckpointList): Promise<void> {
+    const refs = after.entries.map(({ ref }) => ref)
     const named = new Set(refs.map(({ digest }) => digest))
-    const dropped = before.map(({ ref }) => ref).filter(({ digest }) => !named.has(digest))
-    if (dropped.length > 0) await this.#values.removeTrees(STATE_PREFIX, dropped, refs)
+    const dropped = before.entries.map(({ ref }) => ref).filter(({ digest }) => !named.has(digest))
+    if (dropped.length > 0) await this.#values.removeTrees(STATE_PREFIX, dropped, refs, before.revision)
   }
 
-  async #list(from: 'any' | 'leader'): Promise<List> {
-    const value = await this.#service.get(LIST_KEY, from)
-    if (value === undefined) return { revision: 0, entries: [] }
-    const rows = decodeCanonical(value.bytes) as readonly (readonly CborValue[])[]
-    const entries = rows.map(([seq, stateHash, digest, depth]) => ({
-      seq: seq as number,
-      stateHash: stateHash as Digest,
-      ref: { digest: digest as Digest, depth: depth as number },
-    }))
-    return { revision: value.revision, entries }
+  /** A replica that lags may show the list from before a cut that was seen here: then the one seen is answered. */
+  async #read(from: 'any' | 'leader'): Promise<StoredList> {
+    const list = await readList(this.#service, from)
+    if (list.anchor.seq >= this.#known.anchor.seq || list.revision > this.#known.revision) this.#known = list
+    return this.#known
   }
 
   /** Undefined when it is damaged, or was let go meanwhile. */
@@ -98,8 +128,4 @@ export class StreamCheckpoints {
       throw thrown
     }
   }
-}
-
-function encodeList(entries: readonly Entry[]): Uint8Array {
-  return encodeCanonical(entries.map(({ seq, stateHash, ref }) => [seq, stateHash, ref.digest, ref.depth]))
 }

@@ -12,9 +12,10 @@ export interface StreamEnd {
   /** 0 before the first message. */
   readonly messageSeq: number
   readonly chain: ChainEnd
+  readonly isCopying: boolean
 }
 
-export const STREAM_BEGIN: StreamEnd = { messageSeq: 0, chain: GENESIS }
+export const STREAM_BEGIN: StreamEnd = { messageSeq: 0, chain: GENESIS, isCopying: false }
 
 export interface Taken {
   readonly end: StreamEnd
@@ -32,10 +33,12 @@ export async function takeMessage(
   values: StreamValues,
 ): Promise<Taken> {
   const message = decodeMessage(raw)
-  const { seq, messageId, base } = message
+  const { seq, messageId, base, isCopying } = message
   if (end !== undefined && seq !== end.messageSeq + 1)
     throw damagedMessage(end.messageSeq + 1, `message ${seq} stands in its place`)
-  if (end !== undefined && (base.hash !== end.chain.hash || base.seq !== end.chain.seq))
+  // The copy of a journal whose old history was dropped begins at its anchor.
+  const beginsCopy = isCopying && end?.chain.seq === 0
+  if (end !== undefined && !beginsCopy && (base.hash !== end.chain.hash || base.seq !== end.chain.seq))
     throw damagedMessage(
       seq,
       `it follows another record than ${end.chain.seq} as it was read before: the log was cut, or has split`,
@@ -47,7 +50,7 @@ export async function takeMessage(
     throw damagedMessage(seq, 'its id is not that of its records')
   // A restored history goes on in a timeline that no record is of yet.
   const before = end === undefined || base.timeline > end.chain.timeline ? base : end.chain
-  return { end: { messageSeq: seq, chain: last ?? before }, records }
+  return { end: { messageSeq: seq, chain: last ?? before, isCopying }, records }
 }
 
 async function rowsIn({ body }: StreamMessage, values: StreamValues): Promise<CborValue> {

@@ -7,9 +7,10 @@ import { type Logger, silentLogger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import { checkAppend, conflict } from '../check-append.ts'
 import { checkCheckpoint } from '../check-checkpoint.ts'
-import type { CopiedJournal } from '../copy-journal.ts'
+import { type CopiedJournal, unfinishedCopy } from '../copy-journal.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from '../journal.ts'
-import { type ChainEnd, chainRecords } from '../record-hash.ts'
+import { type ChainEnd, chainRecords, GENESIS } from '../record-hash.ts'
+import { compacted, type History } from '../retention.ts'
 import type { JournalFollower, SharedJournal } from '../shared-journal.ts'
 import { Turns } from '../turns.ts'
 import { encodeBeat } from './beat.ts'
@@ -22,7 +23,8 @@ import { unlessUnreachable } from './service-error.ts'
 import { loadBlob, PART_PREFIX, storeBlobs } from './stream-blobs.ts'
 import { StreamCheckpoints } from './stream-checkpoints.ts'
 import { takeMessage } from './stream-end.ts'
-import { encodeMessage, rowsOf } from './stream-message.ts'
+import { StreamHistory } from './stream-history.ts'
+import { encodeMessage, type MessageMarks, rowsOf } from './stream-message.ts'
 import { StreamValues } from './stream-values.ts'
 import { StreamWriter } from './stream-writer.ts'
 
@@ -48,6 +50,7 @@ const BARRIERS_IN_A_ROW_MAX = 16
  * it was opened.
  */
 export class StreamJournal implements SharedJournal, CopiedJournal {
+  readonly history: History
   readonly #service: LogService
   readonly #waits: Waits
   readonly #values: StreamValues
@@ -58,6 +61,10 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   readonly #logger: Logger
   readonly #followers = new Set<() => void>()
   #isClosed = false
+  /** This journal is the one that writes a copy into the log. */
+  #isCopier = false
+  /** As `MessageMarks.valuesAfter`, for the next records; set before the first of their blobs is stored. */
+  #valuesAfter: number | undefined
 
   constructor({ service, clock, random, logger, faults }: StreamJournalOptions) {
     this.#service = service
@@ -67,6 +74,14 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     this.#values = new StreamValues(service, this.#waits)
     this.#checkpoints = new StreamCheckpoints(service, this.#values, this.#waits)
     this.#writer = new StreamWriter(service, this.#values, this.#waits, random)
+    this.history = new StreamHistory({
+      journal: this,
+      service,
+      values: this.#values,
+      checkpoints: this.#checkpoints,
+      waits: this.#waits,
+      lastMessageSeq: () => this.#writer.tail.end.messageSeq,
+    })
   }
 
   head(): Promise<JournalHead> {
@@ -84,10 +99,14 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     const firstSeq = Math.max(1, fromSeq)
     const { seq } = await this.head()
     const lastSeq = Math.min(toSeq ?? seq, seq)
+    if (firstSeq <= this.#checkpoints.knownAnchor.seq) throw compacted(await this.anchorSeq())
     if (firstSeq > lastSeq) return
+    let nextSeq = firstSeq
     for await (const record of this.#records(firstSeq)) {
       this.#assertOpen()
       if (record.seq < firstSeq) continue
+      // A copy that began at an anchor has no messages before it that could be missed.
+      if (record.seq > nextSeq++) throw compacted(record.seq - 1)
       yield record
       if (record.seq === lastSeq) return
     }
@@ -96,6 +115,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   find(recordId: string): Promise<number | undefined> {
     return this.#turns.take(async () => {
       const settled = await this.#writer.settle()
+      this.#writer.assertTraceable(recordId)
       const { tail } = this.#writer
       if (tail.seqOf(recordId) === undefined && settled?.includes(recordId) !== true)
         await this.#writer.raiseBarrier()
@@ -106,7 +126,44 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   beginTimeline(timeline: number): Promise<void> {
     return this.#turns.take(async () => {
       await this.#writer.settle()
-      await this.#writer.raiseBarrier(timeline)
+      await this.#writer.raiseBarrier({ timeline })
+    })
+  }
+
+  /** Whether a copy into this log has begun and not ended, as far as the replica that answers knows. */
+  async isUnfinishedCopy(): Promise<boolean> {
+    await this.head()
+    return this.#writer.tail.end.isCopying
+  }
+
+  /** The mark is in every message from here on, so the log itself refuses a central that has not seen it. */
+  beginCopy(expectedSeq: number): Promise<void> {
+    return this.#turns.take(async () => {
+      await this.#writer.settle()
+      await this.#writer.raiseBarrier({ isCopying: true, expectedSeq })
+      this.#isCopier = true
+      // An earlier copy may have ended between its anchor and its first record.
+      if (expectedSeq === 0) await this.#checkpoints.beginWith(undefined)
+    })
+  }
+
+  endCopy(): Promise<void> {
+    return this.#turns.take(async () => {
+      await this.#writer.settle()
+      await this.#writer.raiseBarrier({ isCopying: false })
+      this.#isCopier = false
+    })
+  }
+
+  async anchorSeq(): Promise<number> {
+    return (await this.#checkpoints.list()).anchor.seq
+  }
+
+  beginAtAnchor(checkpoint: Checkpoint, first: JournalRecord): Promise<void> {
+    return this.#turns.take(async () => {
+      await this.#checkpoints.beginWith(checkpoint)
+      const base = { ...GENESIS, seq: checkpoint.seq, hash: first.prevHash }
+      await this.#publish(base, [first], () => this.#check({ expectedSeq: 0, records: [], blobs: [] }))
     })
   }
 
@@ -163,21 +220,32 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   async #append(request: AppendRequest): Promise<JournalHead> {
     const { tail } = this.#writer
     await this.#writer.settle()
-    if (request.expectedSeq > tail.head.seq) await this.#writer.catchUp()
+    const seemsCopied = tail.end.isCopying && !this.#isCopier
+    if (request.expectedSeq > tail.head.seq || seemsCopied) await this.#writer.catchUp()
     this.#check(request)
     const { chain } = tail.end
     const records = chainRecords(chain, request.records)
+    this.#valuesAfter ??= this.#values.newestRevision
     await storeBlobs(this.#values, request.blobs)
+    await this.#publish(chain, records, () => this.#check(request))
+    return tail.head
+  }
+
+  /** Publishes the records that follow `chain`; `check` throws when what took their place forbids another try. */
+  async #publish(chain: ChainEnd, records: readonly JournalRecord[], check: () => void): Promise<void> {
     const last = records.at(-1)
-    if (last === undefined) return tail.head
-    const message = { messageId: last.hash, bytes: await this.#encode(chain, records), records }
+    if (last === undefined) return
+    const isCopying = this.#isCopier
+    // A copy stores all blobs before its first record.
+    const valuesAfter = isCopying ? 0 : (this.#valuesAfter ?? 0)
+    const bytes = await this.#encode(chain, records, { valuesAfter, isCopying })
     this.#faults.hit('journal.before-commit')
     for (let barriers = 0; barriers < BARRIERS_IN_A_ROW_MAX; barriers++) {
-      if (await this.#writer.publish(message)) {
-        this.#faults.hit('journal.after-commit')
-        return tail.head
+      if (await this.#writer.publish({ messageId: last.hash, bytes, records, isCopying })) {
+        this.#valuesAfter = undefined
+        return this.#faults.hit('journal.after-commit')
       }
-      this.#check(request)
+      check()
     }
     throw new KonorError(
       'KONOR_JOURNAL_BUSY',
@@ -187,6 +255,8 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
 
   #check(request: AppendRequest): void {
     const { tail } = this.#writer
+    if (tail.end.isCopying && !this.#isCopier) throw unfinishedCopy('on the log service')
+    if (this.#isCopier && !tail.end.isCopying) throw conflict('another copy has ended meanwhile', tail.head)
     checkAppend(tail.head, request)
     for (const { id } of request.records)
       if (tail.seqOf(id) !== undefined) throw conflict(`record id ${id} is in the journal already`, tail.head)
@@ -196,12 +266,16 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
    * The message of an append: with its records when they fit, else with the name of a value that holds them and is
    * already durable.
    */
-  async #encode(chain: ChainEnd, records: readonly JournalRecord[]): Promise<Uint8Array> {
+  async #encode(
+    chain: ChainEnd,
+    records: readonly JournalRecord[],
+    marks: MessageMarks,
+  ): Promise<Uint8Array> {
     const rows = rowsOf(records)
-    const whole = encodeMessage(chain, records.length, { kind: 'rows', rows })
+    const whole = encodeMessage(chain, records.length, { kind: 'rows', rows }, marks)
     if (whole.length <= this.#service.payloadBytesMax - ENVELOPE_BYTES_MAX) return whole
     const ref = await this.#values.storeTree(PART_PREFIX, encodeCanonical(rows))
-    return encodeMessage(chain, records.length, { kind: 'value', ref })
+    return encodeMessage(chain, records.length, { kind: 'value', ref }, marks)
   }
 
   /** Verified records, from the one before `fromSeq` on, so that the first that counts is held against it. */

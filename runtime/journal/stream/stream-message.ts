@@ -17,7 +17,7 @@ const TREE_DEPTH_MAX = 4
  * takes a place in the log). `base` is the end of the chain that its writer built on, so that a reader who
  * begins here knows where it is, and one who comes from before it sees at once when the two do not meet.
  */
-export interface StreamMessage {
+export interface StreamMessage extends MessageMarks {
   /** Of the service; not the sequence of a record. */
   readonly seq: number
   readonly messageId: string
@@ -26,6 +26,14 @@ export interface StreamMessage {
   readonly count: number
   /** The rows of its records, or the value that holds them when they are too large for a message. */
   readonly body: MessageBody
+}
+
+/** What a message says beside its records. Messages of earlier versions have neither, and their readers ignore both. */
+export interface MessageMarks {
+  /** The values that this append and all later ones stored have higher revisions; 0 promises nothing. */
+  readonly valuesAfter: number
+  /** A copy into this log has begun and not ended. */
+  readonly isCopying: boolean
 }
 
 export type MessageBody =
@@ -44,10 +52,23 @@ export function rowsOf(records: readonly JournalRecord[]): CborValue {
   })
 }
 
-export function encodeMessage(base: ChainEnd, count: number, body: MessageBody): Uint8Array {
+export function encodeMessage(
+  base: ChainEnd,
+  count: number,
+  body: MessageBody,
+  { valuesAfter, isCopying }: MessageMarks,
+): Uint8Array {
   const { seq, hash, timeline, epoch, timeMs } = base
   const content: CborValue = body.kind === 'rows' ? body.rows : [body.ref.digest, body.ref.depth]
-  return encodeCanonical([FORMAT, [seq, hash, timeline, epoch, timeMs], count, body.kind, content])
+  return encodeCanonical([
+    FORMAT,
+    [seq, hash, timeline, epoch, timeMs],
+    count,
+    body.kind,
+    content,
+    valuesAfter,
+    isCopying,
+  ])
 }
 
 /**
@@ -61,7 +82,7 @@ export function decodeMessage({ seq, messageId, bytes }: LogMessage): StreamMess
   } catch (cause) {
     throw damagedMessage(seq, 'its bytes cannot be read', cause)
   }
-  const [format, end, count, kind, content] = arrayOf(value)
+  const [format, end, count, kind, content, valuesAfter, isCopying] = arrayOf(value)
   if (typeof format === 'number' && format > FORMAT)
     throw new KonorError('KONOR_JOURNAL_NEWER_FORMAT', `message ${seq} of the log has format ${format}`)
   const base = baseOf(arrayOf(end))
@@ -70,7 +91,8 @@ export function decodeMessage({ seq, messageId, bytes }: LogMessage): StreamMess
     throw damagedMessage(seq, 'it is not a message of this journal')
   if (body.kind === 'rows' && arrayOf(body.rows).length !== count)
     throw damagedMessage(seq, `it does not hold the ${count} records that it says`)
-  return { seq, messageId, base, count, body }
+  const marks = { valuesAfter: isCount(valuesAfter) ? valuesAfter : 0, isCopying: isCopying === true }
+  return { seq, messageId, base, count, body, ...marks }
 }
 
 /**

@@ -9,7 +9,7 @@ import { full, unlessUnreachable, unreachable } from './service-error.ts'
  * server that was cut off goes on believing that it leads, and knows nothing new: for up to 20 s with NATS, which
  * looks every 10 s whether it has heard of a quorum in the last 10 s (`lostQuorumCheckIntervalDefault`).
  */
-const MISSING_AFTER_MS = 22_000
+export const MISSING_AFTER_MS = 22_000
 
 /** How long storing is tried: the client that sent a write should hear of the failure before it gives up itself. */
 const STORE_PATIENCE_MS = 20_000
@@ -35,11 +35,17 @@ export class StreamValues {
   readonly partBytesMax: number
   readonly #service: LogService
   readonly #waits: Waits
+  #newestRevision = 0
 
   constructor(service: LogService, waits: Waits) {
     this.#service = service
     this.#waits = waits
     this.partBytesMax = service.payloadBytesMax - ENVELOPE_BYTES_MAX
+  }
+
+  /** The highest revision that was seen here: whatever anybody stores from now on gets a higher one. */
+  get newestRevision(): number {
+    return this.#newestRevision
   }
 
   /**
@@ -76,24 +82,32 @@ export class StreamValues {
 
   /**
    * Removes all that `storeTree` stored of `dropped` and that none of `kept` has as well: equal parts are stored once.
-   * Where a list of `kept` does not show, it is not known what they need, and nothing is removed.
+   * Where a list of `kept` does not show, it is not known what they need, and nothing is removed. What was stored
+   * after `upToRevision` stays, and so does what the service does not remove at the first try.
    */
-  async removeTrees(prefix: string, dropped: readonly TreeRef[], kept: readonly TreeRef[]): Promise<void> {
+  async removeTrees(
+    prefix: string,
+    dropped: readonly TreeRef[],
+    kept: readonly TreeRef[],
+    upToRevision: number,
+  ): Promise<void> {
     const needed = new Set<Digest>()
-    for (const ref of kept) if (!(await this.#collect(prefix, ref, needed))) return
+    for (const ref of kept) if (!(await this.collect(prefix, ref, needed))) return
     const found = new Set<Digest>()
-    for (const ref of dropped) await this.#collect(prefix, ref, found)
-    for (const digest of found) if (!needed.has(digest)) await this.#service.remove(`${prefix}.${digest}`)
+    for (const ref of dropped) await this.collect(prefix, ref, found)
+    for (const digest of found)
+      if (!needed.has(digest))
+        await unlessUnreachable(this.#service.remove(`${prefix}.${digest}`, upToRevision))
   }
 
   /** Adds the names of the parts, and of the lists above them. False when a list does not show. */
-  async #collect(prefix: string, { digest, depth }: TreeRef, into: Set<Digest>): Promise<boolean> {
+  async collect(prefix: string, { digest, depth }: TreeRef, into: Set<Digest>): Promise<boolean> {
     into.add(digest)
     if (depth === 0) return true
     const level = await this.#service.get(`${prefix}.${digest}`, 'leader')
     if (level === undefined) return false
     for (const child of digestsIn(level.bytes))
-      if (!(await this.#collect(prefix, { digest: child, depth: depth - 1 }, into))) return false
+      if (!(await this.collect(prefix, { digest: child, depth: depth - 1 }, into))) return false
     return true
   }
 
@@ -102,7 +116,7 @@ export class StreamValues {
     const patience = this.#waits.begin(STORE_PATIENCE_MS)
     do {
       const outcome = await this.#service.put(key, bytes)
-      if (outcome.kind === 'stored') return
+      if (outcome.kind === 'stored') return this.#saw(outcome)
       if (outcome.kind === 'full') throw full()
     } while (await patience.pause())
     throw unreachable('the log service takes nothing now; nothing was written')
@@ -137,10 +151,17 @@ export class StreamValues {
     let from: 'any' | 'leader' = 'any'
     do {
       const found = await unlessUnreachable(this.#service.get(key, from))
-      if (found !== undefined) return found.bytes
+      if (found !== undefined) {
+        this.#saw(found)
+        return found.bytes
+      }
       from = 'leader'
     } while (await patience.pause())
     return undefined
+  }
+
+  #saw({ revision }: { readonly revision: number }): void {
+    this.#newestRevision = Math.max(this.#newestRevision, revision)
   }
 }
 

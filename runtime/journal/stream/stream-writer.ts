@@ -1,10 +1,11 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Random } from '../../ports/random.ts'
+import { conflict } from '../check-append.ts'
 import type { JournalRecord } from '../journal.ts'
-import type { LogDraft, LogService } from './log-service.ts'
+import type { LogDraft, LogMessage, LogService } from './log-service.ts'
 import type { Waits } from './patience.ts'
 import { publishSettled } from './publish-settled.ts'
-import { gaplessLength, readKnownFrom, READ_MESSAGES_MAX } from './read-messages.ts'
+import { anchorIn, gaplessLength, readKnownFrom, READ_MESSAGES_MAX } from './read-messages.ts'
 import { insist } from './service-error.ts'
 import { STREAM_BEGIN, type StreamEnd, takeMessage } from './stream-end.ts'
 import { encodeMessage } from './stream-message.ts'
@@ -21,6 +22,16 @@ interface OwnMessage {
   readonly messageId: string
   readonly bytes: Uint8Array
   readonly records: readonly JournalRecord[]
+  readonly isCopying: boolean
+}
+
+/** What a barrier changes; what is left out stays as the log has it. */
+interface Barrier {
+  /** What is appended later is of this timeline at least. */
+  readonly timeline?: number
+  readonly isCopying?: boolean
+  /** `KONOR_JOURNAL_CONFLICT` unless this record is the last. */
+  readonly expectedSeq?: number
 }
 
 /**
@@ -35,7 +46,9 @@ export class StreamWriter {
   readonly #random: Random
   #isOpen = false
   /** Published, and not known whether it is stored. Nothing else is published before that is settled. */
-  #unsettled: { readonly draft: LogDraft; readonly records: readonly JournalRecord[] } | undefined
+  #unsettled: (OwnMessage & LogDraft) | undefined
+  /** The records of the last message whose place was dropped before it was settled. */
+  #untraceable: readonly JournalRecord[] = []
 
   constructor(service: LogService, values: StreamValues, waits: Waits, random: Random) {
     this.#service = service
@@ -52,11 +65,8 @@ export class StreamWriter {
       const patience = this.#waits.begin()
       const found = await insist(patience, () => this.#service.read(nextSeq, READ_MESSAGES_MAX))
       if (found.length === 0) return
-      const isHole = found[0]?.seq !== nextSeq
-      const messages = isHole
-        ? await readKnownFrom(this.#service, nextSeq, READ_MESSAGES_MAX, this.#waits)
-        : found.slice(0, gaplessLength(found))
-      for (const raw of messages) this.tail.advance(await takeMessage(this.tail.end, raw, this.#values))
+      if (found[0]?.seq === nextSeq) await this.#take(this.tail.end, found.slice(0, gaplessLength(found)))
+      else await this.#takeFrom(this.tail.end, nextSeq)
     }
   }
 
@@ -68,45 +78,58 @@ export class StreamWriter {
     await this.#open()
     const unsettled = this.#unsettled
     if (unsettled === undefined) return undefined
-    await this.#publishDraft(unsettled.draft, unsettled.records)
+    await this.#publishDraft(unsettled)
     return unsettled.records.map(({ id }) => id)
   }
 
   /** Publishes after the end as it is known; false when the log had gone on, and the end is now later. */
-  async publish({ messageId, bytes, records }: OwnMessage): Promise<boolean> {
-    const { messageSeq } = this.tail.end
-    return await this.#publishDraft({ messageId, bytes, expectedSeq: messageSeq }, records)
+  async publish(message: OwnMessage): Promise<boolean> {
+    const isStored = await this.#publishDraft({ ...message, expectedSeq: this.tail.end.messageSeq })
+    if (!isStored) for (const { id } of message.records) this.assertTraceable(id)
+    return isStored
+  }
+
+  /** `KONOR_JOURNAL_AMBIGUOUS` for a record that may have been stored, and dropped with old history since. */
+  assertTraceable(recordId: string): void {
+    if (!this.#untraceable.some(({ id }) => id === recordId)) return
+    const message =
+      'this central was away for longer than history is kept: whether its append happened is unknown'
+    throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', message)
   }
 
   /**
    * Takes a place in the log. When it resolves, all that was stored before is known, and what was published
-   * before and is still on its way is refused. What is appended later is of `timeline` at least.
+   * before and is still on its way is refused.
    */
-  async raiseBarrier(timeline = 0): Promise<void> {
+  async raiseBarrier(barrier: Barrier = {}): Promise<void> {
     await this.#open()
     for (let tries = 0; tries < BARRIER_TRIES_MAX; tries++) {
       const messageId = `barrier-${Buffer.from(this.#random.bytes(BARRIER_ID_BYTES)).toString('hex')}`
       const { chain } = this.tail.end
+      const { timeline = 0, isCopying = this.tail.end.isCopying, expectedSeq = chain.seq } = barrier
+      if (expectedSeq !== chain.seq) throw conflict('a central has written meanwhile', this.tail.head)
       const base = { ...chain, timeline: Math.max(chain.timeline, timeline) }
-      const bytes = encodeMessage(base, 0, { kind: 'rows', rows: [] })
-      if (!(await this.publish({ messageId, bytes, records: [] }))) continue
+      const bytes = encodeMessage(base, 0, { kind: 'rows', rows: [] }, { valuesAfter: 0, isCopying })
+      if (!(await this.publish({ messageId, bytes, records: [], isCopying }))) continue
       this.tail.advance({ end: { ...this.tail.end, chain: base }, records: [] })
       return
     }
     throw new KonorError('KONOR_JOURNAL_BUSY', 'others keep taking the place of a barrier; try again')
   }
 
-  async #publishDraft(draft: LogDraft, records: readonly JournalRecord[]): Promise<boolean> {
-    this.#unsettled = { draft, records }
+  async #publishDraft(message: OwnMessage & LogDraft): Promise<boolean> {
+    const { records, isCopying, ...draft } = message
+    this.#unsettled = message
     try {
       const settled = await publishSettled(this.#service, draft, this.#waits)
       this.#unsettled = undefined
+      if (settled.kind === 'dropped' && records.length > 0) this.#untraceable = records
       if (settled.kind === 'stored') {
         const { end } = this.tail
         const chain = records.at(-1) ?? end.chain
         // Settled late, it has been read by now, and perhaps what follows it: the end does not go back.
         if (settled.seq > end.messageSeq)
-          this.tail.advance({ end: { messageSeq: settled.seq, chain }, records })
+          this.tail.advance({ end: { messageSeq: settled.seq, chain, isCopying }, records })
         return true
       }
     } catch (thrown) {
@@ -120,8 +143,7 @@ export class StreamWriter {
   /** Another message stands after `messageSeq`: it is read until it is there, unless it was read already. */
   async #catchUpBeyond(messageSeq: number): Promise<void> {
     if (this.tail.end.messageSeq > messageSeq) return this.catchUp()
-    const messages = await readKnownFrom(this.#service, messageSeq + 1, READ_MESSAGES_MAX, this.#waits)
-    for (const raw of messages) this.tail.advance(await takeMessage(this.tail.end, raw, this.#values))
+    await this.#takeFrom(this.tail.end, messageSeq + 1)
     await this.catchUp()
   }
 
@@ -129,17 +151,31 @@ export class StreamWriter {
     if (this.#isOpen) return
     const last = await insist(this.#waits.begin(), () => this.#service.last())
     const lastSeq = last?.seq ?? 0
-    let nextSeq = Math.max(1, lastSeq - OPENING_MESSAGES + 1)
+    const firstSeq = Math.max(1, lastSeq - OPENING_MESSAGES + 1)
     // A reader that begins in the middle believes what the first message says of the chain before it.
-    let end: StreamEnd | undefined = nextSeq === 1 ? STREAM_BEGIN : undefined
-    while (nextSeq <= lastSeq) {
-      for (const raw of await readKnownFrom(this.#service, nextSeq, READ_MESSAGES_MAX, this.#waits)) {
-        const taken = await takeMessage(end, raw, this.#values)
-        this.tail.advance(taken)
-        end = taken.end
-        nextSeq = end.messageSeq + 1
-      }
-    }
+    if (lastSeq > 0) await this.#takeFrom(firstSeq === 1 ? STREAM_BEGIN : undefined, firstSeq)
+    while (this.tail.end.messageSeq < lastSeq)
+      await this.#takeFrom(this.tail.end, this.tail.end.messageSeq + 1)
     this.#isOpen = true
+  }
+
+  /** Takes some messages from `fromSeq` on; from the anchor on when that one went with old history. */
+  async #takeFrom(end: StreamEnd | undefined, fromSeq: number): Promise<void> {
+    let messages
+    try {
+      messages = await readKnownFrom(this.#service, fromSeq, READ_MESSAGES_MAX, this.#waits)
+    } catch (thrown) {
+      return await this.#takeFrom(undefined, anchorIn(thrown).messageSeq)
+    }
+    await this.#take(end, messages)
+  }
+
+  async #take(after: StreamEnd | undefined, messages: readonly LogMessage[]): Promise<void> {
+    let end = after
+    for (const raw of messages) {
+      const taken = await takeMessage(end, raw, this.#values)
+      this.tail.advance(taken)
+      end = taken.end
+    }
   }
 }

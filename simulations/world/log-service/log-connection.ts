@@ -1,4 +1,5 @@
 import type {
+  KeyedValue,
   LogDraft,
   LogMessage,
   LogService,
@@ -9,6 +10,7 @@ import type {
 import { unreachable } from '../../../runtime/journal/stream/service-error.ts'
 import type { Program } from '../program.ts'
 import { LogConsumer } from './log-consumer.ts'
+import type { Removal } from './replicated-log.ts'
 import type { LogSubscriber, SimulatedLog } from './simulated-log.ts'
 
 /** What a request waits for its answer. */
@@ -52,10 +54,16 @@ export class LogConnection implements LogService, LogSubscriber {
     )
   }
 
-  async remove(key: string): Promise<void> {
-    await this.#write<PutOutcome>({ kind: 'unknown' }, answer =>
-      this.service.put(this.program, { kind: 'value', key, bytes: undefined }, undefined, answer),
-    )
+  remove(key: string, upToRevision: number): Promise<void> {
+    return this.#drop({ kind: 'remove', key, upToRevision })
+  }
+
+  cut(firstSeq: number): Promise<void> {
+    return this.#drop({ kind: 'cut', firstSeq })
+  }
+
+  readValues(fromRevision: number, most: number): Promise<readonly KeyedValue[]> {
+    return this.#read('any', operations => this.service.log.readValues(fromRevision, most, operations))
   }
 
   read(fromSeq: number, most: number): Promise<readonly LogMessage[]> {
@@ -141,6 +149,13 @@ export class LogConnection implements LogService, LogSubscriber {
   ): boolean {
     const part = this.service.conditions[share]
     return part > 0 && this.service.random.fraction() < part
+  }
+
+  async #drop(removal: Removal): Promise<void> {
+    const { kind } = await this.#write<PutOutcome>({ kind: 'unknown' }, answer =>
+      this.service.put(this.program, removal, undefined, answer),
+    )
+    if (kind !== 'stored') throw unreachable('the log service does not say that it has removed it')
   }
 
   /** Something that may have happened without an answer: then it is `unknown`. */

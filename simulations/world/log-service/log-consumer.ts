@@ -47,7 +47,7 @@ export class LogConsumer {
   #deliver(seq: number): void {
     const { service } = this.#connection
     const [message] = service.log.read(seq, 1, service.log.operations)
-    if (message === undefined || this.#connection.isAway() || this.#connection.hits('skipped')) return
+    if (message?.seq !== seq || this.#connection.isAway() || this.#connection.hits('skipped')) return
     if (this.#connection.hits('stalls')) this.#isSilent = true
     const delayMs = this.#connection.wayMs() + service.exponential(service.conditions.lagMs)
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, service.world.nowMs + delayMs)

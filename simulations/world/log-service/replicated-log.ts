@@ -1,11 +1,16 @@
-import type { LogMessage, LogValue } from '../../../runtime/journal/stream/log-service.ts'
+import type { KeyedValue, LogMessage, LogValue } from '../../../runtime/journal/stream/log-service.ts'
 
 /**
- * What a majority has agreed on, in its order: a message of the log, or a value, or that a value is no more.
+ * What a majority has agreed on, in its order: a message of the log, a value, or that some of either are no more.
  */
 export type Operation =
   | { readonly kind: 'message'; readonly messageId: string; readonly bytes: Uint8Array }
-  | { readonly kind: 'value'; readonly key: string; readonly bytes: Uint8Array | undefined }
+  | { readonly kind: 'value'; readonly key: string; readonly bytes: Uint8Array }
+  | Removal
+
+export type Removal =
+  | { readonly kind: 'remove'; readonly key: string; readonly upToRevision: number }
+  | { readonly kind: 'cut'; readonly firstSeq: number }
 
 interface Version {
   readonly operation: number
@@ -20,6 +25,7 @@ export class ReplicatedLog {
   readonly #messages: { readonly operation: number; readonly message: LogMessage }[] = []
   readonly #versions = new Map<string, Version[]>()
   readonly #seqById = new Map<string, { readonly seq: number; readonly atMs: number }>()
+  #cuts: { readonly operation: number; readonly firstSeq: number }[] = []
   readonly #committedAtMs: number[] = []
 
   /** How many operations are committed. */
@@ -30,12 +36,15 @@ export class ReplicatedLog {
   commit(operation: Operation, nowMs: number): { readonly seq: number; readonly revision: number } {
     this.#committedAtMs.push(nowMs)
     const revision = this.operations
-    if (operation.kind === 'value') {
-      const versions = this.#versions.get(operation.key) ?? []
-      versions.push({ operation: revision, bytes: operation.bytes })
-      this.#versions.set(operation.key, versions)
-      return { seq: 0, revision }
+    if (operation.kind === 'cut') this.#cuts.push({ operation: revision, firstSeq: operation.firstSeq })
+    if (operation.kind === 'value')
+      this.#store(operation.key, { operation: revision, bytes: operation.bytes })
+    if (operation.kind === 'remove') {
+      const { key, upToRevision } = operation
+      const isNewer = (this.value(key, revision)?.revision ?? 0) > upToRevision
+      if (!isNewer) this.#store(key, { operation: revision, bytes: undefined })
     }
+    if (operation.kind !== 'message') return { seq: 0, revision }
     const { messageId, bytes } = operation
     const message = { seq: this.#messages.length + 1, messageId, bytes }
     this.#messages.push({ operation: revision, message })
@@ -51,8 +60,21 @@ export class ReplicatedLog {
   }
 
   read(fromSeq: number, most: number, operations: number): readonly LogMessage[] {
-    const toSeq = Math.min(this.lastSeq(operations), fromSeq - 1 + most)
-    return this.#messages.slice(fromSeq - 1, toSeq).map(({ message }) => message)
+    const cuts = this.#cuts.filter(({ operation }) => operation <= operations)
+    const at = Math.max(fromSeq, ...cuts.map(({ firstSeq }) => firstSeq)) - 1
+    return this.#messages
+      .slice(at, Math.min(this.lastSeq(operations), at + most))
+      .map(({ message }) => message)
+  }
+
+  readValues(fromRevision: number, most: number, operations: number): readonly KeyedValue[] {
+    return [...this.#versions.keys()]
+      .flatMap(key => {
+        const value = this.value(key, operations)
+        return value === undefined || value.revision < fromRevision ? [] : [{ key, ...value }]
+      })
+      .toSorted((a, b) => a.revision - b.revision)
+      .slice(0, most)
   }
 
   value(key: string, operations: number): LogValue | undefined {
@@ -81,6 +103,13 @@ export class ReplicatedLog {
       const left = versions.filter(({ operation }) => operation <= kept)
       versions.splice(0, versions.length, ...left)
     }
+    this.#cuts = this.#cuts.filter(({ operation }) => operation <= kept)
     this.#committedAtMs.length = kept
+  }
+
+  #store(key: string, version: Version): void {
+    const versions = this.#versions.get(key) ?? []
+    versions.push(version)
+    this.#versions.set(key, versions)
   }
 }

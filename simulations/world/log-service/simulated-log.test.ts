@@ -1,6 +1,20 @@
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { journalConformance } from '../../../runtime/journal/conformance.ts'
-import { readAll, sampleDraft } from '../../../runtime/journal/sample-records.test.kit.ts'
+import {
+  appendNaming,
+  checkpointNaming,
+  dropHistory,
+  historyConformance,
+} from '../../../runtime/journal/history-conformance.ts'
+import type { JournalRecord } from '../../../runtime/journal/journal.ts'
+import { LIVE_RECORDS_MIN } from '../../../runtime/journal/retention.ts'
+import {
+  fillJournal,
+  readAll,
+  sampleBlob,
+  sampleDraft,
+} from '../../../runtime/journal/sample-records.test.kit.ts'
 import { Machine } from '../machine.ts'
 import { Network } from '../network.ts'
 import { Program } from '../program.ts'
@@ -26,21 +40,62 @@ function createScene() {
   return { world, service, store, a, b }
 }
 
-journalConformance(test, async t => {
-  const { world, service, a } = createScene()
-  // A replica that lags may not show what was acknowledged just before it is opened again, and that is no
-  // fault.
-  service.conditions.lagMs = 0
-  // Whoever tests waits outside of the world: somebody has to let time pass there.
+/** Lets time pass in the world until the test is over: the test waits outside of it. */
+function createRunningScene(t: ExecutionContext) {
+  const scene = createScene()
   let isOver = false
   t.teardown(() => (isOver = true))
   const pass = (): void =>
-    void world.run(1_000).then(() => {
+    void scene.world.run(1_000).then(() => {
       if (!isOver) setImmediate(pass)
     })
   pass()
+  return scene
+}
+
+async function makeJournal(t: ExecutionContext) {
+  const { service, a } = createRunningScene(t)
+  // A replica that lags may not show what was acknowledged just before it is opened again, and that is no
+  // fault.
+  service.conditions.lagMs = 0
   const open = () => openSimulatedStreamJournal(service, a)
   return { journal: open(), reopen: async () => open() }
+}
+
+journalConformance(test, makeJournal)
+
+historyConformance(test, async t => {
+  const { journal, reopen } = await makeJournal(t)
+  return { history: journal.history, reopen: async () => (await reopen()).history }
+})
+
+test('while another central drops history through lost and late requests, nothing is lost that is needed', async t => {
+  const { service, store, a, b } = createRunningScene(t)
+  Object.assign(service.conditions, { lagMs: 200, requestsLate: 0.03, answersLost: 0.03 })
+  const [writer, { history }] = [
+    openSimulatedStreamJournal(service, a),
+    openSimulatedStreamJournal(service, b),
+  ]
+  // Each round names blobs again that the sweep beside it finds to be dead.
+  const blobsOf = (round: number) => Array.from({ length: 8 }, (_, n) => sampleBlob(8 * (round % 3) + n))
+  const state = sampleBlob(100)
+  const write = async (round: number): Promise<void> => {
+    for (const blob of blobsOf(round)) await appendNaming(writer, blob)
+    await fillJournal(writer, LIVE_RECORDS_MIN, LIVE_RECORDS_MIN)
+    await checkpointNaming(writer, state)
+  }
+  /** As in a central: a failure is tried again later. */
+  const later = (thrown: unknown) =>
+    void t.true(isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'), String(thrown))
+  await appendNaming(writer, state)
+  for (let round = 0; round < 7; round++) {
+    await Promise.all([write(round).catch(later), dropHistory(history).catch(later)])
+    for (const { digest } of [state, ...blobsOf(round)]) t.truthy(await writer.getBlob(digest))
+  }
+  const anchorSeq = await writer.anchorSeq()
+  t.true(anchorSeq > LIVE_RECORDS_MIN)
+  const hashes = (records: readonly JournalRecord[]) => records.map(({ hash }) => hash)
+  t.deepEqual(hashes(await readAll(writer, anchorSeq + 1)), hashes(store.disk.records.slice(anchorSeq)))
 })
 
 test('of two writers one is refused, and both read the same', async t => {

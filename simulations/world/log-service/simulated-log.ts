@@ -7,7 +7,7 @@ import { drawAppendMs, type JournalStore } from '../simulated-journal.ts'
 import type { World } from '../world.ts'
 import { GOOD_LOG, type LogConditions } from './log-conditions.ts'
 import { blobInValue, checkpointsInValue, recordsInMessage } from './log-records.ts'
-import { type Operation, ReplicatedLog } from './replicated-log.ts'
+import { type Operation, type Removal, ReplicatedLog } from './replicated-log.ts'
 
 /** Replicas of which one leads. */
 const REPLICAS = 3
@@ -121,7 +121,7 @@ export class SimulatedLog {
 
   put(
     writer: Program,
-    operation: Extract<Operation, { kind: 'value' }>,
+    operation: Extract<Operation, { kind: 'value' }> | Removal,
     expectedRevision: number | undefined,
     answer: (outcome: PutOutcome) => void,
   ): void {
@@ -130,12 +130,12 @@ export class SimulatedLog {
       return this.world.nowMs > old.untilMs ? answer({ kind: 'nobody' }) : undefined
     if (this.#isElecting) return answer({ kind: 'nobody' })
     if (this.store.conditions.isFull) return answer({ kind: 'full' })
-    const isRace = this.#proposals.some(
-      ({ operation: one }) => one.kind === 'value' && one.key === operation.key,
-    )
-    const revision = this.log.value(operation.key, this.log.operations)?.revision ?? 0
-    if (expectedRevision !== undefined && (isRace || revision !== expectedRevision))
-      return answer({ kind: 'wrong-revision' })
+    if (operation.kind === 'value' && expectedRevision !== undefined) {
+      const { key } = operation
+      const isRace = this.#proposals.some(({ operation: one }) => one.kind === 'value' && one.key === key)
+      const revision = this.log.value(key, this.log.operations)?.revision ?? 0
+      if (isRace || revision !== expectedRevision) return answer({ kind: 'wrong-revision' })
+    }
     this.#propose(operation, writer, at => answer({ kind: 'stored', revision: at.revision }))
   }
 
@@ -230,11 +230,13 @@ export class SimulatedLog {
     const { disk } = store
     if (operation.kind === 'value') {
       const { key, bytes } = operation
-      const blob = bytes && blobInValue(log, key, bytes)
+      const blob = blobInValue(log, key, bytes)
       if (blob !== undefined) disk.blobs.set(blob.digest, blob.bytes)
-      disk.checkpoints = (bytes && checkpointsInValue(log, key, bytes)) ?? disk.checkpoints
+      disk.checkpoints = checkpointsInValue(log, key, bytes) ?? disk.checkpoints
       return
     }
+    // The judges keep what the log drops.
+    if (operation.kind !== 'message') return
     for (const record of recordsInMessage(log, operation.bytes)) {
       disk.records.push(record)
       disk.seqById.set(record.id, record.seq)

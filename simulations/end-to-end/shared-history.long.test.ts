@@ -1,0 +1,114 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ExecutionContext } from 'ava'
+import type { RecordsView } from '../../runtime/engine/record-views.ts'
+import { natsAddressOf } from '../../runtime/journal/jetstream/nats-address.ts'
+import { openJetStream } from '../../runtime/journal/jetstream/open-jetstream.ts'
+import { LIVE_RECORDS_MIN } from '../../runtime/journal/retention.ts'
+import { BLOB_PREFIX } from '../../runtime/journal/stream/stream-blobs.ts'
+import { silentLogger } from '../../runtime/ports/logger.ts'
+import { startNats } from '../kit/nats-servers.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { spawnKonor } from '../kit/spawn-konor.ts'
+import { testWith } from '../kit/test-with.ts'
+import { type Central, CentralsCluster } from './centrals-cluster.ts'
+import { EventReader } from './event-reader.ts'
+
+const KEY = '/api/v1/config/web/count'
+const TIMEOUT_MS = 600_000
+
+async function konor(t: ExecutionContext, ...args: readonly string[]) {
+  const program = spawnKonor(t, args)
+  const { code } = await program.exited
+  return { code, text: program.stdout + program.stderr }
+}
+
+function records({ control }: Central): Promise<RecordsView> {
+  return control.get<RecordsView>('/api/v1/records')
+}
+
+/** Kills a copy once it `hasBegun`; no central starts on what it left, and the same command ends it. */
+async function interruptCopy(
+  t: ExecutionContext,
+  places: readonly string[],
+  hasBegun: () => boolean | Promise<boolean>,
+  up: readonly string[],
+): Promise<void> {
+  const copy = spawnKonor(t, ['journal', 'copy', ...places])
+  await pollUntil('the copy has begun', hasBegun, { timeoutMs: TIMEOUT_MS })
+  await copy.kill()
+  const refused = await konor(t, 'up', '--http', '127.0.0.1:0', '--link', '127.0.0.1:0', ...up)
+  t.regex(refused.text, /KONOR_JOURNAL_UNFINISHED_COPY/)
+  const again = await konor(t, 'journal', 'copy', ...places)
+  t.is(again.code, 0, again.text)
+  t.log(refused.text, again.text)
+}
+
+/** To a directory and from there to another journal on NATS, each time with a kill. */
+async function copyThereAndBack(
+  t: ExecutionContext,
+  { directory, journalUrl }: CentralsCluster,
+  anchorSeq: number,
+) {
+  const copy = join(directory, 'copy')
+  await interruptCopy(t, [journalUrl, copy], () => existsSync(join(copy, 'journal', 'copying')), [
+    '--data',
+    copy,
+  ])
+  const verified = await konor(t, 'journal', 'verify', '--data', copy)
+  t.regex(verified.text, new RegExp(`journal whole\\n.*anchored after ${anchorSeq}\\)`))
+  t.log(verified.text)
+
+  const service = await openJetStream(natsAddressOf(journalUrl, { name: 'next' }), 'test', silentLogger)
+  t.teardown(() => service.close())
+  const name = ['--journal-name', 'next']
+  const shared = ['--journal', journalUrl, ...name, '--cluster-key', join(directory, 'cluster.key')]
+  const hasBlobs = async (): Promise<boolean> => (await service.keys(BLOB_PREFIX)).length > 0
+  await interruptCopy(t, [copy, journalUrl, ...name], hasBlobs, [
+    '--data',
+    join(directory, 'next'),
+    ...shared,
+  ])
+}
+
+const testWithNats = await testWith('nats-server')
+
+testWithNats(
+  'several centrals drop old history; what is kept is followed, and copied across kills',
+  async (t, program) => {
+    t.timeout(TIMEOUT_MS)
+    const flags = ['--keep-history', '20s', '--rate-limit', '10000']
+    const cluster = await CentralsCluster.on(t, await startNats(t, program, 1), { count: 2, flags })
+    const leader = await cluster.leader()
+    const away = cluster.centrals.find(central => central !== leader)
+    if (away === undefined) return t.fail()
+    await away.member.kill()
+    let value = 0
+    // Enough for versions that the state no longer lists to lie before the records that always stay.
+    while (value < 700 || (await records(leader)).last < 2 * LIVE_RECORDS_MIN)
+      t.is((await leader.control.send('PUT', KEY, { value: ++value })).status, 202)
+    // A central looks after its journal a minute after its start.
+    await leader.member.kill()
+    await cluster.restart(leader)
+    const hasDropped = () => /.*dropped history that is older.*/.exec(leader.member.program.stderr)?.[0]
+    t.log(
+      await pollUntil('history is dropped', hasDropped, {
+        timeoutMs: TIMEOUT_MS,
+        onTimeout: () => cluster.describe(),
+      }),
+    )
+
+    await cluster.restart(away)
+    const { first } = await records(away)
+    t.true(first > 1)
+    t.is((await records(leader)).first, first)
+    const reader = new EventReader([away])
+    await pollUntil('events from before the cut begin anew', () => reader.resets.length > 0)
+    await reader.stop()
+    await leader.member.kill()
+    t.is(await cluster.leader(), away)
+    t.like(await away.control.get(KEY), { value })
+    t.is((await away.control.send('PUT', KEY, { value: 0 })).status, 202)
+    await copyThereAndBack(t, cluster, first - 1)
+  },
+)
