@@ -62,9 +62,7 @@ export async function backupDataDirectory(dataDir: string, targetFile: string): 
     return report
   }
   try {
-    return await lookInto(dataDir, copy, () =>
-      SqliteJournal.open(dataDir, { create: false, mayBeUnfinished: true }),
-    )
+    return await lookInto(dataDir, copy, () => SqliteJournal.openToRead(dataDir, { mayBeUnfinished: true }))
   } catch (error) {
     // The central went on with what was copied.
     if (isMade) await rm(targetFile, { force: true })

@@ -6,7 +6,7 @@ import { checkAppend, invalid } from './check-append.ts'
 import { checkCheckpoint } from './check-checkpoint.ts'
 import { type CopiedJournal, unfinishedCopy } from './copy-journal.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from './journal.ts'
-import type { DataPaths, JournalPaths } from './journal-paths.ts'
+import { type DataPaths, type JournalPaths, journalPaths } from './journal-paths.ts'
 import { chainRecords } from './record-hash.ts'
 import { anchorGone, compacted } from './retention.ts'
 import { appendRecords } from './sqlite/append-records.ts'
@@ -18,6 +18,7 @@ import { withCodedErrors } from './sqlite/journal-error.ts'
 import { writeMeta } from './sqlite/meta.ts'
 import { upgradeDatabase } from './sqlite/open-database.ts'
 import { readPieces } from './sqlite/read-chain.ts'
+import { isReadOnly } from './sqlite/read-only.ts'
 import { findRecord } from './sqlite/record-reader.ts'
 import { RecordWriter } from './sqlite/record-writer.ts'
 import {
@@ -85,7 +86,21 @@ export class SqliteJournal implements CopiedJournal {
     paths: JournalPaths | DataPaths,
     options: { readonly isStill?: boolean } = {},
   ): Promise<SqliteJournal> {
-    return new SqliteJournal(await inspectStore(paths, options), noFaults)
+    const store = await withCodedErrors('read the journal', () => inspectStore(paths, options))
+    return new SqliteJournal(store, noFaults)
+  }
+
+  /** As `open`, for a journal that is there and is only read: so it may be on a read-only disk. */
+  static async openToRead(dataDir: string, { mayBeUnfinished = false } = {}): Promise<SqliteJournal> {
+    const paths = journalPaths(dataDir)
+    if (!(await withCodedErrors('read the journal', () => isReadOnly(paths))))
+      return await SqliteJournal.open(dataDir, { create: false, mayBeUnfinished })
+    if (!mayBeUnfinished && (await hasCopyMark(paths))) throw unfinishedCopy(`in ${dataDir}`)
+    const journal = await SqliteJournal.inspect(paths)
+    const { openProblem } = journal.store
+    if (openProblem === undefined) return journal
+    await journal.close()
+    throw openProblem
   }
 
   head(): Promise<JournalHead> {

@@ -7,7 +7,9 @@ const ROWS_AT_ONCE = 1_000
 
 /** The journal of a data directory whose central is stopped; throws as `SqliteJournal.open`. */
 export async function openSqliteToCopy(dataDir: string, create: boolean): Promise<CopySource> {
-  const journal = await SqliteJournal.open(dataDir, { create, mayBeUnfinished: create })
+  const journal = await (create
+    ? SqliteJournal.open(dataDir, { mayBeUnfinished: true })
+    : SqliteJournal.openToRead(dataDir))
   const { connection, turns } = journal.store
   return {
     journal,

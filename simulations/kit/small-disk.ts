@@ -27,6 +27,15 @@ export async function smallDisk(t: TeardownContext): Promise<string> {
   return disk
 }
 
+/** The same files on a read-only mount. Only for tests of `testWithSmallDisk`, which may mount. */
+export async function readOnlyView(t: TeardownContext, directory: string): Promise<string> {
+  const view = join(tempDir(t), 'view')
+  mkdirSync(view)
+  await run('mount', ['--bind', '-o', 'ro', directory, view])
+  t.teardown(() => run('umount', ['--lazy', view]).then(() => undefined))
+  return view
+}
+
 async function mount(disk: string): Promise<void> {
   await run('mount', ['-t', 'tmpfs', '-o', `size=${SMALL_DISK_BYTES}`, 'tmpfs', disk])
 }

@@ -11,6 +11,17 @@ export const sqlite3 = (declared as unknown as { readonly default: typeof declar
 export type SqlValue = number | string | Uint8Array | null
 export type SqlRow = Readonly<Record<string, unknown>>
 
+/** The ways to open a file for reading only, as parameters of its URI. */
+const READINGS = {
+  /** Nobody changes the file: it is read without its lock and its log. */
+  still: '?immutable=1',
+  /** With its log and without locks: a log can be read only under a lock for writing, which such a file refuses. */
+  'with-log': '?vfs=unix-none',
+  locked: '',
+} as const
+
+export type Reading = keyof typeof READINGS
+
 /**
  * One connection of the npm client `sqlite3` with promises in place of callbacks. Each call is one job of the
  * thread pool. Every failure is a coded error of the journal with SQLite's own as its cause.
@@ -22,17 +33,14 @@ export class Connection {
     this.#database = database
   }
 
-  /**
-   * Opens `file`, or creates it when `create` is set. Nothing is read from it yet. `isStill`: to be read only, while
-   * nobody changes it.
-   */
+  /** Opens `file`, or creates it when `create` is set. Nothing is read from it yet. */
   static open(
     file: string,
-    { create, isStill = false }: { readonly create: boolean; readonly isStill?: boolean },
+    { create, reading }: { readonly create: boolean; readonly reading?: Reading },
   ): Promise<Connection> {
-    const access = isStill ? sqlite3.OPEN_READONLY | sqlite3.OPEN_URI : sqlite3.OPEN_READWRITE
+    const access = reading === undefined ? sqlite3.OPEN_READWRITE : sqlite3.OPEN_READONLY | sqlite3.OPEN_URI
     const mode = access | sqlite3.OPEN_FULLMUTEX | (create ? sqlite3.OPEN_CREATE : 0)
-    const name = isStill ? `${pathToFileURL(file).href}?immutable=1` : file
+    const name = reading === undefined ? file : `${pathToFileURL(file).href}${READINGS[reading]}`
     return new Promise((resolve, reject) => {
       const database = new sqlite3.Database(name, mode, error => {
         if (error === null) resolve(new Connection(database))

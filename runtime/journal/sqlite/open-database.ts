@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { Connection } from './connection.ts'
+import { Connection, type Reading } from './connection.ts'
 import { NEW_META, writeMeta } from './meta.ts'
 import { numberIn, textIn } from './row.ts'
 import { APPLICATION_ID, FORMAT_VERSION, SCHEMA, schemaOf, UPGRADE } from './schema.ts'
@@ -16,8 +16,8 @@ export interface DatabaseOptions {
   readonly create: boolean
   /** Beyond this the file does not grow: `KONOR_JOURNAL_FULL`. Default: as far as its file system allows. */
   readonly sizeBytesMax?: number
-  /** Nobody changes the file: it is read without its lock and its log. */
-  readonly isStill?: boolean
+  /** Opens it for reading only. */
+  readonly reading?: Reading
 }
 
 /**
@@ -39,7 +39,7 @@ export async function openDatabase(file: string, options: DatabaseOptions): Prom
         `${file} is empty, though a journal was there; restore a backup`,
       )
     }
-    if (options.isStill !== true) await setPragmas(connection, options)
+    if (options.reading === undefined) await setPragmas(connection, options)
     if (isNew) await createTables(connection)
     await assertSchema(connection)
     return connection

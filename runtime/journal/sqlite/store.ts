@@ -15,6 +15,7 @@ import { HeadWitness, type Witnessed } from './head-witness.ts'
 import { isOutOfSpace } from './journal-error.ts'
 import { type JournalMeta, readMeta } from './meta.ts'
 import { type DatabaseOptions, isThere, openDatabase } from './open-database.ts'
+import { isReadOnly, openReadOnly } from './read-only.ts'
 import { readHashAt, readLast } from './record-reader.ts'
 import { digestIn } from './row.ts'
 import { readSegments } from './segments.ts'
@@ -43,6 +44,8 @@ export interface SqliteStore {
   readonly witness: HeadWitness | undefined
   /** What opening found wrong, when it was for inspection; otherwise that is thrown. */
   readonly openProblem: KonorError | undefined
+  /** Set on a read-only disk, where no lock keeps a central out. */
+  readonly assertUnchanged?: () => Promise<void>
   meta: JournalMeta
   head: JournalHead
   /** Archived segments in use, in rising order. */
@@ -60,6 +63,11 @@ export async function openStore(dataDir: string, options: StoreOptions = {}): Pr
   if (acknowledged && !(await isThere(paths.database))) {
     throw lost(`its database is gone, though record ${witnessed.seq} was acknowledged`, witnessed.seq)
   }
+  if (await isReadOnly(paths))
+    throw new KonorError(
+      'KONOR_JOURNAL_IO',
+      `${paths.directory} is read-only: by its mount, or for this user`,
+    )
   if (create) await makeDirectories(dataDir, paths)
   const spare = await spareLog(paths)
   try {
@@ -125,15 +133,19 @@ async function makeDurable(connection: Connection, { database, writeAheadLog }: 
 /**
  * Opens a journal or a backup, damaged or not, to be read only. Its witness is left as it is; what it lacks
  * of what was acknowledged is in `openProblem`. With `isStill` another process writes the journal and keeps the
- * database file as it is: neither its lock nor its log is looked at, and the witness is ahead of it.
+ * database file as it is: neither its lock nor its log is looked at, and the witness is ahead of it. On a
+ * read-only disk nothing at all is written.
  */
 export async function inspectStore(
   paths: JournalPaths | DataPaths,
   { isStill = false }: { readonly isStill?: boolean } = {},
 ): Promise<SqliteStore> {
-  const connection = await openDatabase(paths.database, { create: false, isStill })
+  const readOnly = !isStill && (await isReadOnly(paths)) ? await openReadOnly(paths) : undefined
+  const connection =
+    readOnly?.connection ??
+    (await openDatabase(paths.database, { create: false, ...(isStill ? { reading: 'still' } : {}) }))
   try {
-    if (!isStill) await makeDurable(connection, paths)
+    if (!isStill && readOnly === undefined) await makeDurable(connection, paths)
     const meta = await readMeta(connection)
     const segments = await readSegments(connection)
     const head = await readHead(connection, meta)
@@ -143,6 +155,7 @@ export async function inspectStore(
       connection,
       turns: new Turns(),
       logger: silentLogger,
+      ...readOnly,
       witness: undefined,
       openProblem,
       meta,
@@ -178,6 +191,7 @@ export async function closeStore(store: SqliteStore): Promise<void> {
   } finally {
     store.witness?.close()
   }
+  await store.assertUnchanged?.()
 }
 
 /** The head as the rows have it. A journal always keeps its last record as a row. */
