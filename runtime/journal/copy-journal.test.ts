@@ -113,7 +113,8 @@ async function inDirectory(t: ExecutionContext): Promise<Place> {
     toFill: () => openSqliteToCopy(directory, true),
     async lead() {
       const journal = await SqliteJournal.open(directory)
-      await fillJournal(journal, 1).finally(() => journal.close())
+      await fillJournal(journal, 1)
+      await journal.close()
     },
   }
 }

@@ -7,6 +7,7 @@ import { openJetStream } from '../../runtime/journal/jetstream/open-jetstream.ts
 import { LIVE_RECORDS_MIN } from '../../runtime/journal/retention.ts'
 import { BLOB_PREFIX } from '../../runtime/journal/stream/stream-blobs.ts'
 import { silentLogger } from '../../runtime/ports/logger.ts'
+import { onlyUser, permissionsOfGuide } from '../kit/nats-permissions.ts'
 import { startNats } from '../kit/nats-servers.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { spawnKonor } from '../kit/spawn-konor.ts'
@@ -44,11 +45,12 @@ async function interruptCopy(
   t.log(refused.text, again.text)
 }
 
-/** To a directory and from there to another journal on NATS, each time with a kill. */
+/** To a directory and from there to another server of NATS, each time with a kill. */
 async function copyThereAndBack(
   t: ExecutionContext,
   { directory, journalUrl }: CentralsCluster,
   anchorSeq: number,
+  nextUrl: string,
 ) {
   const copy = join(directory, 'copy')
   await interruptCopy(t, [journalUrl, copy], () => existsSync(join(copy, 'journal', 'copying')), [
@@ -59,16 +61,11 @@ async function copyThereAndBack(
   t.regex(verified.text, new RegExp(`journal whole\\n.*anchored after ${anchorSeq}\\)`))
   t.log(verified.text)
 
-  const service = await openJetStream(natsAddressOf(journalUrl, { name: 'next' }), 'test', silentLogger)
+  const service = await openJetStream(natsAddressOf(nextUrl, { name: undefined }), 'test', silentLogger)
   t.teardown(() => service.close())
-  const name = ['--journal-name', 'next']
-  const shared = ['--journal', journalUrl, ...name, '--cluster-key', join(directory, 'cluster.key')]
+  const shared = ['--journal', nextUrl, '--cluster-key', join(directory, 'cluster.key')]
   const hasBlobs = async (): Promise<boolean> => (await service.keys(BLOB_PREFIX)).length > 0
-  await interruptCopy(t, [copy, journalUrl, ...name], hasBlobs, [
-    '--data',
-    join(directory, 'next'),
-    ...shared,
-  ])
+  await interruptCopy(t, [copy, nextUrl], hasBlobs, ['--data', join(directory, 'next'), ...shared])
 }
 
 const testWithNats = await testWith('nats-server')
@@ -78,7 +75,11 @@ testWithNats(
   async (t, program) => {
     t.timeout(TIMEOUT_MS)
     const flags = ['--keep-history', '20s', '--rate-limit', '10000']
-    const cluster = await CentralsCluster.on(t, await startNats(t, program, 1), { count: 2, flags })
+    const cluster = await CentralsCluster.on(
+      t,
+      await startNats(t, program, 1, { others: onlyUser(permissionsOfGuide()) }),
+      { count: 2, flags },
+    )
     const leader = await cluster.leader()
     const away = cluster.centrals.find(central => central !== leader)
     if (away === undefined) return t.fail()
@@ -109,6 +110,6 @@ testWithNats(
     t.is(await cluster.leader(), away)
     t.like(await away.control.get(KEY), { value })
     t.is((await away.control.send('PUT', KEY, { value: 0 })).status, 202)
-    await copyThereAndBack(t, cluster, first - 1)
+    await copyThereAndBack(t, cluster, first - 1, (await startNats(t, program, 1)).url)
   },
 )

@@ -47,7 +47,7 @@ export async function loadBlob(values: StreamValues, digest: Digest): Promise<Ui
   return bytes
 }
 
-/** Where the parts of a large blob are, by one look at the leader. Undefined for a small one, and when there is none. */
+/** Where the parts of a large blob are, as the leader has it. Undefined for a small one, and when there is none. */
 export async function treeOfBlob(service: LogService, digest: Digest): Promise<TreeRef | undefined> {
   const named = await service.get(keyOf(digest), 'leader')
   const content = named === undefined ? undefined : contentOf(named.bytes)
