@@ -67,7 +67,7 @@ export const jobColumns: readonly Column<JobView>[] = [
   { title: 'ID', cell: job => job.id },
   { title: 'KIND', cell: job => job.kind },
   { title: 'STATE', cell: job => job.state },
-  { title: 'GROUPS', cell: job => job.groups.map(({ group, outcome }) => `${group}:${outcome}`).join(',') },
+  { title: 'GROUPS', cell: job => outcomesText(job.groups) },
   { title: 'REASON', cell: job => job.reason, wide: true },
   { title: 'BY', cell: job => job.by, wide: true },
   { title: 'TRACE', cell: job => job.traceId, wide: true },
@@ -152,4 +152,18 @@ function pairs(map: Readonly<Record<string, string>>): string {
 /** `linux/x64`: the rest of what an agent knows of its machine is in `-o json`, and in `konor node health`. */
 function platformText({ os, arch }: Readonly<Record<string, string>>): string {
   return [os, arch].filter(part => part !== undefined).join('/')
+}
+
+/** Groups that the cell of a job names. A wide job would make every line of its table as long as all its names. */
+const OUTCOMES_NAMED_MAX = 20
+
+/** `web:committed,db:failed`. Of more groups than are named, those that did not commit come first. */
+function outcomesText(groups: JobView['groups']): string {
+  const more = groups.length - OUTCOMES_NAMED_MAX
+  const isWell = ({ outcome }: JobView['groups'][number]): number =>
+    Number(outcome === 'committed' || outcome === 'unchanged')
+  const named =
+    more <= 0 ? groups : groups.toSorted((a, b) => isWell(a) - isWell(b)).slice(0, OUTCOMES_NAMED_MAX)
+  const text = named.map(({ group, outcome }) => `${group}:${outcome}`).join(',')
+  return more <= 0 ? text : `${text},+${more}`
 }
