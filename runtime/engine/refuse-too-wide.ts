@@ -28,8 +28,9 @@ interface Growth {
 }
 
 /**
- * Refuses (`KONOR_PLAN_TOO_WIDE`) groups that would make a later change of one of their sets too large. The change of a
- * set is never refused here, nor is anything that adds nothing to a set: so a set that is past a bound stays changeable.
+ * Refuses (`KONOR_PLAN_TOO_WIDE`) groups that would make a later change of one of their sets too large. The change
+ * of a set is never refused here, nor is anything that adds nothing to a set: so a set that is past a bound stays
+ * changeable.
  */
 export function refuseTooWide(
   view: StateView,

@@ -35,9 +35,9 @@ export interface SentMessage {
 }
 
 /**
- * Folds one input to quiescence on top of `below`. Pure: same state, input and stamp give the same changes, reply and
- * outputs. A throw, or more messages than one input may cause, discards every change of this input and gives the refusal
- * `KONOR_KERNEL_INPUT_FAULTED` that its sender receives; the records before and after it are not harmed.
+ * Folds one input to quiescence on top of `below`. Pure: same state, input and stamp give the same changes, reply
+ * and outputs. A throw, or more messages than one input may cause, discards every change of this input and gives the
+ * refusal `KONOR_KERNEL_INPUT_FAULTED` that its sender receives; the records before and after it are not harmed.
  */
 export function foldInput(
   context: FoldContext,
