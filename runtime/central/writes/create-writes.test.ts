@@ -4,6 +4,7 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Caller } from '../../engine/control.ts'
 import { ADMIN, declare, TestEngine } from '../../engine/engine.test.kit.ts'
 import { prepareApply } from '../../engine/prepare-apply.ts'
+import { APPEND_BYTES_MAX, BLOB_BYTES_MAX } from '../../journal/journal.ts'
 import { createReads } from '../reads/create-reads.ts'
 import { readsOf, writesOf } from './writes.test.kit.ts'
 
@@ -61,16 +62,11 @@ test('a request that is repeated under its idempotency key is answered, not judg
 
 test('a dry run says that its change would be too large to write', async t => {
   const engine = await TestEngine.start()
-  const value = 'x'.repeat(14 * 1024 * 1024)
-  const sets = ['/a', '/b', '/c', '/d', '/e'].map(path => ({
-    kind: 'ConfigSet' as const,
-    path,
-    labels: {},
-    entries: { [path]: value },
-    origin: { file: 'test', line: 1 },
-  }))
+  const bytes = new Uint8Array(BLOB_BYTES_MAX)
+  const length = Math.ceil(APPEND_BYTES_MAX / BLOB_BYTES_MAX)
+  const blobs = Array.from({ length }, (_, at) => ({ digest: digestOf(at), bytes }))
   const request = engine.request('apply')
-  const dryRun = engine.leader.dryRun(preparation => prepareApply(preparation, request, sets))
+  const dryRun = engine.leader.dryRun(preparation => ({ ...prepareApply(preparation, request, []), blobs }))
   await t.throwsAsync(dryRun, { code: 'KONOR_JOURNAL_TOO_LARGE' })
   await engine.stop()
 })
