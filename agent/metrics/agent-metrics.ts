@@ -21,7 +21,7 @@ export const AGENT_GAUGES = {
     labels: ['group'],
   },
   konor_agent_group_stale_seconds: {
-    help: 'For how long it has been stale; 0 while it is not.',
+    help: 'For how long it has been stale, at most since the agent started; 0 while it is not.',
     labels: ['group'],
   },
   konor_agent_group_fallback: {

@@ -1,12 +1,13 @@
 import type { JobContext, JobOutcome } from '../../actors/job/context.ts'
 import type { ProposalContext } from '../../actors/proposal/chart.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
-import { jobAddress, proposalAddress } from '../../actors/vocabulary/addresses.ts'
+import { groupAddress, jobAddress, proposalAddress } from '../../actors/vocabulary/addresses.ts'
 import type { Leader } from '../engine/leader.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { Output } from '../kernel/input.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Logger } from '../ports/logger.ts'
+import { undoneRevision } from './reads/job-view.ts'
 
 /** Paths and groups that one line names; the job has all of them. */
 export const NAMES_MAX = 8
@@ -73,8 +74,12 @@ function jobFields(view: StateView, id: string, asked: Asked | undefined): objec
   if (record === undefined)
     return { by: asked?.actor, action: asked?.action, what: asked?.resource, traceId: asked?.trace }
   const job = contextOf<JobContext>(record)
-  const { touched, documents = [], outcomes, createdAtMs, finishedAtMs } = job
-  const changed = [...touched.map(configSetAddress), ...documents.map(({ address }) => address)]
+  const { touched, relayered, documents = [], outcomes, createdAtMs, finishedAtMs } = job
+  const changed = [
+    ...touched.map(configSetAddress),
+    ...documents.map(({ address }) => address),
+    ...relayered.map(groupAddress),
+  ]
   const request = asked?.detail.request?.id
   return {
     by: job.by,
@@ -82,9 +87,7 @@ function jobFields(view: StateView, id: string, asked: Asked | undefined): objec
     what: named(changed) ?? asked?.resource,
     why: job.message ?? titleOf(view, request),
     request,
-    groups: named(
-      outcomes.map(one => `${one.group}${one.revision ? ` r${one.revision}` : ''} ${one.outcome}`),
-    ),
+    groups: named(outcomes.map(one => outcomeText(view, id, one))),
     reason: causeOf(outcomes),
     code: job.error?.code,
     tookMs: finishedAtMs === null ? undefined : Math.max(0, finishedAtMs - createdAtMs),
@@ -95,6 +98,12 @@ function jobFields(view: StateView, id: string, asked: Asked | undefined): objec
 /** What follows the first colon or semicolon may be the words of a program, and those may quote a value. */
 function causeOf(outcomes: readonly JobOutcome[]): string | undefined {
   return outcomes.find(({ reason }) => reason !== null)?.reason?.split(/[:;]/, 1)[0]
+}
+
+/** A change that went back is named by its own revision, and not by the one that restored the old values. */
+function outcomeText(view: StateView, job: string, { group, revision, outcome }: JobOutcome): string {
+  const own = undoneRevision(view, job, group, outcome) ?? revision
+  return own === null ? `${group} ${outcome}` : `${group} r${own} ${outcome}`
 }
 
 function titleOf(view: StateView, request: string | undefined): string | undefined {

@@ -35,7 +35,7 @@ test('the log of central tells each change in one line, and counts a removed nod
 
   const changes = linesOf(central, /^a change /).filter(({ by }) => by === 'key/admin')
   t.like(changes, [
-    { msg: 'a change succeeded', what: 'configset/teams/payments', why: undefined },
+    { msg: 'a change succeeded', what: 'configset/teams/payments, group/payments', why: undefined },
     { msg: 'a change was made', action: 'token.create' },
     { action: 'config.change', why, groups: 'payments r2 committed', job: job.id, traceId: job.traceId },
     { msg: 'a change was refused', what: 'node/n9', code: 'KONOR_ENGINE_NOT_FOUND' },

@@ -117,7 +117,7 @@ function waitsFor(view: StateView, record: ActorRecord, job: JobContext): string
 }
 
 /** The revision that a job rolled out before it went back. The outcome names the one that came in its place. */
-function undoneRevision(
+export function undoneRevision(
   view: StateView,
   job: string,
   group: string,
