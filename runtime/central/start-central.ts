@@ -164,7 +164,7 @@ async function open(
       journal,
       keys,
       ...secrets,
-      arrival: readArrival(dataDir, options.takeOver),
+      arrival: readArrival(options),
       transport: createTcpTransport(),
       link: options.link,
       ...(advertise === undefined ? {} : { advertise }),

@@ -59,6 +59,8 @@ export interface SharedCentralOptions extends CentralOptions {
   /** What each server of the log may store. */
   readonly serverBytesMax?: number
   readonly clusterKeyFile: string
+  /** Nobody chose the port of gossip: where it is taken, any free one will do. */
+  readonly isGossipByDefault?: boolean
   /** Where other centrals reach REST; default: what was bound. */
   readonly advertiseHttp?: string
 }
@@ -170,8 +172,9 @@ class SharedCentral {
     this.#relay = relay
     closers.push(() => relay.close())
     closers.push(await openSwarm(this.#options, this.#parts.keys.keyPair.publicKey, relay.address))
-    const addresses = await gossipAddresses(gossip, advertise)
-    const held = await holdGossipPort(addresses.bind)
+    const wanted = await gossipAddresses(gossip, advertise)
+    const held = await holdGossipPort(wanted.bind, this.#options.isGossipByDefault)
+    const addresses = { ...wanted, bind: held.address }
     closers.push(() => held.close())
     const api = await this.#openApi()
     closers.push(() => api.close())
@@ -265,7 +268,7 @@ class SharedCentral {
       ...this.#options,
       journal,
       name,
-      arrival: readArrival(this.#options.dataDir, this.#options.takeOver),
+      arrival: readArrival(this.#options, journal),
       keys,
       ring,
       apiKey: await this.#adminKey.read(),

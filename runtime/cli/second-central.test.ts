@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs'
+import { cpSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { connect } from '../../agent/sdk/index.ts'
@@ -106,6 +106,23 @@ test('a restored backup only looks; taking over is a rollout that a person can s
   await post('groups/payments/rollout/promote')
   await run(1000, 1000)
   t.is((await later()).out, 'eu\n')
+})
+
+test('a copied journal only looks, also after a restart, until it is told to take over', async t => {
+  const { up, konor, call, home, journalOf } = await startCluster(t)
+  await (await up()).stop()
+  t.is((await konor(['journal', 'copy', await journalOf(), 'copy'])).code, 0)
+  for (const key of ['admin.key', 'cluster.key']) cpSync(join(home, 'central', key), join(home, 'copy', key))
+  const roleOfCopy = async () => {
+    const central = await up('copy', ['--journal', 'sqlite:'])
+    const { role } = (await (await call('/health/ready')).json()) as { role: string }
+    await central.stop()
+    return role
+  }
+  t.deepEqual([await roleOfCopy(), await roleOfCopy()], ['looking', 'looking'])
+  t.is((await konor(['restore', '--take-over', '--data', 'copy'])).code, 0)
+  t.is(await roleOfCopy(), 'leading')
+  t.false(existsSync(join(home, 'copy', 'take-over')))
 })
 
 // On a shared log a data directory holds no journal that could be copied with it.

@@ -1,5 +1,7 @@
 import { dirname, join } from 'node:path'
 
+export const COPIED_FILE = 'copied'
+
 /** Where the files of a journal are. */
 export interface JournalPaths {
   readonly database: string
@@ -15,6 +17,8 @@ export interface DataPaths extends JournalPaths {
   readonly witness: string
   /** Where a central lets others look at its journal: a Unix socket, while it runs. */
   readonly door: string
+  /** There from the end of a copy into this journal until a central has recorded that. */
+  readonly copied: string
 }
 
 export function journalPaths(dataDir: string): DataPaths {
@@ -25,6 +29,7 @@ export function journalPaths(dataDir: string): DataPaths {
     writeAheadLog: join(directory, 'journal.db-wal'),
     witness: join(directory, 'head'),
     door: join(directory, 'door'),
+    copied: join(directory, COPIED_FILE),
     segments: join(directory, 'segments'),
   }
 }

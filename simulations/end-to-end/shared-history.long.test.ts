@@ -66,6 +66,24 @@ async function copyThereAndBack(
   const shared = ['--journal', nextUrl, '--cluster-key', join(directory, 'cluster.key')]
   const hasBlobs = async (): Promise<boolean> => (await service.keys(BLOB_PREFIX)).length > 0
   await interruptCopy(t, [copy, nextUrl], hasBlobs, ['--data', join(directory, 'next'), ...shared])
+
+  const ports = ['--http', '127.0.0.1:0', '--link', '127.0.0.1:0']
+  const up = async (...flags: readonly string[]) => {
+    const [, url] = await spawnKonor(t, ['up', ...ports, ...flags]).waitForOutput(/http +(\S+)/, {
+      timeoutMs: TIMEOUT_MS,
+    })
+    return (role: string) =>
+      pollUntil(
+        role,
+        async () => ((await (await fetch(`${url}/health/ready`)).json()) as { role: string }).role === role,
+        { timeoutMs: TIMEOUT_MS },
+      )
+  }
+  const first = await up('--data', join(directory, 'next'), ...shared)
+  await first('looking')
+  const second = await up('--data', join(directory, 'last'), ...shared, '--take-over')
+  await second('leading')
+  await first('following')
 }
 
 const testWithNats = await testWith('nats-server')

@@ -1,34 +1,47 @@
+import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { journalPaths } from '../../journal/journal-paths.ts'
 import { syncDirectory } from '../../journal/sync-directory.ts'
 import type { Arrival } from '../compose-options.ts'
-import { readIfThere, writeSecret } from '../secret-file.ts'
+import { writeSecret } from '../secret-file.ts'
 
-/**
- * What the next start on a data directory has to record. It is a file beside the journal, and no record: a copy has the
- * very records of its source, so that the next copy can add to it.
- */
-const ARRIVAL_FILE = 'arrival'
+/** Lets the next start on a data directory take over. */
+const TAKE_OVER_FILE = 'take-over'
 
-export function writeArrival(dataDir: string, role: NonNullable<Arrival['role']>): Promise<void> {
-  return writeSecret(dataDir, ARRIVAL_FILE, Buffer.from(`${role}\n`))
+export function writeTakeOver(dataDir: string): Promise<void> {
+  return writeSecret(
+    dataDir,
+    TAKE_OVER_FILE,
+    Buffer.from('The next start takes the nodes over, and removes this file.\n'),
+  )
 }
 
-/** `takeOver` is the flag of `konor up`. A file that says anything else counts as a copy's, which is the safe side. */
-export function readArrival(dataDir: string, takeOver = false): Arrival {
-  const bytes = readIfThere(join(dataDir, ARRIVAL_FILE))
-  const isTakingOver =
-    takeOver || (bytes !== undefined && Buffer.from(bytes).toString().trim() === 'take-over')
-  let role: Arrival['role'] = isTakingOver ? 'take-over' : bytes && 'copied'
+/**
+ * What a start has to record. That a journal is a copy stands beside its records and not among them: a copy has the
+ * very records of its source, so that the next copy can add to it.
+ *
+ * @param shared the journal, where it is not the one in the data directory.
+ */
+export function readArrival(
+  { dataDir, takeOver = false }: { readonly dataDir: string; readonly takeOver?: boolean },
+  shared?: { readonly isFreshCopy: boolean },
+): Arrival {
+  const [asked, copied] = [join(dataDir, TAKE_OVER_FILE), journalPaths(dataDir).copied]
+  let isTakingOver = takeOver || existsSync(asked)
+  let isCopied = shared === undefined && existsSync(copied)
   return {
     get role() {
-      return role
+      if (isTakingOver) return 'take-over'
+      return (shared?.isFreshCopy ?? isCopied) ? 'copied' : undefined
     },
     async recorded() {
-      if (role === undefined) return
-      role = undefined
-      await rm(join(dataDir, ARRIVAL_FILE), { force: true })
-      await syncDirectory(dataDir)
+      const marks = [...(isCopied ? [copied] : []), ...(isTakingOver ? [asked] : [])]
+      isTakingOver = isCopied = false
+      for (const file of marks) {
+        await rm(file, { force: true })
+        await syncDirectory(dirname(file))
+      }
     },
   }
 }

@@ -31,20 +31,25 @@ export interface HeldGossipPort {
 /**
  * Binds UDP and TCP for as long as the central runs. Only a leader is a member of gossip, but a port that is free while
  * the central follows may be taken by another program, and then the central could never lead. What arrives while it
- * follows is dropped. Throws `KONOR_GOSSIP_BIND`.
+ * follows is dropped. Throws `KONOR_GOSSIP_BIND`; with `mayMove` it takes a free port instead.
  */
-export async function holdGossipPort(bind: string): Promise<HeldGossipPort> {
+export async function holdGossipPort(bind: string, mayMove = false): Promise<HeldGossipPort> {
   const user: User = {}
   const place = parseGossipAddress(bind)
   const handlers: StreamHandlers = {
     onStream: stream => (user.streams === undefined ? stream.destroy() : user.streams.onStream(stream)),
     onError: () => user.streams?.onError(),
   }
-  const { streams, datagrams, port } = await bindBoth(
-    place,
-    address => nodeSockets.listen(address, handlers),
-    address => nodeSockets.bindDatagrams(address),
-  )
+  const bindAt = (at: GossipAddress) =>
+    bindBoth(
+      at,
+      address => nodeSockets.listen(address, handlers),
+      address => nodeSockets.bindDatagrams(address),
+    )
+  const { streams, datagrams, port } = await bindAt(place).catch((cause: unknown) => {
+    if (!mayMove) throw cause
+    return bindAt({ ...place, port: 0 })
+  })
   datagrams.onDatagram((datagram, from) => user.onDatagram?.(datagram, from))
   datagrams.onError(() => user.onSendError?.())
   return {

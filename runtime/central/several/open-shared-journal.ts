@@ -22,7 +22,7 @@ export async function openSharedJournal(
     'KONOR_CLI_USAGE',
     '--keep-history: the stream of this journal has deny_purge, as earlier versions made it, and NATS never lifts that',
     {
-      help: 'Leave `--keep-history` out, or move the journal to a new stream: stop the centrals, `konor journal copy nats://… DIR`, `konor journal copy DIR nats://… --journal-name NEW`, and start them with `--journal-name NEW`.',
+      help: 'Leave `--keep-history` out, or move the journal to a new stream: stop the centrals, `konor journal copy nats://… DIR`, `konor journal copy DIR nats://… --journal-name NEW`, and start them with `--journal-name NEW`, the first one once with `--take-over`.',
     },
   )
 }

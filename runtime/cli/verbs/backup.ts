@@ -82,8 +82,8 @@ function declareRestore(program: Command): void {
           return session.io.note(
             'konor up --data DIR starts a central that only looks; konor diff shows what taking over would change, and konor up --take-over does it',
           )
-        const { writeArrival } = await import('../../central/history/arrival-file.ts')
-        await writeArrival(dataDir, 'take-over')
+        const { writeTakeOver } = await import('../../central/history/arrival-file.ts')
+        await writeTakeOver(dataDir)
         session.io.note(
           'the next start takes the nodes over: stop every other central of this cluster, then konor up --data DIR',
         )

@@ -85,7 +85,7 @@ function declareCopy(journal: Command): void {
     .command('copy')
     .summary('move a cluster between one central and several')
     .description(
-      'Copies a journal, record for record, and compares both ends of the chain. Each place is a data directory, or nats://HOST:PORT[,…]. Centrals on NATS may run while their journal is copied, which is their backup; all others are stopped meanwhile. What is copied from stays as it is. An interrupted copy goes on when the command is repeated; until then no central starts on it.',
+      'Copies a journal, record for record, and compares both ends of the chain. Each place is a data directory, or nats://HOST:PORT[,…]. Centrals on NATS may run while their journal is copied, which is their backup; all others are stopped meanwhile. What is copied from stays as it is. An interrupted copy goes on when the command is repeated; until then no central starts on it. A central on a copy only looks until it is started with --take-over.',
     )
     .argument('<from>', 'a data directory, or the servers of NATS')
     .argument('<to>', 'the same: empty, or an earlier copy, which goes on')
@@ -119,7 +119,7 @@ function declareCopy(journal: Command): void {
       ['konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222', 'from one central to several'],
       ['konor journal copy nats://n1:4222 DIR', 'and back, or a backup of several'],
     ],
-    next: 'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key: agents know it by that key. Sealed values need --value-keys DIR/values.keys, too.',
+    next: 'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over: agents know it by that key. Sealed values need --value-keys DIR/values.keys, too.',
   })
 }
 

@@ -130,7 +130,10 @@ async function identityProvider(
   return new OidcProvider(said, clock)
 }
 
-type SharedJournal = Pick<SharedCentralOptions, 'log' | 'serverBytesMax' | 'clusterKeyFile' | 'advertiseHttp'>
+type SharedJournal = Pick<
+  SharedCentralOptions,
+  'log' | 'serverBytesMax' | 'clusterKeyFile' | 'advertiseHttp' | 'isGossipByDefault'
+>
 
 /** Undefined for a journal of one central alone. */
 function sharedJournal(settings: Settings): SharedJournal | undefined {
@@ -154,6 +157,7 @@ function sharedJournal(settings: Settings): SharedJournal | undefined {
     }),
     ...(maxFileStore === undefined ? {} : { serverBytesMax: natsSizeBytes(maxFileStore) }),
     clusterKeyFile,
+    isGossipByDefault: (settings.origin('gossip') ?? 'default') === 'default',
     ...(advertiseHttp === undefined ? {} : { advertiseHttp: originOf(advertiseHttp) }),
   }
 }

@@ -13,9 +13,21 @@ export interface StreamEnd {
   readonly messageSeq: number
   readonly chain: ChainEnd
   readonly isCopying: boolean
+  /** A copy into this log has ended, and no central has written since. */
+  readonly isFreshCopy: boolean
 }
 
-export const STREAM_BEGIN: StreamEnd = { messageSeq: 0, chain: GENESIS, isCopying: false }
+export const STREAM_BEGIN: StreamEnd = { messageSeq: 0, chain: GENESIS, isCopying: false, isFreshCopy: false }
+
+/** The end once a message with these records is stored. */
+export function endAfter(
+  before: StreamEnd | undefined,
+  next: Omit<StreamEnd, 'isFreshCopy'>,
+  records: readonly JournalRecord[],
+): StreamEnd {
+  const wasCopy = before !== undefined && (before.isCopying || before.isFreshCopy)
+  return { ...next, isFreshCopy: wasCopy && !next.isCopying && records.length === 0 }
+}
 
 export interface Taken {
   readonly end: StreamEnd
@@ -50,7 +62,7 @@ export async function takeMessage(
     throw damagedMessage(seq, 'its id is not that of its records')
   // A restored history goes on in a timeline that no record is of yet.
   const before = end === undefined || base.timeline > end.chain.timeline ? base : end.chain
-  return { end: { messageSeq: seq, chain: last ?? before, isCopying }, records }
+  return { end: endAfter(end, { messageSeq: seq, chain: last ?? before, isCopying }, records), records }
 }
 
 async function rowsIn({ body }: StreamMessage, values: StreamValues): Promise<CborValue> {

@@ -136,6 +136,11 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     return this.#writer.tail.end.isCopying
   }
 
+  /** Whether no central has written since a copy into this log, as of the last `head`. */
+  get isFreshCopy(): boolean {
+    return this.#writer.tail.end.isFreshCopy
+  }
+
   /** The mark is in every message from here on, so the log itself refuses a central that has not seen it. */
   beginCopy(expectedSeq: number): Promise<void> {
     return this.#turns.take(async () => {

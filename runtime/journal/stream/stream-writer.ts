@@ -7,7 +7,7 @@ import type { Waits } from './patience.ts'
 import { publishSettled } from './publish-settled.ts'
 import { anchorIn, gaplessLength, readKnownFrom, READ_MESSAGES_MAX } from './read-messages.ts'
 import { insist } from './service-error.ts'
-import { STREAM_BEGIN, type StreamEnd, takeMessage } from './stream-end.ts'
+import { endAfter, STREAM_BEGIN, type StreamEnd, takeMessage } from './stream-end.ts'
 import { encodeMessage } from './stream-message.ts'
 import { StreamTail } from './stream-tail.ts'
 import type { StreamValues } from './stream-values.ts'
@@ -129,7 +129,10 @@ export class StreamWriter {
         const chain = records.at(-1) ?? end.chain
         // Settled late, it has been read by now, and perhaps what follows it: the end does not go back.
         if (settled.seq > end.messageSeq)
-          this.tail.advance({ end: { messageSeq: settled.seq, chain, isCopying }, records })
+          this.tail.advance({
+            end: endAfter(end, { messageSeq: settled.seq, chain, isCopying }, records),
+            records,
+          })
         return true
       }
     } catch (thrown) {
