@@ -157,7 +157,7 @@ function sharedJournal(settings: Settings): SharedJournal | undefined {
     }),
     ...(maxFileStore === undefined ? {} : { serverBytesMax: natsSizeBytes(maxFileStore) }),
     clusterKeyFile,
-    isGossipByDefault: (settings.origin('gossip') ?? 'default') === 'default',
+    isGossipByDefault: settings.origin('gossip') === 'fallback',
     ...(advertiseHttp === undefined ? {} : { advertiseHttp: originOf(advertiseHttp) }),
   }
 }
