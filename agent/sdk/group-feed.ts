@@ -20,7 +20,7 @@ export interface ProgramStatus {
 }
 
 /** Between two attempts to connect. */
-const RECONNECTS = { minMs: 100, maxMs: 5_000 }
+export const RECONNECTS = { minMs: 100, maxMs: 5_000 }
 /** A connection that lived so long lets the pauses begin small again. */
 const STEADY_MS = 10_000
 /** Silence after which the agent is asked whether it lives. */

@@ -1,5 +1,6 @@
 import type { Control } from '../engine/control.ts'
 import type { Leader } from '../engine/leader.ts'
+import type { PresetName } from '../gossip/core/presets.ts'
 import type { Kind } from '../kinds/kind.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'
@@ -17,6 +18,7 @@ interface Options {
   readonly random: Random
   readonly logger: Logger
   readonly version: string
+  readonly gossipPreset?: PresetName
   readonly kinds?: readonly Kind[]
 }
 
@@ -24,7 +26,7 @@ interface Options {
  * The rehearsals of this central: the cluster that they play on is what its journal knows at their beginning.
  */
 export function openRehearsals(
-  { rehearser, clock, random, logger, version, kinds = KINDS }: Options,
+  { rehearser, clock, random, logger, version, gossipPreset: gossip, kinds = KINDS }: Options,
   leader: Pick<Leader, 'view'>,
   control: Control,
 ): Rehearsals | undefined {
@@ -38,7 +40,8 @@ export function openRehearsals(
     async sceneOf(sources, principal) {
       const documents = parseManifests(sources, kinds)
       const { diff } = await control.preview(sources, { principal, scopes: ['read'] })
-      return rehearsalScene(leader.view, documents, diff)
+      const scene = rehearsalScene(leader.view, documents, diff)
+      return gossip === undefined ? scene : { ...scene, topology: { ...scene.topology, gossip } }
     },
   })
 }

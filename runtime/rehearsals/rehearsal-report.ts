@@ -12,6 +12,8 @@ export interface RehearsalIdentity {
   readonly nodes: number
   readonly groups: number
   readonly faults: string
+  /** As the command line takes them; left out when there are none. */
+  readonly strikes?: readonly string[]
   readonly rejectShare: number
   readonly slowP99Ms: number
   /** Digest of topology and change. */
@@ -19,6 +21,8 @@ export interface RehearsalIdentity {
 }
 
 export interface Quantiles {
+  readonly min: number
+  readonly p10: number
   readonly p50: number
   readonly p90: number
   readonly p99: number
@@ -29,6 +33,8 @@ export interface ReasonCount {
   readonly end: RehearsalEnd
   readonly reason: string
   readonly runs: number
+  /** Milliseconds from the change until these runs ended so. */
+  readonly endMs: Quantiles
   /** The commonest causes, as `n7 is offline`. */
   readonly because: readonly { readonly what: string; readonly runs: number }[]
   /** One seed that ended so. */

@@ -1,5 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
+import type { PresetName } from '../gossip/core/presets.ts'
 
 /**
  * Most nodes of one rehearsal, and most seeds of it: what a machine plays in the time that a person waits.
@@ -17,6 +18,26 @@ export const SLOW_P99_MS_DEFAULT = 500
 /** How much goes wrong while the change is rolled out. `swarm` draws for each run which kinds take part. */
 export const FAULT_PROFILES = ['none', 'light', 'heavy', 'swarm'] as const
 export type FaultProfile = (typeof FAULT_PROFILES)[number]
+
+/** All but `central-crash` strike one node. */
+export const STRIKE_KINDS = [
+  'agent-restart',
+  'process-crash',
+  'node-lost',
+  'partition',
+  'central-crash',
+] as const
+
+/** Strikes of one rehearsal. */
+export const STRIKES_MAX = 32
+
+/** A fault that the user names. It happens in every run, `atMs` after the change, and lasts `forMs`. */
+export interface Strike {
+  readonly kind: (typeof STRIKE_KINDS)[number]
+  readonly node?: string
+  readonly atMs: number
+  readonly forMs: number
+}
 
 export interface PolicyShape {
   readonly name: string
@@ -39,6 +60,8 @@ export interface NodeShape {
   readonly liveness: 'alive' | 'suspect' | 'offline' | 'left'
   /** Group → processes that it reported. */
   readonly groups: Readonly<Record<string, number>>
+  /** Groups of which a program is gone on this node, or hears of no change. It stays so in every run. */
+  readonly missingIn?: readonly string[]
   /** Waves may go by them. */
   readonly labels?: Readonly<Record<string, string>>
 }
@@ -48,6 +71,8 @@ export interface RehearsalTopology {
   readonly policies: readonly PolicyShape[]
   readonly groups: readonly GroupShape[]
   readonly nodes: readonly NodeShape[]
+  /** It decides how soon a crash is known, and how long a new central waits. Default: `lan`. */
+  readonly gossip?: PresetName
 }
 
 /** A change without its values: what is declared anew, and whose content moves. */
@@ -63,6 +88,8 @@ export interface RehearsalSpec {
   readonly topology: RehearsalTopology
   readonly change: RehearsalChange
   readonly faults: FaultProfile
+  /** They happen besides what `faults` draws. */
+  readonly strikes?: readonly Strike[]
   /** Chance that one process rejects the change, 0 to 1. */
   readonly rejectShare: number
   /** 99 of 100 acknowledgements of processes come within so much. */

@@ -1,7 +1,7 @@
 import type { RehearsalLimits } from './rehearsal-limits.ts'
 import type { RehearsalEnd } from './rehearsal-outcome.ts'
 import type { RehearsalReport } from './rehearsal-report.ts'
-import type { FaultProfile } from './rehearsal-spec.ts'
+import type { FaultProfile, Strike } from './rehearsal-spec.ts'
 
 export type RehearsalState = 'running' | 'done' | 'cancelled' | 'failed'
 
@@ -11,6 +11,7 @@ export interface RehearsalRequest {
   readonly seeds?: number
   readonly seed?: number
   readonly faults?: FaultProfile
+  readonly strikes?: readonly Strike[]
   readonly rejectShare?: number
   readonly slowP99Ms?: number
   readonly limits?: RehearsalLimits

@@ -13,6 +13,7 @@ import {
 import type { RehearsalRequest, RehearsalState, RehearsalView } from './rehearsal-view.ts'
 import type { Rehearser } from './rehearser.ts'
 import { reportOf } from './report-of.ts'
+import { defaultFaults, refuseStrayStrikes } from './strike.ts'
 import { processNotes, refuseWithoutProcesses } from './struck-processes.ts'
 import { takenAsGiven } from './taken-as-given.ts'
 import { Tally } from './tally.ts'
@@ -68,7 +69,8 @@ export class Rehearsals {
 
   /**
    * Begins one. Rejects with `KONOR_REHEARSAL_BUSY` while as many run as may, `KONOR_REHEARSAL_TOO_LARGE`,
-   * `KONOR_REHEARSAL_NOTHING`, `KONOR_REHEARSAL_NO_PROCESS`, or as an apply of the manifests would.
+   * `KONOR_REHEARSAL_NOTHING`, `KONOR_REHEARSAL_NO_PROCESS`, `KONOR_REHEARSAL_STRIKE`, or as an apply of the
+   * manifests would.
    */
   async start(
     sources: readonly ManifestSource[],
@@ -126,9 +128,11 @@ export class Rehearsals {
     by: string,
   ): RehearsalView {
     const { newId, clock } = this.#options
-    const { faults = 'light', rejectShare = 0, slowP99Ms = SLOW_P99_MS_DEFAULT } = request
+    const { strikes = [], faults = defaultFaults(strikes) } = request
+    const { rejectShare = 0, slowP99Ms = SLOW_P99_MS_DEFAULT } = request
     const horizonMs = REHEARSAL_HORIZON_MS
-    const spec: RehearsalSpec = { topology, change, faults, rejectShare, slowP99Ms, horizonMs }
+    const spec: RehearsalSpec = { topology, change, faults, strikes, rejectShare, slowP99Ms, horizonMs }
+    refuseStrayStrikes(strikes, topology)
     refuseWithoutProcesses(spec)
     const id = newId()
     const tally = new Tally()

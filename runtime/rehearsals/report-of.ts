@@ -4,6 +4,7 @@ import type { RehearsalLimits } from './rehearsal-limits.ts'
 import type { RehearsalReport, RehearsalIdentity } from './rehearsal-report.ts'
 import type { RehearsalSpec } from './rehearsal-spec.ts'
 import { sceneOf } from './scene-of.ts'
+import { strikeText } from './strike.ts'
 import type { Tally } from './tally.ts'
 
 interface Rehearsed {
@@ -23,13 +24,14 @@ export function reportOf(tally: Tally, rehearsed: Rehearsed): RehearsalReport {
 
 /** Names a rehearsal by all that it depends on. */
 function identityOf(spec: RehearsalSpec, seeds: readonly number[], version: string): RehearsalIdentity {
-  const { topology, change, faults, rejectShare, slowP99Ms } = spec
+  const { topology, change, faults, strikes = [], rejectShare, slowP99Ms } = spec
   return {
     version,
     seeds: [seeds[0] ?? 0, seeds.at(-1) ?? 0],
     nodes: topology.nodes.length,
     groups: topology.groups.length,
     faults,
+    ...(strikes.length === 0 ? {} : { strikes: strikes.map(strikeText) }),
     rejectShare,
     slowP99Ms,
     digest: digestOf({ topology, change } as unknown as CborValue),

@@ -10,7 +10,7 @@ type Struck = Pick<RehearsalSpec, 'topology' | 'rejectShare' | 'slowP99Ms'>
 
 /**
  * Groups where processes cannot reject or be slow, for nobody reports any: there a change is applied as soon as it is
- * activated, whatever is asked for. A node that is away counts as one without.
+ * activated, whatever is asked for. A node that is away counts as one without. And nodes where a program is gone.
  */
 export function processNotes(spec: Struck): readonly string[] {
   const groups = processesOf(spec).filter(({ nodes, withProcesses }) => withProcesses < nodes)
@@ -19,7 +19,11 @@ export function processNotes(spec: Struck): readonly string[] {
   const partly = partial.map(
     ({ group, nodes, withProcesses }) => `${nodes - withProcesses} of ${nodes} nodes of ${group}`,
   )
+  const missing = spec.topology.nodes.flatMap(({ name, liveness, missingIn }) =>
+    liveness === 'alive' && missingIn !== undefined ? [name] : [],
+  )
   return [
+    ...(missing.length === 0 ? [] : [`a program is gone on ${listOf(missing)}: it stays gone in every run`]),
     ...(empty.length === 0
       ? []
       : [`no process reports in ${listOf(empty.map(({ group }) => group))}: ${NOT_THERE}`]),

@@ -78,7 +78,8 @@ test('reasons are counted with their commonest causes, and the worst run keeps i
     { what: 'n7 is offline', runs: 2 },
     { what: 'n8 is offline', runs: 1 },
   ]
-  t.deepEqual(reasons, [{ end: 'rolled-back', reason: 'stage-timeout', runs: 3, because, seed: 2 }])
+  const endMs = { min: 2, p10: 2, p50: 3, p90: 4, p99: 4, max: 4 }
+  t.deepEqual(reasons, [{ end: 'rolled-back', reason: 'stage-timeout', runs: 3, endMs, because, seed: 2 }])
   t.like(worst, { seed: 3, story: ['story of 3'] })
   t.is(shares['rolled-back'], 0.75)
   t.deepEqual(blastRadius, { max: 0.5, mean: 0.125 })

@@ -79,12 +79,10 @@ export class Tally {
   }
 
   #commitMs(): Quantiles | null {
-    const times = this.#outcomes
-      .flatMap(({ end, commitMs }) => (end === 'committed' && commitMs !== null ? [commitMs] : []))
-      .toSorted((a, b) => a - b)
-    if (times.length === 0) return null
-    const at = (quantile: number): number => quantileOf(times, quantile)
-    return { p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) }
+    const times = this.#outcomes.flatMap(({ end, commitMs }) =>
+      end === 'committed' && commitMs !== null ? [commitMs] : [],
+    )
+    return times.length === 0 ? null : quantilesOf(times)
   }
 
   /** Over all runs: one that did not commit took for ever. */
@@ -121,7 +119,8 @@ function reasonOf(outcomes: readonly Omit<RehearsalOutcome, 'story'>[]): ReasonC
     .toSorted((a, b) => b.runs - a.runs || (a.what < b.what ? -1 : 1))
     .slice(0, CAUSES_SHOWN_MAX)
   const { end = 'failed', reason = null, seed = 0 } = first ?? {}
-  return { end, reason: reason ?? 'no reason given', runs: outcomes.length, because, seed }
+  const endMs = quantilesOf(outcomes.map(one => one.endMs))
+  return { end, reason: reason ?? 'no reason given', runs: outcomes.length, endMs, because, seed }
 }
 
 const BADNESS: Readonly<Record<RehearsalEnd, number>> = {
@@ -156,6 +155,12 @@ function maxAndMean(shares: readonly number[]): { readonly max: number; readonly
     max: sorted.at(-1) ?? 0,
     mean: sorted.reduce((sum, one) => sum + one, 0) / Math.max(1, sorted.length),
   }
+}
+
+function quantilesOf(times: readonly number[]): Quantiles {
+  const sorted = times.toSorted((a, b) => a - b)
+  const at = (quantile: number): number => quantileOf(sorted, quantile)
+  return { min: at(0), p10: at(0.1), p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) }
 }
 
 /** The nearest rank: a value that was really seen. */

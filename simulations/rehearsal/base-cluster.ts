@@ -4,6 +4,7 @@ import type { GroupContext } from '../../actors/group/context.ts'
 import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import type { ProgramReport } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { createLeader } from '../../runtime/engine/create-leader.ts'
 import type { RunningLeader } from '../../runtime/engine/leader-options.ts'
@@ -19,7 +20,11 @@ import { noFaults } from '../../runtime/ports/fault-points.ts'
 import { silentLogger } from '../../runtime/ports/logger.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
-import type { NodeShape, RehearsalTopology } from '../../runtime/rehearsals/rehearsal-spec.ts'
+import {
+  type NodeShape,
+  REHEARSAL_PROCESSES_MAX,
+  type RehearsalTopology,
+} from '../../runtime/rehearsals/rehearsal-spec.ts'
 import { placeholderDocuments } from './placeholders.ts'
 
 export const CLUSTER_ID = 'rehearsal'
@@ -160,14 +165,31 @@ function keyOf(node: string): string {
   return digestOfBytes(Buffer.from(node))
 }
 
+/** The programs of a node in a group when a rehearsal begins: those that run, and one that is gone where any is. */
+export function programsAtRest(
+  { groups, missingIn = [] }: NodeShape,
+  group: string,
+  revision: number | null,
+  sinceMs: number,
+): readonly ProgramReport[] {
+  const program = (process: string, state: ProgramReport['state']): ProgramReport => {
+    return { process, instance: `${process}-1`, revision, state, sinceMs }
+  }
+  const length = Math.min(groups[group] ?? 0, REHEARSAL_PROCESSES_MAX)
+  const running = Array.from({ length }, (_, index) => program(`process-${index + 1}`, 'running'))
+  return missingIn.includes(group) ? [program('gone', 'gone'), ...running] : running
+}
+
 /** Every node runs what its groups committed: that is how a rehearsal begins. */
-function firstReport({ name, groups }: NodeShape, committed: ReadonlyMap<string, Generation>): Input {
+function firstReport(node: NodeShape, committed: ReadonlyMap<string, Generation>): Input {
+  const { name, groups } = node
   const reports = Object.entries(groups).flatMap(([group, processes]) => {
     const generation = committed.get(group)
     if (generation === undefined) return []
     const { revision, digest } = generation
     const progress = { revision, phase: 'applied' as const }
-    return [{ group, active: revision, digest, activation: 1, progress, fallback: null, processes }]
+    const programs = programsAtRest(node, group, revision, 0)
+    return [{ group, active: revision, digest, activation: 1, progress, fallback: null, processes, programs }]
   })
   return reportInput({ t: 'report', seq: FIRST_REPORT_SEQ, groups: reports }, name)
 }

@@ -1,4 +1,4 @@
-import type { FaultProfile } from '../../runtime/rehearsals/rehearsal-spec.ts'
+import type { FaultProfile, Strike } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 
 /** What goes wrong in a rehearsal, decided before the run begins. */
@@ -52,6 +52,12 @@ export function drawMishaps(
     draw(random.fork(`mishap ${index}`), kinds, nodes),
   )
   return mishaps.toSorted((a, b) => a.atMs - b.atMs)
+}
+
+/** What a user has named, as a mishap. */
+export function mishapOf({ kind, node = '', atMs, forMs }: Strike): Mishap {
+  if (kind === 'central-crash') return { kind, atMs, forMs }
+  return kind === 'partition' ? { kind, atMs, forMs, nodes: [node] } : { kind, atMs, forMs, node }
 }
 
 /** A mishap as a story tells it. */

@@ -5,13 +5,13 @@ import { DesireFeed } from '../../runtime/central/link-host/desire-feed.ts'
 import { reportInput } from '../../runtime/central/link-host/inputs.ts'
 import { SWEEP_INTERVAL_MS } from '../../runtime/central/link-host/link-host-bounds.ts'
 import {
+  detectionBoundMs,
   HEARTBEAT_MS,
   OFFLINE_AFTER_MS,
   SUSPECT_AFTER_MS,
 } from '../../runtime/central/membership/detection-bound.ts'
 import {
   createLivenessMonitor,
-  linkDetectionBoundMs,
   type LivenessMonitor,
 } from '../../runtime/central/link-host/liveness-monitor.ts'
 import { ObservedTime } from '../../runtime/central/link-host/observed-time.ts'
@@ -21,20 +21,20 @@ import { createLeader } from '../../runtime/engine/create-leader.ts'
 import type { Folded } from '../../runtime/engine/leader.ts'
 import type { RunningLeader } from '../../runtime/engine/leader-options.ts'
 import { startStepRunner, type StepExecutor } from '../../runtime/engine/step-runner.ts'
+import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
 import type { Kernel } from '../../runtime/kernel/kernel.ts'
 import type { Journal } from '../../runtime/journal/journal.ts'
 import { createKeyPair } from '../../runtime/links/secret-stream.ts'
 import type { Program } from '../world/program.ts'
 import { CLUSTER_ID, FIRST_REPORT_SEQ, helloOf } from './base-cluster.ts'
+import { ModelledGossip } from './modelled-gossip.ts'
 import { ModelledLink } from './modelled-link.ts'
 import type { ModelledNode } from './modelled-node.ts'
 
 /** A message on its way between central and a node. */
 const LATENCY_MS = 0.5
 const JITTER_MEAN_MS = 0.5
-/** A node that lost central tries again within so much. */
-const RECONNECT_MS_MAX = 3_000
-/** A report that was not recorded is said again after so much. */
+/** A report or a hello that was not recorded is said again after so much. */
 const REPORT_RETRY_MS = 500
 
 const TIMES = {
@@ -50,6 +50,7 @@ export interface ModelledCentralOptions {
   readonly program: Program
   readonly kernel: Kernel
   readonly journal: Journal
+  readonly gossip: { readonly config: GossipConfig; readonly members: number }
   /** The first life goes on as if it had led for long; a later one must first hear of everybody. */
   readonly isFirst: boolean
   /** Outlives this life: report numbers rise over the life of a node's key. */
@@ -73,12 +74,13 @@ const OPEN: StepExecutor = {
 }
 
 /**
- * One life of central: the real leader, step runner, desire feed and liveness monitor; links to nodes are
+ * One life of central: the real leader, step runner, desire feed and liveness monitor; links and gossip are
  * modelled, and so nobody connects, seals or frames anything.
  */
 export class ModelledCentral {
   readonly leader: RunningLeader
   readonly program: Program
+  readonly gossip: ModelledGossip
   readonly #options: ModelledCentralOptions
   readonly #links = new Map<string, ModelledLink>()
   readonly #unreported = new Set<string>()
@@ -88,11 +90,11 @@ export class ModelledCentral {
 
   constructor(options: ModelledCentralOptions) {
     this.#options = options
-    const { program, kernel, journal, isFirst } = options
+    const { program, kernel, journal, gossip, isFirst } = options
     this.program = program
     const { clock, random, logger, faults } = program
     const { timeline, epoch } = kernel.position
-    const boundMs = isFirst ? 0 : linkDetectionBoundMs(TIMES)
+    const boundMs = isFirst ? 0 : detectionBoundMs(kernel.state, gossip)
     const leader = createLeader({
       seals: new Seals(derivedRing(new Uint8Array(32))),
       kernel,
@@ -122,6 +124,11 @@ export class ModelledCentral {
       isReturning: () => false,
       accusesAfterMs: boundMs,
     })
+    this.gossip = new ModelledGossip({
+      ...gossip,
+      program,
+      onSighted: (node, seen) => this.#liveness.sighted(node, seen),
+    })
     leader.onFolded(folded => this.#folded(folded))
   }
 
@@ -145,12 +152,12 @@ export class ModelledCentral {
   /** The node tries to connect until it does, this life ends, or it does not want to any more. */
   connect(node: ModelledNode, wants: () => boolean): void {
     const { program } = this
-    program.later(program.random.fraction() * RECONNECT_MS_MAX, () => {
+    program.later(node.nextDialMs(), () => {
       if (!wants()) return
       this.leader
         .submitFact(helloOf(node))
         .then(() => this.#welcome(node, wants))
-        .catch(() => this.connect(node, wants))
+        .catch(() => program.later(REPORT_RETRY_MS, () => this.connect(node, wants)))
     })
   }
 

@@ -1,14 +1,17 @@
 import type { Desire } from '../../actors/vocabulary/desire.ts'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
+import { CENTRAL_BACKOFF } from '../../agent/central-link/central-link.ts'
 import { GroupCell } from '../../agent/groups/group-cell.ts'
 import type { GroupAction } from '../../agent/groups/group-input.ts'
 import { reportOfGroup } from '../../agent/groups/report-of-group.ts'
 import { emptyRecord, type GroupRecord } from '../../agent/store/group-record.ts'
-import { type NodeShape, REHEARSAL_PROCESSES_MAX } from '../../runtime/rehearsals/rehearsal-spec.ts'
+import type { NodeShape } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { World } from '../world/world.ts'
 import { ModelledProcess, type ProcessModel } from './modelled-process.ts'
+import { nextAttemptMs } from './next-attempt.ts'
+import { programsAtRest } from './base-cluster.ts'
 
 /** A generation is fetched in so much on average, and a record is durable after so much. */
 const FETCH_MEAN_MS = 4
@@ -37,6 +40,7 @@ export class ModelledNode {
   readonly #cells = new Map<string, GroupCell>()
   readonly #processes: ModelledProcess[] = []
   #hasCrashed = false
+  #unlinkedSinceMs = 0
   /** How many times slower than usual everything is here. */
   slowness = 1
 
@@ -44,7 +48,16 @@ export class ModelledNode {
     this.#options = options
     this.name = options.shape.name
     this.#random = options.world.random(`node ${this.name}`)
-    for (const group of Object.keys(options.shape.groups)) this.#records.set(group, this.#settled(group))
+    const { world, shape, committed, model } = options
+    for (const group of Object.keys(shape.groups)) {
+      const record = this.#settled(group)
+      this.#records.set(group, record)
+      const cell = (): GroupCell | undefined => this.#cells.get(group)
+      const known = committed.get(group)?.digest
+      const shared = { world, random: this.#random, group, cell, model, known, slowness: () => this.slowness }
+      for (const { process: name, state } of record.programs)
+        if (state === 'running') this.#processes.push(new ModelledProcess({ ...shared, name }))
+    }
   }
 
   get labels(): Readonly<Record<string, string>> {
@@ -60,24 +73,28 @@ export class ModelledNode {
     return this.#cells
   }
 
-  /** Starts the agent on what its disk holds, and the processes. */
-  start(): void {
+  /** How long it is until the agent dials central next. */
+  nextDialMs(): number {
+    return nextAttemptMs(CENTRAL_BACKOFF, this.#options.world.nowMs - this.#unlinkedSinceMs, this.#random)
+  }
+
+  /** Starts the agent on what its disk holds. */
+  startAgent(): void {
     if (this.isUp) return
+    this.#unlinkedSinceMs = this.#options.world.nowMs
     for (const record of this.#records.values()) this.#open(record)
     // When the rehearsal begins, the node has run for long, and its processes are there.
     const booted = { type: 'BOOTED', recovered: false, restarted: this.#hasCrashed } as const
     for (const cell of this.#cells.values()) cell.take(booted)
-    for (const process of this.#processes) process.start()
+    for (const process of this.#processes) process.agentBack()
   }
 
-  /** The agent is gone at once, and so are its processes' connections. */
-  crash(): void {
+  /** The agent is gone at once. Its processes run on without it. */
+  crashAgent(): void {
     this.#hasCrashed = true
-    const cells = [...this.#cells.values()]
-    // Gone first: what its end makes a core say is heard by nobody.
+    for (const cell of this.#cells.values()) cell.stop()
     this.#cells.clear()
-    for (const process of this.#processes.splice(0)) process.crash()
-    for (const cell of cells) cell.stop()
+    for (const process of this.#processes) process.agentGone()
   }
 
   crashProcesses(): void {
@@ -93,6 +110,8 @@ export class ModelledNode {
   }
 
   linkDown(): void {
+    const wasLinked = [...this.#cells.values()].some(({ state }) => state.linked)
+    if (wasLinked) this.#unlinkedSinceMs = this.#options.world.nowMs
     for (const cell of this.#cells.values()) cell.take({ type: 'LINK_DOWN' })
   }
 
@@ -108,22 +127,9 @@ export class ModelledNode {
   }
 
   #open(record: GroupRecord): GroupCell {
-    const { world, shape, committed, model } = this.#options
+    const { world } = this.#options
     const cell = new GroupCell(record, world.clock, (of, action) => this.#perform(of, action))
     this.#cells.set(record.group, cell)
-    const count = Math.min(shape.groups[record.group] ?? 0, REHEARSAL_PROCESSES_MAX)
-    for (let index = 1; index <= count; index++) {
-      const process = new ModelledProcess({
-        world,
-        random: this.#random,
-        cell,
-        name: `process-${index}`,
-        model,
-        known: committed.get(record.group)?.digest,
-        slowness: () => this.slowness,
-      })
-      this.#processes.push(process)
-    }
     return cell
   }
 
@@ -165,8 +171,10 @@ export class ModelledNode {
 
   /** It runs what the group committed, applied by all of its processes. */
   #settled(group: string): GroupRecord {
-    const record = emptyRecord(group, 1)
-    const generation = this.#options.committed.get(group)
+    const { world, shape, committed } = this.#options
+    const generation = committed.get(group)
+    const programs = programsAtRest(shape, group, generation?.revision ?? null, world.clock.wallMs())
+    const record = { ...emptyRecord(group, 1), programs }
     if (generation === undefined) return record
     const held = { ...generation, timeline: 1 }
     const active = { ...held, activation: 1, outcome: 'applied' as const }

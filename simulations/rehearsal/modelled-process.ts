@@ -1,11 +1,17 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { GroupEvent, Registration } from '../../agent/groups/group-service.ts'
+import type { Registration, ServedState } from '../../agent/groups/group-service.ts'
 import type { GroupCell } from '../../agent/groups/group-cell.ts'
+import { ClientCore } from '../../agent/sdk/client-core.ts'
+import { SETTLE_MS } from '../../agent/sdk/connect.ts'
+import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
+import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { World } from '../world/world.ts'
+import { nextAttemptMs } from './next-attempt.ts'
 
 /** An exponential distribution has its 99th percentile at so many means. */
 const MEANS_AT_P99 = Math.log(100)
+const REFUSAL = 'rejected in rehearsal'
 
 /** How processes take a change. */
 export interface ProcessModel {
@@ -17,7 +23,9 @@ export interface ProcessModel {
 export interface ProcessOptions {
   readonly world: World
   readonly random: SeededRandom
-  readonly cell: GroupCell
+  readonly group: string
+  /** Its group in the agent; undefined while the agent is down. */
+  readonly cell: () => GroupCell | undefined
   readonly name: string
   readonly model: ProcessModel
   /** Content that it has run before, and takes again. */
@@ -26,64 +34,115 @@ export interface ProcessOptions {
   readonly slowness: () => number
 }
 
+/** One instance, from its start to its crash. */
+interface Life {
+  readonly registration: Registration
+  readonly core: ClientCore
+  cell: GroupCell | undefined
+  /** Since when it has been without its agent. */
+  aloneSinceMs: number
+}
+
 /**
- * A process of one group: acknowledges what it is told after a while, or rejects it, and may crash and come
- * back.
+ * A process of one group on the SDK's real core, with a listener that takes a while and may reject. It outlives its
+ * agent, and looks for the next one as the SDK does.
  */
 export class ModelledProcess {
   readonly #options: ProcessOptions
   #lives = 0
-  #registration: Registration | undefined
+  #life: Life | undefined
 
   constructor(options: ProcessOptions) {
     this.#options = options
   }
 
   start(): void {
-    if (this.#registration !== undefined) return
-    const { cell, name } = this.#options
-    const instance = `${name}-${++this.#lives}`
-    const registration = { group: cell.group, process: name, instance, pid: 1, prepare: false }
-    this.#registration = registration
-    cell.listen(registration, event => this.#hear(registration, event))
-    const heldActivation = cell.state.record.active?.activation
-    cell.take({ type: 'REGISTERED', registration, heldActivation })
-    const { applying, record } = cell.state
-    if (record.active === null) return
-    const { activation, digest } = record.active
-    // One that comes while others are asked owes an answer too: it has read the newest when it starts.
-    if (applying !== null && applying.result === null) return this.#answer(registration, activation, digest)
-    const acknowledgement = { activation, phase: 'applied', outcome: 'ok' } as const
-    cell.take({ type: 'ACKNOWLEDGED', registration, acknowledgement })
+    if (this.#life !== undefined) return
+    const { world, group, name } = this.#options
+    const registration = {
+      group,
+      process: name,
+      instance: `${name}-${++this.#lives}`,
+      pid: 1,
+      prepare: false,
+    }
+    const core = new ClientCore({
+      group,
+      clock: world.clock,
+      settleMs: SETTLE_MS,
+      acknowledge: acknowledgement =>
+        life.cell?.take({ type: 'ACKNOWLEDGED', registration, acknowledgement }),
+      warn: () => {},
+    })
+    core.onChange(({ next }) => this.#apply(next))
+    const life: Life = { registration, core, cell: undefined, aloneSinceMs: world.nowMs }
+    this.#life = life
+    this.#connect(life)
   }
 
   crash(): void {
-    const registration = this.#registration
-    if (registration === undefined) return
-    this.#registration = undefined
-    const { cell } = this.#options
-    cell.unlisten(registration)
-    cell.take({ type: 'DISCONNECTED', registration })
+    if (this.#life === undefined) return
+    const { core, cell, registration } = this.#life
+    this.#life = undefined
+    core.close()
+    cell?.unlisten(registration)
+    cell?.take({ type: 'DISCONNECTED', registration })
   }
 
-  #hear(registration: Registration, event: GroupEvent): void {
-    if (event.event === 'change') this.#answer(registration, event.state.activation, event.state.digest)
+  agentGone(): void {
+    if (this.#life?.cell === undefined) return
+    this.#life.cell = undefined
+    this.#life.aloneSinceMs = this.#options.world.nowMs
   }
 
-  #answer(registration: Registration, activation: number, digest: Digest): void {
-    const { world, random, cell, model, known, slowness } = this.#options
-    const rejects = digest !== known && model.rejectShare > 0 && random.fraction() < model.rejectShare
-    const delayMs = (-Math.log(1 - random.fraction()) * model.slowP99Ms * slowness()) / MEANS_AT_P99
-    world.after(delayMs, () => {
-      if (this.#registration !== registration) return
-      const outcome = rejects
-        ? ({ outcome: 'rejected', reason: 'rejected in rehearsal' } as const)
-        : ({ outcome: 'ok' } as const)
-      cell.take({
-        type: 'ACKNOWLEDGED',
-        registration,
-        acknowledgement: { activation, phase: 'applied', ...outcome },
-      })
+  agentBack(): void {
+    const life = this.#life
+    if (life === undefined) return
+    const { world, random } = this.#options
+    world.after(nextAttemptMs(RECONNECTS, world.nowMs - life.aloneSinceMs, random), () => this.#connect(life))
+  }
+
+  #connect(life: Life): void {
+    const cell = this.#options.cell()
+    if (cell === undefined || this.#life !== life || life.cell !== undefined) return
+    life.cell = cell
+    const { core, registration } = life
+    cell.listen(registration, event => event.event === 'change' && core.change(this.#snapshotOf(event.state)))
+    const isNew = core.snapshot.activation === 0
+    cell.take({
+      type: 'REGISTERED',
+      registration,
+      heldActivation: isNew ? undefined : core.snapshot.activation,
     })
+    const { active } = cell.state.record
+    if (active === null) return
+    // The first instance has run since long before the rehearsal, and has said so long ago.
+    if (isNew && this.#lives === 1) {
+      const acknowledgement = { activation: active.activation, phase: 'applied', outcome: 'ok' } as const
+      cell.take({ type: 'ACKNOWLEDGED', registration, acknowledgement })
+    }
+    core.meet(this.#snapshotOf(active), cell.owedBy(registration).owesAck, isNew)
+    if (isNew && this.#rejects(active.digest)) core.refuse(REFUSAL)
+  }
+
+  async #apply({ digest }: Snapshot): Promise<{ readonly reject: string } | undefined> {
+    const { world, random, model, slowness } = this.#options
+    const rejects = this.#rejects(digest)
+    const delayMs = world.around(random, (model.slowP99Ms * slowness()) / MEANS_AT_P99)
+    await new Promise<void>(resolve => void world.after(delayMs, resolve))
+    return rejects ? { reject: REFUSAL } : undefined
+  }
+
+  #rejects(digest: string): boolean {
+    const { random, model, known } = this.#options
+    return digest !== known && model.rejectShare > 0 && random.fraction() < model.rejectShare
+  }
+
+  #snapshotOf({
+    revision,
+    digest,
+    activation,
+  }: Pick<ServedState, 'revision' | 'digest' | 'activation'>): Snapshot {
+    return { group: this.#options.group, revision, digest, activation, stale: false, values: {} }
   }
 }

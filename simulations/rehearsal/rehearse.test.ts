@@ -1,9 +1,13 @@
 import test from 'ava'
+import { SETTLE_MS } from '../../agent/sdk/connect.ts'
+import { gossipDetectionBoundMs } from '../../runtime/central/membership/detection-bound.ts'
+import { type PresetName, PRESETS } from '../../runtime/gossip/core/presets.ts'
 import type { RehearsalOutcome } from '../../runtime/rehearsals/rehearsal-outcome.ts'
 import type {
   PolicyShape,
   RehearsalSpec,
   RehearsalTopology,
+  Strike,
 } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import { buildBaseCluster } from './base-cluster.ts'
 import { rehearse } from './rehearse.ts'
@@ -126,6 +130,57 @@ test('where all faults end before the timeout, a strong group waits for its node
   const outcomes = await play({ uses: 'strong', nodes: 20 }, { faults: 'swarm' }, 25)
   const others = outcomes.filter(({ end }) => end !== 'committed')
   t.deepEqual(others, [])
+})
+
+const strike = (kind: Strike['kind'], node: string, atMs: number, forMs: number): Strike => ({
+  kind,
+  node,
+  atMs,
+  forMs,
+})
+
+test('a strike happens in every run, and a rollout waits for as long as it lasts', async t => {
+  const outcomes = await play({ uses: 'strong' }, { strikes: [strike('partition', 'n2', 0, 90_000)] }, 3)
+  for (const { end, faults, endMs } of outcomes) {
+    t.deepEqual({ end, faults }, { end: 'committed', faults: 1 })
+    t.true(endMs > 90_000 && endMs < 100_000)
+  }
+})
+
+test('a program that is gone holds up a rollout that needs it until that pauses, and its node is named', async t => {
+  const whole = topologyOf({ uses: 'eventual', options: { quorum: '100%' } })
+  const nodes = whole.nodes.map(node =>
+    node.name === 'n3' ? { ...node, groups: { web: 0 }, missingIn: ['web'] } : node,
+  )
+  const [outcome] = await play({ uses: 'eventual' }, { topology: { ...whole, nodes } })
+  t.like(outcome, { end: 'paused', because: 'a program is gone on n3' })
+})
+
+test('a central that is back lets no deadline pass before the bound of its gossip', async t => {
+  const whole = topologyOf({ uses: 'strong', options: { stageTimeout: '5s' }, offline: ['n7'] })
+  const strikes = [{ kind: 'central-crash', atMs: 1_000, forMs: 1_000 } as const]
+  for (const gossip of ['lan', 'wan'] as const) {
+    const [outcome] = await play({ uses: 'strong' }, { topology: { ...whole, gossip }, strikes })
+    const heldMs = (outcome?.endMs ?? 0) - 2_000 - gossipDetectionBoundMs(PRESETS[gossip], 10)
+    t.true(heldMs >= 0 && heldMs < 5_000, `${gossip}: ${heldMs}`)
+  }
+})
+
+test('a killed agent is offline as soon as gossip would know it', async t => {
+  const whole = topologyOf({ uses: 'strong', options: { stageTimeout: '3m' } })
+  const offlineAfterS = async (gossip: PresetName): Promise<number> => {
+    const strikes = [strike('agent-restart', 'n2', 0, 600_000)]
+    const [outcome] = await play({ uses: 'strong' }, { topology: { ...whole, gossip }, strikes })
+    return Number.parseFloat(outcome?.story.find(line => line.includes('counts n2 as offline')) ?? '')
+  }
+  t.true((await offlineAfterS('fast')) < 6)
+  t.true((await offlineAfterS('wan')) > 30)
+})
+
+test('a program that starts again has applied the change only when it has lived with it for a moment', async t => {
+  const strikes = [strike('process-crash', 'n1', 0, 5_000)]
+  const [outcome] = await play({ uses: 'eventual', nodes: 1 }, { strikes, slowP99Ms: 10 })
+  t.is(Math.round((outcome?.commitMs ?? 0) / 1_000), (5_000 + SETTLE_MS) / 1_000)
 })
 
 test('a change of the policy is rolled out by the new one', async t => {

@@ -2,6 +2,7 @@ import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts
 import { awaitsPromotion } from '../../runtime/engine/awaits-person.ts'
 import type { Folded } from '../../runtime/engine/leader.ts'
 import { prepareApply } from '../../runtime/engine/prepare-apply.ts'
+import { PRESETS } from '../../runtime/gossip/core/presets.ts'
 import { ForkedDisk } from '../../runtime/replay/forked-journal.ts'
 import { type RehearsalOutcome, STORY_LINES_KEPT_MAX } from '../../runtime/rehearsals/rehearsal-outcome.ts'
 import type { RehearsalSpec } from '../../runtime/rehearsals/rehearsal-spec.ts'
@@ -10,7 +11,7 @@ import { Program } from '../world/program.ts'
 import { World } from '../world/world.ts'
 import type { BaseCluster } from './base-cluster.ts'
 import { kernelOf, slowJournal } from './forked-central.ts'
-import { describeMishap, drawMishaps, type Mishap } from './mishap.ts'
+import { describeMishap, drawMishaps, type Mishap, mishapOf } from './mishap.ts'
 import { ModelledCentral } from './modelled-central.ts'
 import { ModelledNode } from './modelled-node.ts'
 import { placeholderDocuments } from './placeholders.ts'
@@ -88,11 +89,14 @@ class Rehearsal {
     await this.#during(this.#startCentral(disk))
     for (const node of this.#nodes) {
       if (this.#absent.has(node.name)) continue
-      node.start()
+      node.startAgent()
+      node.startProcesses()
       this.#central?.adopt(node)
+      this.#tellGossip(node)
     }
     const present = this.#nodes.map(({ name }) => name).filter(name => !this.#absent.has(name))
-    const mishaps = drawMishaps(this.#world.random('mishaps'), this.#spec.faults, present)
+    const { faults, strikes = [] } = this.#spec
+    const mishaps = [...strikes.map(mishapOf), ...drawMishaps(this.#world.random('mishaps'), faults, present)]
     const refusal = await this.#apply()
     if (refusal !== undefined) return this.#outcome('failed', refusal, null, 0)
     for (const mishap of mishaps) this.#world.after(mishap.atMs, () => this.#strike(mishap, disk))
@@ -100,7 +104,8 @@ class Rehearsal {
     const endMs = this.#world.nowMs - this.#appliedAtMs
     await this.#rest()
     const { verdict } = this.#watch
-    if (verdict !== undefined) return this.#outcome(verdict.end, verdict.reason, verdict.because, endMs)
+    if (verdict !== undefined)
+      return this.#outcome(verdict.end, verdict.reason, verdict.because, verdict.atMs)
     return this.#outcome('failed', 'it did not end in time', this.#waitsFor(), endMs)
   }
 
@@ -120,8 +125,10 @@ class Rehearsal {
 
   async #startCentral(disk: ForkedDisk): Promise<void> {
     const program = new Program(this.#machine, 'central', ++this.#lives)
+    const { gossip = 'lan', nodes } = this.#base.topology
     const central = new ModelledCentral({
       program,
+      gossip: { config: PRESETS[gossip], members: nodes.length + 1 },
       kernel: await kernelOf(this.#base, disk),
       journal: slowJournal(disk, program),
       isFirst: this.#lives === 1,
@@ -208,13 +215,19 @@ class Rehearsal {
     this.#cuts.set(node.name, (this.#cuts.get(node.name) ?? 0) + 1)
     this.#central?.linkOf(node.name)?.cut()
     if (losesPower) {
-      node.crash()
+      node.crashAgent()
+      node.crashProcesses()
       this.#severed.add(node.name)
     }
+    this.#tellGossip(node)
     this.#world.after(forMs, () => {
       this.#cuts.set(node.name, (this.#cuts.get(node.name) ?? 1) - 1)
-      node.start()
+      if (losesPower) {
+        node.startAgent()
+        node.startProcesses()
+      }
       if (!this.#isReachable(node)) return
+      this.#tellGossip(node)
       const link = this.#central?.linkOf(node.name)
       if (link !== undefined && !this.#severed.delete(node.name)) link.mend()
       else this.#connect(node)
@@ -223,10 +236,12 @@ class Rehearsal {
 
   #restart(node: ModelledNode, forMs: number): void {
     if (!node.isUp) return
-    node.crash()
+    node.crashAgent()
     this.#central?.disconnect(node)
+    this.#tellGossip(node)
     this.#world.after(forMs, () => {
-      node.start()
+      node.startAgent()
+      this.#tellGossip(node)
       this.#connect(node)
     })
   }
@@ -239,7 +254,10 @@ class Rehearsal {
     for (const node of this.#nodes) node.linkDown()
     this.#world.after(forMs, () => {
       void this.#startCentral(disk).then(() => {
-        for (const node of this.#nodes) if (!this.#absent.has(node.name)) this.#connect(node)
+        for (const node of this.#nodes.filter(({ name }) => !this.#absent.has(name))) {
+          this.#tellGossip(node)
+          this.#connect(node)
+        }
       })
     })
   }
@@ -247,6 +265,11 @@ class Rehearsal {
   #connect(node: ModelledNode): void {
     const central = this.#central
     central?.connect(node, () => this.#isReachable(node) && node.isUp && this.#central === central)
+  }
+
+  #tellGossip(node: ModelledNode): void {
+    if (node.isUp && this.#isReachable(node)) this.#central?.gossip.heard(node.name)
+    else this.#central?.gossip.silenced(node.name)
   }
 
   #isReachable({ name }: ModelledNode): boolean {

@@ -12,6 +12,8 @@ interface Verdict {
   readonly end: RehearsalEnd
   readonly reason: string | null
   readonly because: string | null
+  /** Since the change. */
+  readonly atMs: number
 }
 
 /** Follows one job by the events of the journal: how it ends, why, and who ran what was taken back. */
@@ -67,10 +69,10 @@ export class RolloutWatch {
         this.#rejected(group, revision, text(data['node']))
       if (type === 'rollout.undone' && group !== undefined && revision !== undefined) {
         this.#undone.add(key)
-        this.#end('rolled-back', data['reason'], this.#because(view, group, revision))
+        this.#end('rolled-back', data['reason'], this.#because(view, group, revision), nowMs)
       }
       if (type === 'rollout.paused' && group !== undefined)
-        this.#end('paused', data['reason'], laggards(view, group, undefined))
+        this.#end('paused', data['reason'], laggards(view, group, undefined), nowMs)
       if (type === 'job.ended' && data['job'] === this.#job) this.#ended(data, nowMs)
     }
   }
@@ -101,11 +103,16 @@ export class RolloutWatch {
 
   #ended(data: Readonly<Record<string, unknown>>, nowMs: number): void {
     if (data['state'] !== 'succeeded') {
-      this.#verdict ??= { end: 'failed', reason: text(data['reason'] ?? data['state']), because: null }
+      this.#verdict ??= {
+        end: 'failed',
+        reason: text(data['reason'] ?? data['state']),
+        because: null,
+        atMs: nowMs,
+      }
       return
     }
     this.#committedAtMs = nowMs
-    this.#verdict ??= { end: 'committed', reason: null, because: null }
+    this.#verdict ??= { end: 'committed', reason: null, because: null, atMs: nowMs }
   }
 
   #refused(key: string, { node, reason }: Readonly<Record<string, unknown>>): void {
@@ -122,16 +129,16 @@ export class RolloutWatch {
   /**
    * What was taken back weighs more than that it had been committed, and the first reason explains the rest.
    */
-  #end(end: RehearsalEnd, reason: unknown, because: string | null): void {
+  #end(end: RehearsalEnd, reason: unknown, because: string | null, atMs: number): void {
     if (this.#verdict !== undefined && this.#verdict.end !== 'committed') return
     // A reason tells its refusals after a colon: they are this run's own, the rest is what runs have in
     // common.
     const [head = ''] = text(reason).split(': ')
-    this.#verdict = { end, reason: head, because }
+    this.#verdict = { end, reason: head, because, atMs }
   }
 }
 
-/** Whom a rollout waits for: who is away, else who has not come as far as the others. */
+/** Whom a rollout waits for: who is away, else where a program is gone, else who has not come as far as the others. */
 export function laggards(view: StateView, group: string, revision: number | undefined): string | null {
   const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf<SubscriptionContext>(record))
   const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))
@@ -140,6 +147,8 @@ export function laggards(view: StateView, group: string, revision: number | unde
   )
   const offline = behind.filter(one => one.offline).map(({ node }) => node)
   if (offline.length > 0) return `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`
+  const missing = subscriptions.filter(({ programs }) => programs === 'missing').map(({ node }) => node)
+  if (missing.length > 0) return `a program is gone on ${namesOf(missing)}`
   const slow = behind.map(({ node }) => node)
   return slow.length === 0 ? null : `${namesOf(slow)} did not get there`
 }

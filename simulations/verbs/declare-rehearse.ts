@@ -23,7 +23,12 @@ export function declareRehearse(program: Command): void {
     .option('--nodes <n>', 'offline: a cluster of so many nodes, made up from the manifests')
     .option('--processes <n>', 'offline: processes of each node in each group (default 1)')
     .option('--policy <name>', 'offline: roll out by this policy')
-    .option('--faults <profile>', 'none, light, heavy or swarm (default light)')
+    .option('--faults <profile>', 'none, light, heavy or swarm (default light; none with --strike)')
+    .option(
+      '--strike <fault>',
+      'a fault in every run: KIND=NODE,at=DURATION,for=DURATION with agent-restart, process-crash, node-lost or partition; central-crash takes no node; repeatable',
+      (strike: string, before: string[] | undefined) => [...(before ?? []), strike],
+    )
     .option('--reject <share>', 'chance that a process rejects the change, such as 1%')
     .option('--slow <p99=duration>', 'how slowly processes acknowledge (default p99=500ms)')
     .option('--jobs <n>', 'offline: threads (default one for each processor)')
@@ -49,6 +54,7 @@ export function declareRehearse(program: Command): void {
       ['konor rehearse -f change.yaml', '100 runs on the shape of the cluster as it is'],
       ['konor rehearse -f change.yaml --nodes 500', 'offline, on 500 nodes'],
       ['konor rehearse -f change.yaml --nodes 500 --faults heavy --reject 1%', 'a bad day'],
+      ['konor rehearse -f change.yaml --strike node-lost=n7,at=1s,for=5m', 'what if that machine fails'],
       ['konor rehearse -f change.yaml --nodes 50 --seed 17', 'what happened in that run'],
       [
         'konor rehearse -f change.yaml --nodes 500 --max-rollback 5% --max-rejected 0% -o json',

@@ -36,6 +36,13 @@ export const rehearsalErrors = errorTable({
     title: 'Processes are to reject or to be slow, and there are none',
     help: 'Where no process listens nobody can reject, and every run would be green. Start the processes of the group (by the SDK, or under `konor run`) and look for them with `konor describe group NAME`; or rehearse offline with `--nodes N --processes 1`; or leave `--reject` and `--slow` out.',
   },
+  KONOR_REHEARSAL_STRIKE: {
+    status: 422,
+    exit: 2,
+    retryable: false,
+    title: 'A strike would hit nothing',
+    help: 'Name a node that is alive and belongs to a group that the change moves: `konor describe group NAME` lists them. With `--nodes N` they are called n1, n2 and so on.',
+  },
   KONOR_REHEARSAL_WORKER: {
     status: 500,
     exit: 20,

@@ -2,7 +2,7 @@ import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ManifestSource } from '../../manifest/manifest-source.ts'
 import type { RehearsalRequest } from '../../rehearsals/rehearsal-view.ts'
-import { FAULT_PROFILES } from '../../rehearsals/rehearsal-spec.ts'
+import { FAULT_PROFILES, STRIKE_KINDS, STRIKES_MAX } from '../../rehearsals/rehearsal-spec.ts'
 import type { Rehearsals } from '../../rehearsals/rehearsals.ts'
 import type { ApiContext } from '../api-context.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../api-limits.ts'
@@ -37,12 +37,17 @@ const limits = closed(
     maxTime: closed({ quantile: share, ms: { type: 'integer', minimum: 0 } }),
   },
 )
+const strike = closed(
+  { kind: oneOf(...STRIKE_KINDS), atMs: milliseconds, forMs: milliseconds },
+  { node: text() },
+)
 const body = closed(
   { manifests: array(closed({ file: text(), text: text() })) },
   {
     seeds: { type: 'integer', minimum: 1 },
     seed: { type: 'integer', minimum: 0 },
     faults: oneOf(...FAULT_PROFILES),
+    strikes: { ...array(strike), maxItems: STRIKES_MAX },
     rejectShare: share,
     slowP99Ms: milliseconds,
     limits,

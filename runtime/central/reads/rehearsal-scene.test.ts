@@ -60,6 +60,18 @@ test('a scene holds the groups that a change moves, their policies and their nod
   await engine.stop()
 })
 
+test('a scene tells a node whose program is gone from one that has none', async t => {
+  const engine = await begun()
+  engine.programs.set('n1', [{ process: 'api', instance: 'a', revision: 1, state: 'gone', sinceMs: 0 }])
+  await engine.applied('web', 1, 'n1')
+  const { topology } = await sceneOf(engine, set('/web', 'hidden-four'))
+  t.deepEqual(
+    topology.nodes.map(({ missingIn }) => missingIn),
+    [['web'], undefined],
+  )
+  await engine.stop()
+})
+
 test('a group that layers more counts what is new to it as moved; what stays the same is left out', async t => {
   const engine = await begun()
   const same = set('/base', 'hidden-one')

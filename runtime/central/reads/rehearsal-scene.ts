@@ -71,20 +71,23 @@ function policiesOf(view: StateView, groups: readonly { readonly policy: string 
 /** The nodes that the groups count: neither who drains nor who is absent. */
 function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeShape[] {
   const processes = new Map<string, Record<string, number>>()
+  const missing = new Map<string, readonly string[]>()
   for (const group of groups) {
     for (const record of view.listBelow(`sub/${group}/`)) {
       if (!isIn(record, 'following')) continue
-      const { node, processes: count } = contextOf<SubscriptionContext>(record)
+      const { node, processes: count, programs } = contextOf<SubscriptionContext>(record)
       const known = processes.get(node) ?? {}
       known[group] = count
       processes.set(node, known)
+      if (programs === 'missing') missing.set(node, [...(missing.get(node) ?? []), group])
     }
   }
   return view.list('node').flatMap(record => {
     const { name, labels } = contextOf<NodeContext>(record)
     const own = processes.get(name)
     if (own === undefined || isDone(record)) return []
-    const shape = { name, liveness: livenessOf(record), groups: own }
+    const missingIn = missing.get(name)
+    const shape = { name, liveness: livenessOf(record), groups: own, ...(missingIn && { missingIn }) }
     return [Object.keys(labels).length === 0 ? shape : { ...shape, labels }]
   })
 }

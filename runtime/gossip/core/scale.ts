@@ -8,6 +8,11 @@ export function suspicionMinMs(config: GossipConfig, members: number): number {
   return config.suspicionMinFactor * Math.max(1, Math.log10(Math.max(1, members))) * config.probeIntervalMs
 }
 
+/** Accusers beside the first that a suspicion waits for. Where too few are left to confirm, nobody is waited for. */
+export function confirmationsAmong({ confirmations }: GossipConfig, members: number): number {
+  return members - 2 < confirmations ? 0 : confirmations
+}
+
 /** Copies of one update that a member sends among `members` before it falls silent about it. */
 export function retransmitLimit(config: GossipConfig, members: number): number {
   return config.retransmitFactor * Math.ceil(Math.log10(members + 1))

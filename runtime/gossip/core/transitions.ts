@@ -4,7 +4,7 @@ import type { MemberState } from './member-state.ts'
 import { mergeAccusers } from './merge-accusers.ts'
 import type { MemberAddress, MemberId, Update } from './messages.ts'
 import { compareLives, type Life } from './precedence.ts'
-import { suspicionMinMs } from './scale.ts'
+import { confirmationsAmong, suspicionMinMs } from './scale.ts'
 import { Suspicion } from './suspicion.ts'
 
 /** What is known of a member that is proven to live. */
@@ -47,8 +47,7 @@ export function becomeSuspect(
     startedAtMs: nowMs,
     minMs,
     maxMs: minMs * config.suspicionMaxFactor,
-    // Where too few are left to confirm, nobody is waited for.
-    confirmationsWanted: table.live - 2 < config.confirmations ? 0 : config.confirmations,
+    confirmationsWanted: confirmationsAmong(config, table.live),
   })
   for (const accuser of accusers) suspicion.accuse(accuser)
   const record: MemberRecord = {

@@ -23,10 +23,12 @@ export async function rehearseAtCentral(
   wish: RehearseWish,
   { timeoutMs, signal, onProgress }: CentralOptions,
 ): Promise<RehearsalReport> {
-  const { seeds, faults, rejectShare, slowP99Ms, limits } = wish
+  const { seeds, faults, strikes, rejectShare, slowP99Ms, limits } = wish
   const [seed = 1] = seeds
   const manifests = await readManifests(files)
-  const wanted = { manifests, seeds: seeds.length, seed, faults, rejectShare, slowP99Ms, limits }
+  // An older central refuses the field, also when it is empty.
+  const struck = strikes.length === 0 ? {} : { strikes }
+  const wanted = { manifests, seeds: seeds.length, seed, faults, ...struck, rejectShare, slowP99Ms, limits }
   const started = await client.write<RehearsalView>('POST', '/api/v1/rehearsals', { body: jsonBody(wanted) })
   const path = `/api/v1/rehearsals/${started.id}`
   const timeout = AbortSignal.timeout(timeoutMs)

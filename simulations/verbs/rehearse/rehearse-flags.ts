@@ -4,11 +4,16 @@ import type { RehearsalLimits } from '../../../runtime/rehearsals/rehearsal-limi
 import {
   FAULT_PROFILES,
   type FaultProfile,
+  REHEARSAL_HORIZON_MS,
   REHEARSAL_NODES_MAX,
   REHEARSAL_PROCESSES_MAX,
   REHEARSAL_SEEDS_MAX,
   SLOW_P99_MS_DEFAULT,
+  type Strike,
+  STRIKE_KINDS,
+  STRIKES_MAX,
 } from '../../../runtime/rehearsals/rehearsal-spec.ts'
+import { defaultFaults } from '../../../runtime/rehearsals/strike.ts'
 
 /** What the verb takes, as commander hands it over. */
 export interface RehearseFlags {
@@ -19,6 +24,7 @@ export interface RehearseFlags {
   readonly processes?: string
   readonly policy?: string
   readonly faults?: string
+  readonly strike?: readonly string[]
   readonly reject?: string
   readonly slow?: string
   readonly jobs?: string
@@ -40,6 +46,7 @@ export interface RehearseWish {
   readonly processes: number
   readonly policy: string | undefined
   readonly faults: FaultProfile
+  readonly strikes: readonly Strike[]
   readonly rejectShare: number
   readonly slowP99Ms: number
   readonly jobs: number | undefined
@@ -58,13 +65,16 @@ export function readRehearseFlags(flags: RehearseFlags): RehearseWish {
   const count = integer('--seeds', flags.seeds ?? String(SEEDS_DEFAULT), 1, REHEARSAL_SEEDS_MAX)
   const slow = quantileTime('--slow', flags.slow ?? SLOW_DEFAULT)
   if (slow.quantile !== 0.99) throw usage('--slow', 'p99=DURATION, such as p99=5s', flags.slow ?? '')
+  const strikes = (flags.strike ?? []).map(strike)
+  if (strikes.length > STRIKES_MAX) throw usage('--strike', `at most ${STRIKES_MAX}`, String(strikes.length))
   return {
     seeds: seed === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [seed],
     isStory: seed !== undefined,
     nodes: flags.nodes === undefined ? undefined : integer('--nodes', flags.nodes, 1, REHEARSAL_NODES_MAX),
     processes: integer('--processes', flags.processes ?? '1', 0, REHEARSAL_PROCESSES_MAX),
     policy: flags.policy,
-    faults: profile(flags.faults ?? 'light'),
+    faults: profile(flags.faults ?? defaultFaults(strikes)),
+    strikes,
     rejectShare: share('--reject', flags.reject ?? '0%'),
     slowP99Ms: slow.ms,
     jobs: flags.jobs === undefined ? undefined : integer('--jobs', flags.jobs, 1, JOBS_MAX),
@@ -97,6 +107,23 @@ function profile(text: string): FaultProfile {
   const found = FAULT_PROFILES.find(name => name === text)
   if (found === undefined) throw usage('--faults', FAULT_PROFILES.join(', '), text)
   return found
+}
+
+/** `agent-restart=n2,at=1s,for=8s`. */
+function strike(text: string): Strike {
+  const [, name, node, at = '', lasts = ''] =
+    /^([a-z-]+)(?:=([^,]+))?,at=([^,]+),for=([^,]+)$/.exec(text) ?? []
+  if (name === undefined)
+    throw usage('--strike', 'KIND=NODE,at=DURATION,for=DURATION, such as node-lost=n2,at=1s,for=5m', text)
+  const kind = STRIKE_KINDS.find(known => known === name)
+  if (kind === undefined) throw usage('--strike', STRIKE_KINDS.join(', '), name)
+  return { kind, ...(node === undefined ? {} : { node }), atMs: strikeMs(at), forMs: strikeMs(lasts) }
+}
+
+function strikeMs(text: string): number {
+  const ms = parseDuration(text)
+  if (ms !== undefined && ms <= REHEARSAL_HORIZON_MS) return ms
+  throw usage('--strike', `a duration of at most ${REHEARSAL_HORIZON_MS / 60_000}m, such as 8s`, text)
 }
 
 function integer(flag: string, text: string, least: number, most: number): number {

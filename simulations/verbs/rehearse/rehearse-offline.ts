@@ -6,6 +6,7 @@ import type { RehearsalOutcome } from '../../../runtime/rehearsals/rehearsal-out
 import { REHEARSAL_HORIZON_MS, type RehearsalSpec } from '../../../runtime/rehearsals/rehearsal-spec.ts'
 import type { RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
 import { reportOf } from '../../../runtime/rehearsals/report-of.ts'
+import { refuseStrayStrikes } from '../../../runtime/rehearsals/strike.ts'
 import { processNotes, refuseWithoutProcesses } from '../../../runtime/rehearsals/struck-processes.ts'
 import { takenAsGiven } from '../../../runtime/rehearsals/taken-as-given.ts'
 import { Tally } from '../../../runtime/rehearsals/tally.ts'
@@ -27,9 +28,17 @@ export async function rehearseOffline(
   { signal, onOutcome }: OfflinePlay,
 ): Promise<RehearsalReport> {
   const documents = parseManifests(await readManifests(files), KINDS)
-  const { nodes, processes, policy, faults, rejectShare, slowP99Ms, seeds } = wish
+  const { nodes, processes, policy, faults, strikes, rejectShare, slowP99Ms, seeds } = wish
   const made = offlineTopology(documents, { nodes, processes, ...(policy === undefined ? {} : { policy }) })
-  const spec: RehearsalSpec = { ...made, faults, rejectShare, slowP99Ms, horizonMs: REHEARSAL_HORIZON_MS }
+  const spec: RehearsalSpec = {
+    ...made,
+    faults,
+    strikes,
+    rejectShare,
+    slowP99Ms,
+    horizonMs: REHEARSAL_HORIZON_MS,
+  }
+  refuseStrayStrikes(strikes, spec.topology)
   refuseWithoutProcesses(spec)
   const tally = new Tally()
   await createWorkerRehearser(wish.jobs ?? availableParallelism()).play(spec, seeds, {

@@ -40,6 +40,27 @@ test('rehearse plays a change offline and answers with its identity first', asyn
   t.false(out.includes('s3cret-value'))
 })
 
+test('a strike replaces the random faults, and one that is misspelt or would hit nothing is refused', async t => {
+  const home = homeWithChange(t)
+  const struck = (strike: string) => runKonor(home, [...OFFLINE, '--policy', 'strong', '--strike', strike])
+  const { out } = await struck('node-lost=n2,at=0s,for=1h')
+  t.regex(out, /faults=none strike=node-lost=n2,at=0s,for=3600s /)
+  t.regex(out, /rolled-back in 4 runs: stage-timeout .*, after 10\.0m\n +4 × n2 is offline/)
+  const refusals = {
+    'node-lost=n2': /expected KIND=NODE,at=DURATION,for=DURATION/,
+    'flood=n2,at=0s,for=1s': /expected agent-restart, .*got "flood"/,
+    'node-lost=n2,at=soon,for=1s': /expected a duration .*got "soon"/,
+    'node-lost=n7,at=0s,for=1s': /has a node n7/,
+    'node-lost,at=0s,for=1s': /name the node/,
+    'central-crash=n1,at=0s,for=1s': /takes no node/,
+  }
+  for (const [strike, words] of Object.entries(refusals)) {
+    const { code, err } = await struck(strike)
+    t.is(code, 2, strike)
+    t.regex(err, words)
+  }
+})
+
 test('rehearse exits 1 when a limit is exceeded, and its JSON says which', async t => {
   const gate = [
     ...OFFLINE,

@@ -12,10 +12,11 @@ const STORY_LINES_SHOWN = 25
 
 /** The line that names a rehearsal: with it and the same program it can be had again. */
 export function renderIdentity(identity: RehearsalIdentity): string {
-  const { version, seeds, nodes, groups, faults, rejectShare, slowP99Ms, digest } = identity
+  const { version, seeds, nodes, groups, faults, strikes = [], rejectShare, slowP99Ms, digest } = identity
   const [first, last] = seeds
   const range = first === last ? `seed ${first}` : `seeds ${first}..${last}`
-  const model = `faults=${faults} reject=${percent(rejectShare)} slow=p99=${duration(slowP99Ms)}`
+  const struck = strikes.map(strike => ` strike=${strike}`).join('')
+  const model = `faults=${faults}${struck} reject=${percent(rejectShare)} slow=p99=${duration(slowP99Ms)}`
   return `rehearsal ${digest.slice(0, 12)}: konor ${version}, ${range}, nodes=${nodes} groups=${groups} ${model}`
 }
 
@@ -86,9 +87,10 @@ function renderRejected({ mean, maxCommitted, worst }: RehearsalReport['rejected
 
 function renderReasons({ reasons }: RehearsalReport): string {
   return reasons
-    .map(({ end, reason, runs, because, seed }) => {
+    .map(({ end, reason, runs, endMs, because, seed }) => {
       const causes = because.map(({ what, runs: times }) => `  ${String(times).padStart(5)} × ${what}`)
-      return [`${end} in ${runs} runs: ${reason} (see --seed ${seed})`, ...causes].join('\n')
+      const after = [...new Set([endMs.min, endMs.max].map(duration))].join(' to ')
+      return [`${end} in ${runs} runs: ${reason} (see --seed ${seed}), after ${after}`, ...causes].join('\n')
     })
     .join('\n')
 }
