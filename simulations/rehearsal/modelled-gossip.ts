@@ -34,12 +34,15 @@ export class ModelledGossip {
     this.#say(node, 'alive')
   }
 
-  /** The node answers no probe from now on. */
-  silenced(node: string): void {
+  /** The node answers no probe from now on. `isRefusing`: its machine is there, and refuses connections. */
+  silenced(node: string, isRefusing: boolean): void {
     if (this.#silent.has(node)) return
     const { program, config } = this.#options
     // Each member probes one other in a period, so each is probed once a period on average.
     const probedMs = program.machine.world.around(program.random, config.probeIntervalMs)
+    const tailMs = config.probeTail * config.probeIntervalMs
+    // After a refusal a probe waits only for the direct answer, and for the helpers to have waited as long.
+    const failedMs = isRefusing ? Math.min(tailMs, 2 * config.directTimeoutMinMs) : tailMs
     const suspect = (): void => {
       this.#say(node, 'suspect')
       this.#silent.set(
@@ -47,7 +50,7 @@ export class ModelledGossip {
         program.later(this.#suspicionMs(), () => this.#say(node, 'dead')),
       )
     }
-    this.#silent.set(node, program.later(probedMs + config.probeTail * config.probeIntervalMs, suspect))
+    this.#silent.set(node, program.later(probedMs + failedMs, suspect))
   }
 
   /** Members probe a suspect next, so all that live confirm a suspicion before its shortest time is over. */

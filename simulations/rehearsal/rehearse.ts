@@ -269,7 +269,7 @@ class Rehearsal {
 
   #tellGossip(node: ModelledNode): void {
     if (node.isUp && this.#isReachable(node)) this.#central?.gossip.heard(node.name)
-    else this.#central?.gossip.silenced(node.name)
+    else this.#central?.gossip.silenced(node.name, this.#isReachable(node))
   }
 
   #isReachable({ name }: ModelledNode): boolean {
