@@ -10,6 +10,7 @@ import { kernelBench } from './benches/kernel.ts'
 import { languagesBench } from './benches/languages.ts'
 import { logBench } from './benches/log.ts'
 import { readsBench } from './benches/reads.ts'
+import { rehearsalBench } from './benches/rehearsal.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { startBench } from './benches/start.ts'
 import { writesBench } from './benches/writes.ts'
@@ -31,6 +32,7 @@ export const allBenches: readonly Bench[] = [
   gossipLargeBench,
   gossipUdpBench,
   simulatorBench,
+  rehearsalBench,
   inspectorBench,
   languagesBench,
 ]

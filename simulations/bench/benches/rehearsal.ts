@@ -1,0 +1,87 @@
+import { loadavg } from 'node:os'
+import type { Bench } from '../bench.ts'
+import type { Figure } from '../figure.ts'
+import { quantile } from '../quantile.ts'
+import { contains, isTypical, runsAlike, SLACK_MS } from '../rehearsal/contains.ts'
+import { type Played, playTrial, SEEDS } from '../rehearsal/play-trial.ts'
+import { startRealCluster } from '../rehearsal/real-cluster.ts'
+import { TRIALS } from '../rehearsal/trials.ts'
+
+const CONTAINED_MIN = 19
+
+/** Whether `konor rehearse` is right: each change is rehearsed, and then rolled out with the same faults. */
+export const rehearsalBench: Bench = {
+  name: 'rehearsal',
+  about: 'twenty real rollouts with faults, beside what konor rehearse said beforehand',
+  isOnlyByName: true,
+  async run(context) {
+    const cluster = await startRealCluster(context)
+    const all: Played[] = []
+    const loads: number[] = []
+    for (const [round, trial] of TRIALS.entries()) {
+      const played = await playTrial(context, cluster, trial, round)
+      all.push(played)
+      loads.push(loadavg()[0] ?? 0)
+      context.say(lineOf(played))
+    }
+    return figuresOf(all, loads)
+  },
+}
+
+function lineOf({ trial, report, outcome }: Played): string {
+  const seconds = (ms: number): string => (ms / 1_000).toFixed(1)
+  const { end, reason, endMs } = outcome
+  const real = `${end}${reason === null ? '' : ` (${reason})`} after ${seconds(endMs)} s`
+  const alike = runsAlike(report, outcome)
+  const said =
+    alike === undefined
+      ? `in no run: ${JSON.stringify(report.ends)}`
+      : `in ${Math.round(alike.share * 100)} % of the runs, after ${seconds(alike.times.min)} to ${seconds(alike.times.max)} s`
+  return `${contains(report, outcome) ? 'in ' : 'OUT'} ${trial.policy.uses}, ${trial.name}: ${real}; so ${said}`
+}
+
+function figuresOf(all: readonly Played[], loads: readonly number[]): readonly Figure[] {
+  const count = (holds: typeof contains): number => all.filter(one => holds(one.report, one.outcome)).length
+  const alike = all.flatMap(({ report, outcome }) => runsAlike(report, outcome) ?? [])
+  const widthsMs = alike.map(({ times }) => times.max - times.min + 2 * SLACK_MS)
+  const crossed = all.flatMap(({ trial, outcome }) =>
+    all
+      .filter(other => other.trial !== trial && other.trial.policy.uses === trial.policy.uses)
+      .map(other => contains(other.report, outcome)),
+  )
+  const shares = alike.map(({ share }) => share * 100)
+  return [
+    {
+      name: `of ${all.length} outcomes, contained in their prediction`,
+      unit: '',
+      ours: { value: count(contains) },
+      goals: [{ of: 'value', atLeast: CONTAINED_MIN }],
+      note: `${SEEDS} runs each, ${SLACK_MS} ms of slack on either side`,
+    },
+    { name: 'among the middle 80 % of its times', unit: '', ours: { value: count(isTypical) } },
+    {
+      name: `of ${crossed.length} predictions for other faults, containing it`,
+      unit: '',
+      ours: { value: crossed.filter(Boolean).length },
+      note: 'each outcome beside the other predictions for its policy',
+    },
+    {
+      name: 'runs that ended as the real rollout did',
+      unit: '%',
+      ours: { value: quantile(shares, 0.5) },
+      note: `the median; at least ${Math.round(Math.min(...shares))} %`,
+    },
+    {
+      name: 'width of a prediction, slack included',
+      unit: 'ms',
+      ours: { value: quantile(widthsMs, 0.5) },
+      note: `the median; from ${Math.round(Math.min(...widthsMs))} to ${Math.round(Math.max(...widthsMs))} ms`,
+    },
+    {
+      name: 'load of the machine meanwhile',
+      unit: '',
+      ours: { value: quantile(loads, 0.5) },
+      note: `the median; at most ${Math.max(...loads).toFixed(1)}`,
+    },
+  ]
+}

@@ -1,0 +1,162 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import type { GossipView } from '../../../runtime/engine/gossip-views.ts'
+import type { EventView, GroupNodeView, GroupView } from '../../../runtime/engine/views.ts'
+import type { RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
+import { SLOW_P99_MS_DEFAULT, type Strike } from '../../../runtime/rehearsals/rehearsal-spec.ts'
+import { strikeText } from '../../../runtime/rehearsals/strike.ts'
+import { pollUntil } from '../../kit/poll-until.ts'
+import { spawnKonor } from '../../kit/spawn-konor.ts'
+import { tempDir } from '../../kit/temp-dir.ts'
+import type { BenchContext } from '../bench.ts'
+import { applyManifests } from '../programs/central.ts'
+import { expectStatus } from '../programs/http-client.ts'
+import type { RealOutcome } from './contains.ts'
+import { followJournal, outcomeOf } from './real-outcome.ts'
+import { GROUP, type Mortal, PATH, type RealCluster } from './real-cluster.ts'
+import { NODES, type Trial } from './trials.ts'
+
+/** As many as `konor rehearse` plays by default. One more run falls outside their span twice in a hundred times. */
+export const SEEDS = 100
+const WAIT_MS_MAX = 180_000
+/** Central is asked seldom: asking must not be the load. */
+const LOOK_MS = 200
+
+export interface Played {
+  readonly trial: Trial
+  readonly report: RehearsalReport
+  readonly outcome: RealOutcome
+}
+
+/** Brings the cluster to rest, rehearses the change, and only then applies it, once. */
+export async function playTrial(
+  context: BenchContext,
+  cluster: RealCluster,
+  trial: Trial,
+  round: number,
+): Promise<Played> {
+  const { slowP99Ms = SLOW_P99_MS_DEFAULT, rejectPercent = 0, deadProgram } = trial
+  const calm = { round, slowP99Ms, rejectPercent: 0 }
+  await calmDown(cluster, calm)
+  await applyManifests(cluster.http, [policyOf(trial.policy)])
+  if (deadProgram !== undefined) {
+    await cluster.programs.get(deadProgram)?.kill()
+    await untilNodes(cluster, 'a program is missed', nodes => nodes.some(one => one.programs === 'missing'))
+  }
+  const change = { apiVersion: 'konorkestra/v1', ...setOf({ ...calm, rejectPercent, isChanged: true }) }
+  const flags = ['--slow', `p99=${slowP99Ms}ms`, '--reject', `${rejectPercent}%`, '--faults', 'none']
+  const strikes = trial.strikes ?? []
+  const struck = strikes.flatMap(strike => ['--strike', strikeText(strike)])
+  const report = await rehearse(context, cluster, change, [...flags, ...struck])
+  // A rehearsal begins with a central that has led for long. One that has just started lets no deadline pass.
+  const gossip = expectStatus(await cluster.http.send('GET', '/api/v1/gossip'), 200) as GossipView
+  await pause(Math.max(0, gossip.detectionBoundMs - cluster.central.upMs))
+  return { trial, report, outcome: await rollOut(cluster, change, strikes) }
+}
+
+async function rehearse(
+  context: BenchContext,
+  { url, apiKey }: RealCluster,
+  change: object,
+  flags: readonly string[],
+): Promise<RehearsalReport> {
+  const file = join(tempDir(context), 'change.json')
+  await writeFile(file, JSON.stringify(change))
+  const args = ['rehearse', '-f', file, '--seeds', String(SEEDS), '-o', 'json', ...flags]
+  const program = spawnKonor(context, args, { env: { KONOR_URL: url, KONOR_API_KEY: apiKey } })
+  if ((await program.exited).code !== 0) throw new Error(program.describe())
+  return JSON.parse(program.stdout) as RehearsalReport
+}
+
+async function rollOut(
+  cluster: RealCluster,
+  change: object,
+  strikes: readonly Strike[],
+): Promise<RealOutcome> {
+  const over = new AbortController()
+  const events: EventView[] = []
+  await followJournal(cluster, events, over.signal)
+  // In a rehearsal a strike at 0 s comes before any node hears of the change, so here it comes before the apply.
+  for (const strike of strikes) if (strike.atMs === 0) await victimOf(cluster, strike).kill()
+  const accepted = expectStatus(await cluster.http.send('POST', '/api/v1/apply', change), 202)
+  const injected = strikes.map(strike => inject(victimOf(cluster, strike), strike, over.signal))
+  try {
+    return await until('the rollout has ended', async () => {
+      const isRolling = (await groupOf(cluster)).state === 'rolling'
+      const outcome = outcomeOf(events, (accepted as { readonly id: string }).id)
+      // A commit can be taken back for as long as the group rolls.
+      return outcome?.end === 'committed' && isRolling ? undefined : outcome
+    })
+  } finally {
+    over.abort()
+    await Promise.all(injected)
+  }
+}
+
+/** A strike says when its victim serves again, so the new process is started earlier by the time that a start takes. */
+async function inject(victim: Mortal, { atMs, forMs }: Strike, over: AbortSignal): Promise<void> {
+  const waited = (ms: number): Promise<boolean> =>
+    pause(Math.max(0, ms), true, { signal: over }).catch(() => false)
+  const isBack = waited(atMs + forMs - victim.startMs)
+  if (await waited(atMs)) await victim.kill()
+  if (await isBack) await victim.start()
+}
+
+function victimOf({ central, agents, programs }: RealCluster, strike: Strike): Mortal {
+  const { kind, node = '' } = strike
+  const victims = {
+    'central-crash': central,
+    'agent-restart': agents.get(node),
+    'process-crash': programs.get(node),
+  }
+  const victim = kind === 'node-lost' || kind === 'partition' ? undefined : victims[kind]
+  if (victim === undefined)
+    throw new Error(`${strikeText(strike)} cannot be done to processes of one machine`)
+  return victim
+}
+
+/** Everything runs again, nothing rolls, and every program has applied values that it does not refuse. */
+async function calmDown(cluster: RealCluster, values: object): Promise<void> {
+  const { central, agents, programs, http } = cluster
+  await Promise.all([central, ...agents.values(), ...programs.values()].map(mortal => mortal.start()))
+  if ((await groupOf(cluster)).state === 'paused')
+    await http.send('POST', `/api/v1/groups/${GROUP}/rollout/abort`)
+  const isThere = ({ liveness, programs: there }: GroupNodeView): boolean =>
+    liveness === 'alive' && there === 'running'
+  await untilNodes(cluster, 'all are back', nodes => nodes.every(isThere))
+  await until('the group is at rest', async () => (await groupOf(cluster)).rollout === undefined)
+  await applyManifests(http, [policyOf({ uses: 'eventual', with: { quorum: 1 } }), setOf(values)])
+  await until('all have applied', async () => {
+    const { state, counts } = await groupOf(cluster)
+    return state === 'steady' && counts.applied === NODES.length
+  })
+}
+
+function policyOf(spec: object): object {
+  return { kind: 'Policy', metadata: { name: `${GROUP}-policy` }, spec }
+}
+
+function setOf(entries: object): object {
+  return { kind: 'ConfigSet', metadata: { path: PATH }, spec: { entries } }
+}
+
+async function groupOf({ http }: RealCluster): Promise<GroupView> {
+  return expectStatus(await http.send('GET', `/api/v1/groups/${GROUP}`), 200) as GroupView
+}
+
+async function untilNodes(
+  { http }: RealCluster,
+  what: string,
+  holds: (nodes: readonly GroupNodeView[]) => boolean,
+): Promise<void> {
+  await until(what, async () => {
+    const answer = await http.send('GET', `/api/v1/groups/${GROUP}/nodes`)
+    const { items } = expectStatus(answer, 200) as { readonly items: readonly GroupNodeView[] }
+    return items.length === NODES.length && holds(items)
+  })
+}
+
+function until<T>(what: string, check: () => Promise<T>) {
+  return pollUntil(what, () => pause(LOOK_MS).then(check), { timeoutMs: WAIT_MS_MAX })
+}
