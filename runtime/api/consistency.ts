@@ -36,6 +36,7 @@ export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiC
   app.addHook('onSend', async (_request, reply, payload) => {
     // What the leader answered to a request that was passed on says it by itself.
     if (!reply.hasHeader('Konor-Index')) reply.header('Konor-Index', control.index())
+    if (control.health().role === 'looking') reply.header('Konor-Role', 'looking')
     return payload
   })
 }

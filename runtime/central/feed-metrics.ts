@@ -5,6 +5,7 @@ import type { Metrics } from '../api/metrics/create-metrics.ts'
 import type { Appended } from '../engine/leader-options.ts'
 import { freezeOf } from '../engine/freeze-of.ts'
 import type { Folded, Leader } from '../engine/leader.ts'
+import { whyLooking } from '../engine/own-history.ts'
 import type { Output } from '../kernel/input.ts'
 import { contextOf, isDone, isIn, valueOf } from '../kernel/actor-record.ts'
 import type { LinkHost } from './link-host/create-link-host.ts'
@@ -36,7 +37,7 @@ export function feedMetrics(metrics: Metrics, leader: Leader, links: LinkHost): 
 function setLevels(metrics: Metrics, { position, view }: Leader): void {
   metrics.set('konor_journal_epoch', {}, position.epoch)
   metrics.set('konor_journal_sequence', {}, position.seq)
-  metrics.set('konor_leader', {}, 1)
+  metrics.set('konor_leader', {}, whyLooking(view) === undefined ? 1 : 0)
   metrics.set('konor_frozen', {}, freezeOf(view) === null ? 0 : 1)
   metrics.set('konor_outbox_effects', {}, view.effects().size)
   metrics.set('konor_locks_held', {}, view.list('lock').filter(record => isIn(record, 'held')).length)

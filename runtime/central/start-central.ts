@@ -157,13 +157,12 @@ async function open(
   const keys = await clusterKeys(dataDir, { random, isNew })
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
   const reading = readsOnFullDisk(options, sessions)
-  const secrets = await ownSecrets(options, keys, isNew)
   const { conditions, tls } = watchOperations(options, metrics, 'in-data-directory')
   const { control, leader, links, linkAddress, gossip } = await leadWithRoom(
     {
       journal,
       keys,
-      ...secrets,
+      ...(await ownSecrets(options, keys, isNew)),
       arrival: readArrival(options),
       transport: createTcpTransport(),
       link: options.link,

@@ -55,6 +55,10 @@ export async function openSession(command: Command): Promise<Session> {
         timeoutMs: requestTimeoutMs,
         random: nodeRandom,
         trace: io.detail,
+        onLooking: () =>
+          io.note(
+            'this central only looks: nodes and rollouts are as its data last knew them, not as they are now',
+          ),
       })
     },
     print: printable => print(io, format, printable),

@@ -50,7 +50,11 @@ test('every read with ?at= answers as it answered then', async t => {
 
   const moments: { readonly seq: number; readonly answers: readonly unknown[] }[] = []
   const remember = async () => {
-    const answers = await Promise.all(ROUTES.map(async route => (await ask(route)).json()))
+    // Which version central had at an earlier record is not known, so the past compares no node with it.
+    const timeless = (key: string, value: unknown) => (key === 'versionSkew' ? undefined : value)
+    const answers = await Promise.all(
+      ROUTES.map(async route => JSON.parse(await (await ask(route)).text(), timeless) as unknown),
+    )
     const [job] = reads.jobs({ limit: 1 }).items
     moments.push({
       seq: leader.position.seq,

@@ -18,6 +18,8 @@ export interface RequesterOptions {
   readonly random: Random
   /** Told of each request, for `-v`. */
   readonly trace: (line: string) => void
+  /** Told once when an answer comes from a central that only looks. */
+  readonly onLooking?: () => void
 }
 
 /** Sends requests to a central, and to another one when it is gone, all under one trace. */
@@ -38,7 +40,9 @@ const ATTEMPTS_MAX = 4
 /** What a proxy answers when nothing behind it does. */
 const GATEWAY_STATUSES: ReadonlySet<number> = new Set([502, 503, 504])
 
-export function createRequester({ url, apiKey, timeoutMs, random, trace }: RequesterOptions): Requester {
+export function createRequester(options: RequesterOptions): Requester {
+  const { url, apiKey, timeoutMs, random, trace } = options
+  let { onLooking } = options
   const traceparent = continueTrace(undefined, random)
   const centrals = new KnownCentrals(url)
   const base = (): string => centrals.url
@@ -59,6 +63,10 @@ export function createRequester({ url, apiKey, timeoutMs, random, trace }: Reque
     const response = await attempt(centrals, request, init.signal ?? undefined)
     trace(`  ${response.status}, trace ${traceparent.split('-')[1]}`)
     index = response.headers.get('konor-index') ?? index
+    if (response.ok && response.headers.get('konor-role') === 'looking') {
+      onLooking?.()
+      onLooking = undefined
+    }
     return response
   }
 
