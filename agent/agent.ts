@@ -200,7 +200,11 @@ class Agent implements RunningAgent {
       network: createMembershipNetwork(membership),
       groupKeys: () => store.state.bundleKeys.filter(({ group }) => groups.belongs(group)),
       proofOf: group => groups.proofOf(group),
-      take: (group, proof) => groups.peerCommitted(group, proof),
+      take: async (group, proof) => {
+        const isNew = await groups.peerCommitted(group, proof)
+        if (isNew) this.#central.history.borrowed({ ...proof, group })
+        return isNew
+      },
       readBundle: digest => store.generations.get(digest),
       clock,
       random,

@@ -58,7 +58,7 @@ export const groupChart = defineChart<GroupContext>({
     on: {
       RESPEC: { actions: ['respec', 'announceDeclared'] },
       RETRY: { actions: 'countRetry' },
-      NUMBERED: { actions: 'numberAbove' },
+      SHOWN: { actions: 'noteShown' },
       DELETE: { target: '.deleted', actions: 'endEverything' },
       SUB_CHANGED: { actions: ['countNodes', 'tellRollouts'] },
     },
@@ -206,8 +206,10 @@ export const groupChart = defineChart<GroupContext>({
       ...countedPrograms(context, before, after),
     }),
     raise: (context, event: SubEvent) => (isAhead(context, event) ? { lastRevision: highestAt(event) } : {}),
-    numberAbove: ({ lastRevision }, { highest }: On<GroupEvent, 'NUMBERED'>) =>
-      isWithinJump(lastRevision, highest) ? { lastRevision: highest } : {},
+    noteShown: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
+      shown,
+      lastRevision: isWithinJump(lastRevision, highest) ? highest : lastRevision,
+    }),
     begin: beginRollout,
     commit: commitCandidate,
     drop: dropCandidate,

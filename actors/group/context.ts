@@ -19,8 +19,14 @@ export interface GroupRevision extends Content {
   readonly outcome: Outcome
   /** The revision whose content it puts back. */
   readonly restores?: Revision
-  /** The record in which a policy or a person decided for its content; left out before fold version 7. */
+  /** The record in which its rollout began, or a person asked for it; left out before fold version 7. */
   readonly decidedSeq?: number
+}
+
+/** A revision of any history of the cluster. */
+export interface Shown {
+  readonly timeline: number
+  readonly revision: Revision
 }
 
 export interface GroupContext {
@@ -35,6 +41,8 @@ export interface GroupContext {
   readonly processes?: readonly string[] | undefined
   /** Highest revision ever used, or seen at an agent: the next one is above it. */
   readonly lastRevision: Revision
+  /** The newest revision that a node has shown as committed at a take-over: older ones are never adopted. */
+  readonly shown?: Shown
   /** Counts `rollout retry`: agents then forget their quarantines. */
   readonly retry: number
   readonly committed: GroupRevision | null
@@ -91,7 +99,7 @@ export type GroupEvent =
     }
   | { readonly type: 'UNDO'; readonly reason: string }
   | { readonly type: 'RETRY' }
-  | { readonly type: 'NUMBERED'; readonly highest: Revision }
+  | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: Shown }
   | { readonly type: 'DELETE' }
   | { readonly type: 'ROLLOUT_COMMITTED'; readonly revision: Revision }
   | { readonly type: 'ROLLOUT_SETTLED'; readonly revision: Revision; readonly rejected: number }

@@ -20,6 +20,7 @@ export function beginRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'
     pins: plan.pins,
     atMs: event.at.wallMs,
     outcome: 'pending',
+    ...decided(event.at, event.at.seq),
   }
   return {
     lastRevision: revision,
@@ -39,12 +40,7 @@ export function commitCandidate(
 ): Partial<GroupContext> {
   const { candidate } = context
   if (candidate === null) return {}
-  const committed: GroupRevision = {
-    ...candidate,
-    outcome: 'committed',
-    atMs: event.at.wallMs,
-    ...decided(event.at, event.at.seq),
-  }
+  const committed: GroupRevision = { ...candidate, outcome: 'committed', atMs: event.at.wallMs }
   return {
     committed,
     previous: context.committed,

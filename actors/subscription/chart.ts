@@ -115,7 +115,9 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
       fallback: heard.fallback,
       processes: heard.processes,
       sinceMs: at.wallMs,
-      ...((at.fold ?? 0) < 6 ? {} : { known: heard.programs, programs: programsThere(heard) }),
+      ...((at.fold ?? 0) < 6
+        ? {}
+        : { known: heard.programs, programs: programsThere(heard, (at.fold ?? 0) >= 7) }),
     }),
     noteLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
     noteTold: context => ({ told: standingOf(context) }),

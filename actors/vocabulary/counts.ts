@@ -54,12 +54,18 @@ export interface Standing {
 /** `missing`: one that was there, or is expected, is gone, or cannot hear of changes. `none`: no program is known. */
 export type ProgramsThere = 'running' | 'missing' | 'none'
 
-export function programsThere({
-  processes,
-  programs = [],
-}: Pick<GroupReport, 'processes' | 'programs'>): ProgramsThere {
+/**
+ * @param countsListed a program that has just lost its connection is listed as running for a moment: its node must not
+ *   drop out of the quorum meanwhile, as it did before fold version 7.
+ */
+export function programsThere(
+  { processes, programs = [] }: Pick<GroupReport, 'processes' | 'programs'>,
+  countsListed = true,
+): ProgramsThere {
   if (programs.some(({ state }) => state === 'gone' || state === 'stale')) return 'missing'
-  return processes > 0 ? 'running' : 'none'
+  return processes > 0 || (countsListed && programs.some(({ state }) => state === 'running'))
+    ? 'running'
+    : 'none'
 }
 
 /** A revision by its number and what it holds: after a restore from a backup the number alone may mean another one. */

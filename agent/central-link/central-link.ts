@@ -33,7 +33,7 @@ export class CentralLink {
   readonly #reporter: Reporter
   readonly #outages: OutageLog
   readonly #asks: ValueKeyAsks
-  readonly #history: FollowedHistory
+  readonly history: FollowedHistory
   #kept: KeptLink | undefined
   #session: CentralSession | undefined
   readonly #run: string
@@ -47,7 +47,7 @@ export class CentralLink {
     // The second is exact to the microsecond: of two copies of a machine that start together it differs.
     this.#run = `${clock.wallMs()}-${clock.monotonicMs()}`
     this.#outages = new OutageLog(logger, clock)
-    this.#history = new FollowedHistory(options.store)
+    this.history = new FollowedHistory(options)
     this.#asks = new ValueKeyAsks(clock)
     options.apps?.onChanged(() => this.#session?.sendApps())
     this.#reporter = new Reporter({
@@ -134,6 +134,7 @@ export class CentralLink {
     this.#session?.leave()
     this.#reporter.linkDown()
     await this.#kept?.stop()
+    await this.history.keep()
   }
 
   #open(link: Link, address: string): LinkHandler {
@@ -144,7 +145,7 @@ export class CentralLink {
       fetcher: this.#fetcher,
       reporter: this.#reporter,
       asks: this.#asks,
-      history: this.#history,
+      history: this.history,
       run: this.#run,
       speakAbove: seq => this.#speakAbove(seq),
       onWelcomed: () => {
@@ -187,6 +188,7 @@ export class CentralLink {
     if (this.#session !== session) return
     this.#session = undefined
     this.#status = 'down'
+    void this.history.keep()
     this.#fetcher.linkDown()
     this.#asks.linkDown()
     this.#reporter.linkDown()

@@ -2,7 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { HistoryMark } from '../../actors/vocabulary/history.ts'
-import type { GossipInvitation } from '../../runtime/links/protocol.ts'
+import type { Borrowed, GossipInvitation } from '../../runtime/links/protocol.ts'
 import type { ValueKey } from '../../runtime/sealing/value-key.ts'
 import { type GroupRecord, emptyRecord } from './group-record.ts'
 
@@ -55,6 +55,8 @@ export interface NodeState {
   readonly epoch: number
   /** How far it has heard the history of its central; null until one told it. */
   readonly history: HistoryMark | null
+  /** The newest revisions that peers passed on since its last welcome. */
+  readonly borrowed: readonly Borrowed[]
   /** Groups that central does not know it to be in, since central took over from older data: they are served, stale. */
   readonly orphaned: readonly string[]
   /** The node's name: its own wish until central has said what it really is. */
@@ -81,6 +83,7 @@ export const emptyNodeState: NodeState = {
   timeline: 0,
   epoch: 0,
   history: null,
+  borrowed: [],
   orphaned: [],
   name: null,
   cluster: null,

@@ -1,6 +1,6 @@
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
 import type { ClusterContext } from '../../actors/cluster/chart.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { WhyLooking } from '../../actors/vocabulary/history.ts'
 import { pureSteps } from '../engine/pure-steps.ts'
 import { createLeader } from '../engine/create-leader.ts'
@@ -104,7 +104,8 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
       isDeposed = true
       // At once, and not when its turn comes among `closers`: no effect begins any more.
       for (const stop of stops) stop()
-      logger.error({ err: cause }, 'this central cannot lead any more')
+      if (!isKonorError(cause, 'KONOR_ENGINE_LOOKING'))
+        logger.error({ err: cause }, 'this central cannot lead any more')
       options.onDeposed?.(cause)
     },
   })

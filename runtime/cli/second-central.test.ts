@@ -102,11 +102,19 @@ test('a restored backup only looks; taking over is a rollout that a person can s
   t.like(await get('fleet/diff'), {
     groups: [{ changes: [{ key: 'rate-limit', before: 2000, after: 1000 }] }],
   })
-  await post('groups/payments/rollout/retry')
+  t.regex(
+    (await konor(['config', 'set', '/teams/payments', 'region=us'])).err,
+    /would take its other keys back/,
+  )
+  // The set is as it is declared already, and the nodes do not run it.
+  await post('apply', MANIFEST.split('---')[0], 'yaml')
   await waitsForPerson()
   await post('groups/payments/rollout/promote')
   await run(1000, 1000)
   t.is((await later()).out, 'eu\n')
+  await pollUntil('it is committed', async () => (await get<GroupView>('groups/payments')).state === 'steady')
+  await post('groups/payments/rollback')
+  await run(2000, 2000)
 })
 
 test('a copied journal only looks, also after a restart, until it is told to take over', async t => {
@@ -143,6 +151,7 @@ if (isJournalInFiles())
     const old = await up('old')
     await pollUntil('it steps back', async () => (await role()) === 'looking')
     t.like(await (await apply(MANIFEST)).json(), { code: 'KONOR_ENGINE_LOOKING' })
+    t.like(await fleet.get('alerts'), { items: [{ kind: 'second-central' }] })
     await old.stop()
     const again = await up()
     await pollUntil('an agent tells of it', () => again.stderr.includes('a node has met a second central'))

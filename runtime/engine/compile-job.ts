@@ -38,6 +38,8 @@ export interface Wish {
   readonly relayered: readonly string[]
   /** Plain documents that the job declares or declared already. */
   readonly planned?: readonly JobDocument[] | undefined
+  /** Groups that run an adopted bundle in place of a set that the job declares, also one that it leaves as it is. */
+  readonly adopted?: readonly string[]
   /** The group that a retry is about. */
   readonly retry?: string
   /**
@@ -57,7 +59,7 @@ export function compileJob(preparation: Preparation, wish: Wish): CompiledJob {
   for (const document of wish.documents) if (document.kind === 'ConfigSet') paths.add(document.path)
   const declared = wish.documents.filter(document => document.kind === 'Group')
   const listed = new Set(declared.flatMap(({ sets }) => sets))
-  const groups = new Set([...wish.relayered, ...(wish.only ?? [])])
+  const groups = new Set([...wish.relayered, ...(wish.only ?? wish.adopted ?? [])])
   if (wish.retry !== undefined) groups.add(wish.retry)
   const soon = wish.documents.filter(document => document.kind === 'Policy')
   const policies = new Set(soon.flatMap(document => namedBy(document.with)))

@@ -115,7 +115,11 @@ class EmbeddedLeader implements RunningLeader {
   depose(cause: unknown): void {
     if (this.#stopped !== undefined) return
     this.#isDeposed = true
-    this.#stopped = noLeader('the journal has failed or has another writer')
+    this.#stopped = noLeader(
+      isKonorError(cause, 'KONOR_ENGINE_LOOKING')
+        ? cause.message
+        : 'the journal has failed or has another writer',
+    )
     this.#deadlines.stop()
     for (const waiting of this.#queue.splice(0)) waiting.reject(this.#stopped)
     this.#options.onDeposed(cause)

@@ -1,7 +1,12 @@
 import type { ClusterContext } from '../../actors/cluster/chart.ts'
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
+import type { Numbered } from '../../actors/vocabulary/counts.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { compareOrder } from '../../actors/vocabulary/command-order.ts'
 import { type Claim, type HistoryMark, holdsMark, type WhyLooking } from '../../actors/vocabulary/history.ts'
+import type { ManifestDocument } from '../manifest/manifest-document.ts'
+import { groupsLayering } from './group-indexes.ts'
+import { groupNamed } from './group-named.ts'
 import type { Standing } from './leader.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -33,7 +38,45 @@ export function historyField({ view, position }: Standing): { readonly history?:
 /** Whether this journal holds all that an agent has heard. Of an older agent only its epoch is known. */
 export function holdsAllOf({ view, position }: Standing, hello: AgentHello): boolean {
   if (compareOrder(hello, position) > 0) return false
+  if (hello.borrowed?.some(one => lacksRevision(view, one.group, one)) === true) return false
   return !hello.history || holdsMark(claimsOf(view), position.seq, hello.history)
+}
+
+/**
+ * Whether a revision that was committed somewhere is none that this journal has decided. Of forgotten ones it is not
+ * known.
+ */
+export function lacksRevision(view: StateView, group: string, { revision, digest }: Numbered): boolean {
+  const revisions = groupNamed(view, group)?.revisions ?? []
+  if (revision < (revisions.at(-1)?.revision ?? Infinity)) return false
+  return !revisions.some(
+    one => one.revision === revision && one.digest === digest && one.outcome !== 'pending',
+  )
+}
+
+/**
+ * The groups of these sets that run an adopted bundle. An edit of single keys is refused while one of them stays on it:
+ * nobody knows which sets that bundle was made of, so the edit would take all other keys back to the restored data.
+ */
+export function adoptedGroups(
+  view: StateView,
+  documents: readonly ManifestDocument[],
+  isEdit: boolean,
+): string[] {
+  const groups = documents
+    .flatMap(document => (document.kind === 'ConfigSet' ? groupsLayering(view, document.path) : []))
+    .filter(({ committed }) => committed?.adopted !== undefined)
+  const staying = isEdit ? groups.find(({ holder }) => holder === null) : undefined
+  if (staying === undefined) return groups.map(({ name }) => name)
+  const { name } = staying
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `group ${name} runs what its nodes had before the take-over: a change of single keys would take its other keys back to the restored data`,
+    {
+      details: { group: name },
+      help: `\`konor diff\` shows what differs. Apply whole manifests with \`konor apply -f\`, or roll the restored data out with \`konor rollout retry ${name}\`.`,
+    },
+  )
 }
 
 function clusterOf(view: StateView): ClusterContext | undefined {

@@ -13,6 +13,7 @@ import { changeOf, declaredSet, type DeclaredSet, firstChangeOf } from './docume
 import type { Preparation, Prepared } from './leader.ts'
 import { documentChanges, declaredDocument, plannedDocuments } from './documents.ts'
 import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
+import { adoptedGroups } from './own-history.ts'
 import { groupNamed } from './group-named.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import { headOf, policyNamed } from './observe.ts'
@@ -58,6 +59,11 @@ export function prepareApply(
   if (hidden !== undefined)
     return prepareHidden(request, firstChangeOf(hidden.path, {}, hidden.labels).change)
   const declared = sealedDocuments(preparation, given, MODES[request.action])
+  const adopted = adoptedGroups(
+    preparation.view,
+    declared,
+    wishes.some(({ edit }) => edit !== undefined),
+  )
   const changes: SetChange[] = []
   const blobs: Blob[] = []
   // A pipeline that repeats its manifests brings no poison back; a person who names a key again wants it tried.
@@ -84,7 +90,14 @@ export function prepareApply(
   })
   const plain = documentChanges(preparation.view, declared)
   const planned = plannedDocuments(plain)
-  const compiled = compileJob(preparation, { documents, touched: [], removed: [], relayered: [], planned })
+  const compiled = compileJob(preparation, {
+    documents,
+    touched: [],
+    removed: [],
+    relayered: [],
+    planned,
+    adopted,
+  })
   refuseMovedPlan(compiled, request.options)
   const touched = documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : []))
   const body: DeclareBody = {

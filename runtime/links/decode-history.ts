@@ -14,16 +14,27 @@ export function decodeHistory(fields: MessageFields): { readonly history?: Histo
 }
 
 /** What a `hello` says of the centrals that the agent knows. */
-export function decodeFollowed(fields: MessageFields): Pick<AgentHello, 'history' | 'met'> {
+export function decodeFollowed(fields: MessageFields): Pick<AgentHello, 'history' | 'borrowed' | 'met'> {
   if (!fields.has('history')) return {}
   const history = fields.nullable('history', name => fields.map(name, decodeMark))
-  if (!fields.has('met')) return { history }
+  const borrowed = !fields.has('borrowed')
+    ? []
+    : fields.list('borrowed', LINK_RUNS_MAX, (item, path) => {
+        const one = new MessageFields(item, path)
+        return {
+          group: one.name('group'),
+          revision: one.integer('revision', 1),
+          digest: one.digest('digest'),
+        }
+      })
+  const heard = { history, ...(borrowed.length === 0 ? {} : { borrowed }) }
+  if (!fields.has('met')) return heard
   const met = fields.map('met', one => ({
     address: one.text('address', LINK_TEXT_LENGTH_MAX),
     claim: one.map('claim', decodeClaim),
     isLooking: one.boolean('isLooking'),
   }))
-  return { history, met }
+  return { ...heard, met }
 }
 
 export function decodeClaim(fields: MessageFields): Claim {

@@ -1,6 +1,9 @@
 /** Groups in one report or one welcome. */
 export const LINK_GROUPS_MAX = 1_024
-/** Groups in one answer to a survey: with the longest names they still fit in a message. */
+/**
+ * Groups in one answer to a survey, and borrowed ones in a `hello`: with the longest names they still fit in a
+ * message.
+ */
 export const LINK_RUNS_MAX = 256
 /** Characters of a reason or a message for people; senders clip what is longer. */
 export const LINK_REASON_LENGTH_MAX = 1_024

@@ -37,8 +37,16 @@ export interface AgentHello {
   readonly run?: string
   /** How far it has heard a history; null: no central told it. An older agent says nothing, and answers no `survey`. */
   readonly history?: HistoryMark | null
+  /** What peers have passed on to it since its last welcome: that may lie beyond `history`. */
+  readonly borrowed?: readonly Borrowed[]
   /** A central of this cluster that turned it away since its last welcome. */
   readonly met?: MetCentral
+}
+
+export interface Borrowed {
+  readonly group: string
+  readonly revision: Revision
+  readonly digest: Digest
 }
 
 export interface MetCentral {

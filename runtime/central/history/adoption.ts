@@ -1,9 +1,10 @@
+import type { JobInput } from '../../../actors/job/context.ts'
 import { groupAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Leader } from '../../engine/leader.ts'
+import { inputOf } from '../../engine/input-of.ts'
+import type { Leader, Prepared } from '../../engine/leader.ts'
 import { plainJob } from '../../engine/prepare-apply.ts'
-import { type AdoptBody, isToAdopt, type Signed } from '../../engine/routes/adopt.ts'
+import { type AdoptBody, isBeyond, isNews, type Signed } from '../../engine/routes/adopt.ts'
 import { isDone } from '../../kernel/actor-record.ts'
 import { verifyCommitted } from '../../links/committed-proof.ts'
 import type { GroupRun } from '../../links/protocol.ts'
@@ -13,7 +14,11 @@ import type { Random } from '../../ports/random.ts'
 import type { Surveyed } from '../link-host/survey.ts'
 import { newId } from '../writes/new-id.ts'
 
-const SYSTEM = { principal: 'system', scopes: ['system'] }
+const SYSTEM = {
+  principal: 'system',
+  scopes: ['system'],
+  message: 'take-over: rolls out what the restored data had committed',
+}
 
 /** What signatures of this cluster's centrals are checked against. */
 export interface Signer {
@@ -72,10 +77,15 @@ export class Adoption {
   async #adoptRun(node: string, run: GroupRun, { fetch }: Surveyed): Promise<void> {
     const { leader, clock, random, logger } = this.#options
     const { group, highest } = run
-    if (run.proof === undefined || !isToAdopt(leader.view, group, run.proof)) return
+    if (run.proof === undefined || !isNews(leader.view, group, run.proof)) return
     const signed = signedOf(this.#options, run)
     if (signed === undefined)
       return logger.warn({ node, group }, 'a node shows a revision that no central has signed')
+    const record = (job?: JobInput, blobs: Prepared['blobs'] = []) => {
+      const body = { group, node, signed, highest, ...(job && { job }) } satisfies AdoptBody
+      return leader.submit(() => ({ input: inputOf(SYSTEM, 'adopt', body), blobs }))
+    }
+    if (!isBeyond(leader.view, group, signed)) return void (await record())
     const bytes = await fetch(signed).catch((cause: unknown) => {
       if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
       logger.warn(
@@ -85,22 +95,8 @@ export class Adoption {
     })
     if (bytes === undefined) return
     const asked = { id: newId(clock, random), caller: SYSTEM, action: 'group.adopt', options: {} }
-    const body: AdoptBody = {
-      group,
-      node,
-      signed,
-      highest,
-      job: plainJob(asked, 'apply', [group], [`group/${group}`]),
-    }
-    const { body: isAdopted } = await leader.submit(() => ({
-      input: {
-        route: 'adopt',
-        by: SYSTEM.principal,
-        scopes: SYSTEM.scopes,
-        body: body as unknown as CborValue,
-      },
-      blobs: [{ digest: signed.digest, bytes }],
-    }))
+    const job = plainJob(asked, 'apply', [group], [`group/${group}`])
+    const { body: isAdopted } = await record(job, [{ digest: signed.digest, bytes }])
     if (isAdopted === true)
       logger.warn(
         { group, node, revision: signed.revision, job: asked.id },

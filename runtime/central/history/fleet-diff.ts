@@ -27,7 +27,7 @@ export async function fleetDiff(
     const { name: group, policy, committed } = contextOf<GroupContext>(record)
     if (isDone(record) || committed === null) continue
     const { adopted, digest } = committed
-    const beyond = look?.beyond.get(group)
+    const beyond = look?.beyond(group)
     if (beyond !== undefined) {
       const changes =
         beyond.bytes && (await changesTo(decodeEntries(beyond.bytes), adopted?.instead ?? digest))

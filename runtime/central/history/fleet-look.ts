@@ -12,8 +12,8 @@ export const LOOK_BYTES_MAX = 256 * 1024 * 1024
 /** Names that keys give themselves which this journal does not know, and groups that it does not know a node in. */
 const UNKNOWN_KEPT_MAX = 1_000
 
-/** The newest generation of a group that a node has shown, and that this journal lacks. */
-export interface Beyond extends Signed {
+/** The newest generation of a group that a node has shown; with its bundle, where this journal lacks that. */
+interface Newest extends Signed {
   readonly bytes?: Uint8Array
 }
 
@@ -29,7 +29,7 @@ export class FleetLook implements HistoryGate {
   readonly untold = new Set<string>()
   readonly strangers = new Set<string>()
   readonly unknownGroups = new Set<string>()
-  readonly beyond = new Map<string, Beyond>()
+  readonly #newest = new Map<string, Newest>()
   readonly #leader: Pick<Leader, 'view'>
   readonly #signer: Signer
   readonly #fetching = new Set<string>()
@@ -52,6 +52,12 @@ export class FleetLook implements HistoryGate {
     }
   }
 
+  /** What the nodes of a group run, where this journal lacks it. */
+  beyond(group: string): Newest | undefined {
+    const newest = this.#newest.get(group)
+    return newest && isBeyond(this.#leader.view, group, newest) ? newest : undefined
+  }
+
   async #note(node: string, run: GroupRun, { fetch }: Surveyed): Promise<void> {
     const { view } = this.#leader
     const { group, proof } = run
@@ -59,18 +65,20 @@ export class FleetLook implements HistoryGate {
       if (this.unknownGroups.size < UNKNOWN_KEPT_MAX) this.unknownGroups.add(group)
       return
     }
-    const known = this.beyond.get(group)
-    if (proof === undefined || this.#fetching.has(group) || !isBeyond(view, group, proof)) return
-    if (known !== undefined && (isLater(known, proof) || (known.digest === proof.digest && known.bytes)))
-      return
+    const known = this.#newest.get(group)
+    if (proof === undefined || this.#fetching.has(group)) return
+    const lacksBytes =
+      known?.digest === proof.digest && known.bytes === undefined && isBeyond(view, group, known)
+    if (!isLater(proof, known) && !lacksBytes) return
     const signed = signedOf(this.#signer, run)
     if (signed === undefined) return
-    this.beyond.set(group, signed)
-    const heldBytes = [...this.beyond.values()].reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0)
+    this.#newest.set(group, signed)
+    if (!isBeyond(view, group, signed)) return
+    const heldBytes = [...this.#newest.values()].reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0)
     if (heldBytes + signed.sizeBytes > LOOK_BYTES_MAX) return
     this.#fetching.add(group)
     try {
-      this.beyond.set(group, { ...signed, bytes: await fetch(signed) })
+      this.#newest.set(group, { ...signed, bytes: await fetch(signed) })
     } catch (cause) {
       // Another node may have the bundle.
       if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause

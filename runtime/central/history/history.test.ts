@@ -4,13 +4,14 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 import { CLAIMS_KEPT_MAX, holdsMark } from '../../../actors/vocabulary/history.ts'
 import { declare, SYSTEM, TestEngine } from '../../engine/engine.test.kit.ts'
 import { createCommittedSigner } from '../../links/committed-proof.ts'
+import type { AgentHello } from '../../links/protocol.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import { silentLogger } from '../../ports/logger.ts'
 import { keyPairOf } from '../link-host/link-host.test.kit.ts'
 import type { Surveyed } from '../link-host/survey.ts'
 import { Adoption } from './adoption.ts'
 import { fleetDiff } from './fleet-diff.ts'
-import { claimsOf } from '../../engine/own-history.ts'
+import { claimsOf, historyField, holdsAllOf } from '../../engine/own-history.ts'
 import { MET_ALERT_MS, SecondCentrals } from './second-centrals.ts'
 
 /** A central that has taken over with `web` at revision 1, on three nodes. */
@@ -28,8 +29,8 @@ async function takenOver() {
     random: new SeededRandom('adoption'),
     logger: silentLogger,
   })
-  const comes = async (node: string, revision: number, signedBy = 'central') => {
-    const surveyed = running(revision, signedBy)
+  const comes = async (node: string, revision: number, signedBy = 'central', bytes?: Uint8Array) => {
+    const surveyed = running(revision, signedBy, bytes)
     await adoption.adopt(node, surveyed)
     await engine.quiet()
     return surveyed.runs[0]?.proof?.digest
@@ -37,8 +38,7 @@ async function takenOver() {
   return { engine, comes }
 }
 
-function running(revision: number, signedBy: string): Surveyed {
-  const bytes = encodeCanonical({ lost: revision })
+function running(revision: number, signedBy: string, bytes = encodeCanonical({ lost: revision })): Surveyed {
   const signed = { timeline: 1, epoch: 1, revision, digest: digestOfBytes(bytes), sizeBytes: bytes.length }
   const signature = createCommittedSigner(keyPairOf(signedBy).secretKey)({
     cluster: 'c1',
@@ -80,6 +80,45 @@ test('a node that comes after the group has decided follows that decision', asyn
   await comes('n2', 9)
   t.like(engine.group('web'), { committed: { revision, digest }, candidate: null })
   t.false((await fleetDiff(engine.leader)).changed)
+  await engine.stop()
+})
+
+test('a revision that the lost history took back is not adopted from a node that comes late', async t => {
+  const { engine, comes } = await takenOver()
+  const { committed } = engine.group('web')
+  await comes(
+    'n1',
+    3,
+    'central',
+    await engine.leader.getBlob(committed?.digest ?? digestOfBytes(Buffer.of())),
+  )
+  await comes('n2', 2)
+  t.like(engine.group('web'), { committed: { digest: committed?.digest }, candidate: null })
+  await engine.stop()
+})
+
+test('a rollout of the backup that ends by itself after the take-over decides nothing for newer nodes', async t => {
+  const { engine, comes } = await takenOver()
+  await engine.apply(declare('under way', 'strong'))
+  await engine.submit(SYSTEM, 'claim', { role: 'take-over' })
+  await engine.staged('web', 2, 'n1', 'n2', 'n3')
+  await engine.applied('web', 2, 'n1', 'n2', 'n3')
+  const newest = await comes('n1', 3)
+  t.like(engine.group('web'), { committed: { digest: newest, kind: 'adopted' } })
+  await engine.stop()
+})
+
+test('a journal does not hold a node that took a later revision from a peer', async t => {
+  const { engine } = await takenOver()
+  const { leader } = engine
+  const { revision = 0, digest = digestOfBytes(Buffer.of()) } = engine.group('web').committed ?? {}
+  const holds = (borrowed: number) =>
+    holdsAllOf(leader, {
+      ...leader.position,
+      ...historyField(leader),
+      borrowed: [{ group: 'web', revision: borrowed, digest }],
+    } as unknown as AgentHello)
+  t.deepEqual([holds(revision), holds(revision + 1)], [true, false])
   await engine.stop()
 })
 

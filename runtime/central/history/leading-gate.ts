@@ -36,6 +36,7 @@ export function leadingGate({
 }: LeadingGateOptions): HistoryGate {
   const takesAnyUntilMs = hasTakenOver ? clock.monotonicMs() + TAKES_ANY_NODE_MS : -Infinity
   return {
+    hasTakenOver,
     async admit(hello, node) {
       const isOfEarlier = (hello.history ?? hello).timeline < leader.position.timeline
       const isHeld = holdsAllOf(leader, hello)

@@ -1,6 +1,8 @@
+import type { AlertWords } from '../../../actors/alert/chart.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Condition } from '../../analytics/watch-conditions.ts'
 import type { Control } from '../../engine/control.ts'
+import { inputOf } from '../../engine/input-of.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import type { ComposeOptions } from '../compose-options.ts'
 import { followerControl } from '../follower-control.ts'
@@ -33,7 +35,12 @@ export function openHistory(
   const signer = { clusterId, publicKey: keys.keyPair.publicKey }
   const why = whyLooking(leader.view)
   if (why === undefined) {
-    const seconds = new SecondCentrals({ leader, clock, logger, onOutrun: () => void stepBack(leader) })
+    const seconds = new SecondCentrals({
+      leader,
+      clock,
+      logger,
+      onOutrun: alert => void stepBack(leader, alert),
+    })
     const adoption = new Adoption({ ...signer, leader, clock, random, logger })
     const gate = leadingGate({ leader, clock, hasTakenOver, adoption, seconds })
     return { gate, conditions: [seconds], reads: { fleetDiff: () => fleetDiff(leader) } }
@@ -54,11 +61,16 @@ export function openHistory(
   }
 }
 
-/** Records that this central only looks, and ends the leadership: the next one begins that way. */
-async function stepBack(leader: Leadership['leader']): Promise<void> {
-  const input = { route: 'claim', by: 'system', scopes: ['system'], body: { role: 'outrun' } }
+/** Records why, and that this central only looks, and ends the leadership: the next one begins that way. */
+async function stepBack(leader: Leadership['leader'], alert: AlertWords): Promise<void> {
+  const record = (route: string, body: object) =>
+    leader.submit(() => ({ input: inputOf({ principal: 'system', scopes: ['system'] }, route, body) }), true)
   try {
-    await leader.submit(() => ({ input }), true)
+    // A central that looks delivers nothing: the other one tells the webhooks.
+    await Promise.all([
+      record('alert', { change: 'raise', ...alert, targets: [] }),
+      record('claim', { role: 'outrun' }),
+    ])
     leader.depose(new KonorError('KONOR_ENGINE_LOOKING', whyLooking(leader.view) ?? ''))
   } catch (cause) {
     leader.depose(cause)

@@ -1,3 +1,4 @@
+import type { AlertWords } from '../../../actors/alert/chart.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import { isSameClaim } from '../../../actors/vocabulary/history.ts'
 import type { Condition, Finding } from '../../analytics/watch-conditions.ts'
@@ -20,7 +21,7 @@ export interface SecondCentralsOptions {
   readonly clock: Clock
   readonly logger: Logger
   /** More than half of the nodes follow another central: the history that goes on is not this one. Called once. */
-  onOutrun(): void
+  onOutrun(alert: AlertWords): void
 }
 
 /** What a central learns from agents of other centrals with its key: the alert `second-central`. */
@@ -47,7 +48,7 @@ export class SecondCentrals implements Condition {
     const nodes = leader.view.count('node') - leader.view.ended('node').length
     if (this.#isOutrun || 2 * this.#strays.size <= nodes) return
     this.#isOutrun = true
-    onOutrun()
+    for (const finding of this.#ofStrays()) onOutrun({ kind: this.kind, ...finding })
   }
 
   followsThis(node: string, met: MetCentral | undefined): void {
@@ -78,12 +79,12 @@ export class SecondCentrals implements Condition {
     return findings.length === 0 && nowMs - this.#startedMs < STRAY_ALERT_MS ? undefined : findings
   }
 
-  #ofStrays(): readonly Finding[] {
+  #ofStrays(): readonly Required<Finding>[] {
     const count = this.#strays.size
     if (count === 0) return []
     const nodes = [...this.#strays.keys()].sort().slice(0, NODES_NAMED_MAX)
     const named = `${nodes.join(', ')}${count > nodes.length ? ` and ${count - nodes.length} more` : ''}`
-    const summary = `a second central of this cluster has commanded ${named}, and this one turns such nodes away: stop the central that is a copy, and start the other once with konor up --take-over`
+    const summary = `a second central of this cluster has commanded ${named}, and this one turns such nodes away: stop the central that is a copy; if the nodes followed the copy, start the other once with konor up --take-over`
     return [{ subject: CLUSTER, severity: 'critical', summary, evidence: { nodes, count } }]
   }
 }

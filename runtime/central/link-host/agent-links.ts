@@ -119,6 +119,7 @@ export class AgentLinks implements SessionHost<Session> {
       heartbeatMs,
       suspectAfterMs,
       offlineAfterMs,
+      suspectsAtOnce: this.gate.hasTakenOver,
       accusesAfterMs: Math.max(
         linkDetectionBoundMs({ heartbeatMs, suspectAfterMs, offlineAfterMs }),
         options.accusesAfterMs ?? 0,

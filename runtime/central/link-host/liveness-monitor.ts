@@ -65,6 +65,8 @@ export interface LivenessOptions {
   readonly offlineAfterMs: number
   /** A new host accuses nobody before so much has passed. */
   readonly accusesAfterMs: number
+  /** But for this: a node is suspect until it is heard. What the journal knows of it is as old as a backup. */
+  readonly suspectsAtOnce?: boolean | undefined
 }
 
 /** Silence of so many heartbeats is answered with a ping of ours. */
@@ -250,7 +252,8 @@ class Liveness implements LivenessMonitor {
         continue
       }
       const verdict = this.#judge(node, nowMs)
-      const isAccusation = verdict.to === 'suspect' || verdict.to === 'offline'
+      const isAccusation =
+        verdict.to === 'offline' || (verdict.to === 'suspect' && this.#options.suspectsAtOnce !== true)
       if (journaled !== verdict.to && !isWorse(journaled, verdict.to)) {
         if (!isAccusation || mayAccuse) changes.push({ node, to: verdict.to })
       } else if (!verdict.isPending) this.#open.delete(node)

@@ -20,6 +20,8 @@ export type AfterSurvey = (surveyed: Surveyed) => Promise<readonly string[]>
 export interface HistoryGate {
   /** Set on a central that only looks: no token is redeemed, and nobody is accused of being away. */
   readonly closed?: KonorError
+  /** This leadership began with a take-over. */
+  readonly hasTakenOver?: boolean
   /**
    * Resolves to nothing where the agent is welcomed at once, and rejects with why it is turned away. `node` is
    * undefined for a key that this journal does not know.

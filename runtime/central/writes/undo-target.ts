@@ -29,6 +29,8 @@ export function undoTarget(preparation: Preparation, group: string): Revision | 
 }
 
 function hasSameValues(preparation: Preparation, one: GroupRevision, other: GroupRevision): boolean {
+  // The pins of an adopted bundle say nothing of its values.
+  if (one.adopted !== undefined || other.adopted !== undefined) return one.digest === other.digest
   const isSameList = one.sets.join('\n') === other.sets.join('\n')
   return (
     isSameList &&

@@ -50,7 +50,7 @@ async function diffFleet(session: Session): Promise<void> {
   if (look === undefined && !changed)
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      'name manifests with -f: this central leads, and no group is still on what its nodes ran before a take-over',
+      'name manifests with -f: this central leads, and no node that has come since a take-over runs what it lacks',
     )
   const names = groups.map(({ group }) => `group/${group}`)
   await session.print({ data: diff, names, text: () => renderFleetDiff(diff, session.io) })

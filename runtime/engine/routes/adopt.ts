@@ -1,5 +1,5 @@
 import type { ClusterContext } from '../../../actors/cluster/chart.ts'
-import { REVISIONS_KEPT_MAX } from '../../../actors/group/revisions.ts'
+import type { Shown } from '../../../actors/group/context.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -9,6 +9,7 @@ import { contextOf } from '../../kernel/actor-record.ts'
 import type { Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../group-named.ts'
+import { lacksRevision } from '../own-history.ts'
 import { acceptJob } from './declare.ts'
 
 /** A generation that a central of this cluster has signed as committed. */
@@ -23,8 +24,8 @@ export interface AdoptBody {
   readonly signed: Signed
   /** The highest revision that the node has heard of. */
   readonly highest: Revision
-  /** Rolls out what the restored data had committed. */
-  readonly job: JobInput
+  /** Rolls out what the restored data had committed. Left out, like the bundle, where nothing is to be adopted. */
+  readonly job?: JobInput
 }
 
 /**
@@ -34,16 +35,20 @@ export interface AdoptBody {
 export const adoptRoute: Route = (view, input) => {
   const { group, node, signed, highest, job } = input.body as unknown as AdoptBody
   const committed = groupNamed(view, group)?.committed
-  if (!committed || !isToAdopt(view, group, signed)) return { reply: false, instructions: [] }
+  if (!committed || !isNews(view, group, signed)) return { reply: false, instructions: [] }
   const { timeline, revision, digest, sizeBytes } = signed
-  const adopted = { timeline, revision, instead: committed.adopted?.instead ?? committed.digest }
-  const to = { revision, digest, sizeBytes, sets: committed.sets, pins: committed.pins, adopted }
   const address = groupAddress(group)
+  const shown = { timeline, revision }
+  // Also what equals the restored content is noted: a node that comes later may hold a revision that was undone by it.
+  if (job === undefined || !isBeyond(view, group, signed))
+    return { reply: false, instructions: [tell(address, { type: 'SHOWN', shown, highest: 0 })] }
+  const adopted = { ...shown, instead: committed.adopted?.instead ?? committed.digest }
+  const to = { revision, digest, sizeBytes, sets: committed.sets, pins: committed.pins, adopted }
   return {
     audit: { action: 'group.adopt', resource: address, detail: { job: job.id, node, revision, digest } },
     reply: true,
     instructions: [
-      tell(address, { type: 'NUMBERED', highest }),
+      tell(address, { type: 'SHOWN', shown, highest }),
       tell(address, { type: 'ROLLBACK', job: '', to: to as unknown as CborValue, outcome: 'rolled-back' }),
       ...acceptJob(view, job),
     ],
@@ -51,29 +56,30 @@ export const adoptRoute: Route = (view, input) => {
 }
 
 /**
- * Whether the group has yet to adopt this generation. Once it has decided anything since the take-over, that counts.
+ * Whether a take-over has yet to take note of this generation. Once the group has committed a change that began after
+ * the take-over, that change counts.
  */
-export function isToAdopt(view: StateView, group: string, signed: Signed): boolean {
+export function isNews(view: StateView, group: string, signed: Signed): boolean {
   const cluster = view.get(CLUSTER)
   const takenOverSeq = cluster && contextOf<ClusterContext>(cluster).takenOverSeq
-  const decidedSeq = groupNamed(view, group)?.committed?.decidedSeq ?? 0
-  return takenOverSeq !== undefined && decidedSeq < takenOverSeq && isBeyond(view, group, signed)
+  const { committed, shown } = groupNamed(view, group) ?? {}
+  return !!committed && (committed.decidedSeq ?? 0) < (takenOverSeq ?? 0) && isLater(signed, shown)
 }
 
-/** Whether a generation was committed after this journal ends, and has another content than the group has here. */
+/**
+ * Whether a generation was committed in a history that this journal lacks, with another content than is committed
+ * here.
+ */
 export function isBeyond(view: StateView, group: string, signed: Signed): boolean {
-  const { committed, revisions = [] } = groupNamed(view, group) ?? {}
-  if (!committed || committed.digest === signed.digest) return false
-  if (committed.adopted !== undefined) return isLater(signed, committed.adopted)
-  const isForgotten =
-    revisions.length >= REVISIONS_KEPT_MAX && signed.revision < (revisions.at(-1)?.revision ?? 0)
-  const isListed = revisions.some(
-    ({ revision, digest, outcome }) =>
-      revision === signed.revision && digest === signed.digest && outcome !== 'pending',
+  const { committed, shown } = groupNamed(view, group) ?? {}
+  return (
+    !!committed &&
+    committed.digest !== signed.digest &&
+    isLater(signed, shown) &&
+    lacksRevision(view, group, signed)
   )
-  return !isForgotten && !isListed
 }
 
-export function isLater(one: Pick<Signed, 'timeline' | 'revision'>, other: typeof one): boolean {
-  return (one.timeline - other.timeline || one.revision - other.revision) > 0
+export function isLater(one: Shown, other: Shown | undefined): boolean {
+  return other === undefined || (one.timeline - other.timeline || one.revision - other.revision) > 0
 }
