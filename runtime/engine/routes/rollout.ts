@@ -1,6 +1,6 @@
 import { groupAddress, jobAddress, policyRunAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { tell } from '../../../actors/vocabulary/instruction.ts'
+import { type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
@@ -11,9 +11,9 @@ import { notFound, refuse } from './refusals.ts'
 
 /**
  * pause, resume, promote and abort go to the policy that decides; what its state does not take it refuses by
- * name.
+ * name. An abort that the policy would not carry out goes past it: a person gets out of any machine.
  */
-export const controlRoute: Route = (view, input, _, position) => {
+export const controlRoute: Route = (view, input, at, position) => {
   const { group, action, seen } = input.body as { group: string; action: string; seen?: number }
   const audit: Audit = { action: `rollout.${action}`, resource: groupAddress(group), detail: {} }
   // A promotion that is sent again must not promote the next wave.
@@ -30,12 +30,30 @@ export const controlRoute: Route = (view, input, _, position) => {
     const message = `group ${group} is ${typeof state === 'string' ? state : 'rolling'}: there is no rollout to ${action}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state }, audit)
   }
+  const whenAccepted = remember(view, input, position, holder === null ? {} : { job: holder })
+  const run = policyRunAddress(group, revision)
+  if (action === 'abort' && position.foldVersion >= 7 && !givesUp(view.get(run), at)) {
+    const undo = tell(groupAddress(group), { type: 'UNDO', reason: 'aborted' })
+    return { audit, reply: null, instructions: [undo], whenAccepted }
+  }
   return {
     audit,
-    instructions: [
-      tell(policyRunAddress(group, revision), { type: action.toUpperCase(), expectsReply: true }),
-    ],
-    whenAccepted: remember(view, input, position, holder === null ? {} : { job: holder }),
+    instructions: [tell(run, { type: action.toUpperCase(), expectsReply: true })],
+    whenAccepted,
+  }
+}
+
+/** Whether an abort would end the policy, with taking the candidate back as the first thing that it asks for. */
+function givesUp(run: ActorRecord | undefined, at: Stamp): boolean {
+  if (run === undefined) return false
+  try {
+    const { snapshot, instructions } = run.machine.step(run.snapshot, { type: 'ABORT' }, at)
+    return (
+      snapshot.status === 'done' && instructions.find(one => one.do === 'tell')?.event.type === 'ROLL_BACK'
+    )
+  } catch {
+    // Its machine goes round without an end there.
+    return false
   }
 }
 
