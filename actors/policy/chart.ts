@@ -12,6 +12,8 @@ export interface PolicyContext {
   readonly machine?: StateConfig | undefined
   /** Why it may be used although it was refuted. */
   readonly unverified?: string | undefined
+  /** What its verification did not look at; left out where it was proved, or declared before that was kept. */
+  readonly bounded?: string | undefined
   readonly digest: string
   readonly atMs: number
   readonly by: string
@@ -43,7 +45,7 @@ export const policyChart = defineChart<PolicyContext>({
   updates: {
     replace: (
       _,
-      event: Pick<PolicyContext, 'uses' | 'with' | 'machine' | 'unverified' | 'digest' | 'by'> & {
+      event: Pick<PolicyContext, 'uses' | 'with' | 'machine' | 'unverified' | 'bounded' | 'digest' | 'by'> & {
         readonly at: { readonly wallMs: number }
       },
     ) => ({
@@ -51,6 +53,7 @@ export const policyChart = defineChart<PolicyContext>({
       with: event.with,
       machine: event.machine,
       unverified: event.unverified,
+      bounded: event.bounded,
       digest: event.digest,
       by: event.by,
       atMs: event.at.wallMs,

@@ -12,6 +12,7 @@ export const EXIT_MEANINGS: Readonly<Record<number, string>> = {
   6: 'unreachable',
   7: 'timed out',
   8: 'rollout or job failed',
+  9: 'a policy is bounded: neither proved nor refuted',
   20: 'internal',
 }
 

@@ -38,6 +38,8 @@ export async function followRollout(
   }).finally(stopTelling)
   io.progress(undefined)
   await session.print(oneOf(group, groupColumns, `group/${name}`))
+  const { policy, unproved } = group.rollout ?? {}
+  if (unproved !== undefined) io.note(`${name}: the policy ${policy} is not proved: ${unproved}`)
   const waitsFor = follow ? undefined : group.rollout?.waitsFor
   for (const why of new Set([waitsFor, group.frozen])) if (why !== undefined) io.note(`${name}: ${why}`)
   for (const held of group.held) io.note(heldText(held))

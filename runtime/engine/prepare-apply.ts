@@ -140,12 +140,13 @@ function declaredPolicies(
   documents: readonly ManifestDocument[],
 ): DeclareBody['policies'] {
   const policies = documents.filter(document => document.kind === 'Policy')
-  return policies.map(({ name, uses, with: options, machine, unverified }) => ({
+  return policies.map(({ name, uses, with: options, machine, unverified, bounded }) => ({
     name,
     uses,
     with: options,
     ...(machine === undefined ? {} : { machine: machine as unknown as CborValue }),
     ...(unverified === undefined ? {} : { unverified }),
+    ...(bounded === undefined ? {} : { bounded }),
     digest: policyNamed(view, name, policies)?.digest ?? '',
   }))
 }

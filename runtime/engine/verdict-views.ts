@@ -11,11 +11,20 @@ export interface PromiseVerdict {
   readonly counterExample?: readonly string[]
 }
 
-/** `bounded`: nothing was found in as many moments as were looked at; there are more. */
+/** What breaks no promise, and is likely not meant. */
+export interface PolicyWarning {
+  readonly message: string
+  readonly story?: readonly string[]
+}
+
+/** `bounded`: no promise was seen broken, and a part of the policy was not looked at. */
 export interface Verification {
   readonly verdict: ProofVerdict
   readonly promises: readonly PromiseVerdict[]
   readonly moments: number
+  /** With that verdict: what was not looked at. */
+  readonly bounded?: string
+  readonly warnings?: readonly PolicyWarning[]
 }
 
 export interface PolicyVerdict extends Verification {

@@ -207,6 +207,8 @@ export interface RolloutView {
   readonly waitsFor?: string
   /** It goes on only when somebody resumes or promotes it, or thaws the cluster. */
   readonly needsPerson?: true
+  /** Why its policy is not proved. */
+  readonly unproved?: string
   readonly startedAt: string
   /** When it goes on, or gives up, by itself. */
   readonly until?: string
@@ -282,6 +284,8 @@ export interface PolicyView {
   readonly builtIn: boolean
   /** Why it may be used although it was refuted. */
   readonly unverified?: string
+  /** Why it is not proved, though nothing refuted it. */
+  readonly bounded?: string
 }
 
 /** A plain document: the fields of its `spec`, and what central knows of it. */

@@ -1,7 +1,7 @@
 import type { NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
 
 /** One way out of a state, or one thing that it does without leaving. */
-interface Edge {
+export interface Edge {
   readonly from: string
   readonly event: string
   readonly guard: string
@@ -60,7 +60,8 @@ function drawStates(config: StateConfig, path: string, depth: number): string[] 
   return lines
 }
 
-function edgesOf(config: StateConfig, path: string): readonly Edge[] {
+/** Every transition of a chart, and what states do on entry and exit. States are named by their paths. */
+export function edgesOf(config: StateConfig, path = ''): readonly Edge[] {
   return [
     ...ownEdges(config, path),
     ...Object.entries(config.states ?? {}).flatMap(([name, state]) => edgesOf(state, join(path, name))),

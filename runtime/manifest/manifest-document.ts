@@ -57,6 +57,9 @@ export interface PolicyDocument {
   readonly machine?: StateConfig
   /** Why it is to be used although it is refuted. */
   readonly unverified?: string
+  /** Of its verification, and in no manifest: what was not looked at, and what is likely not meant. */
+  readonly bounded?: string
+  readonly remarks?: readonly string[]
   /** What its author expects of it. Central keeps none of them. */
   readonly scenarios?: readonly Scenario[]
   readonly origin: DocumentOrigin

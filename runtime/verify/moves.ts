@@ -1,25 +1,31 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { ActorEvent } from '../../actors/vocabulary/instruction.ts'
 import type { Verdict } from '../../policies/vocabulary/context.ts'
-import { offerTo, type Play, type PlayNode, policyOf, rolloutOf, type Stage } from './play.ts'
+import { delayOf, offerTo, type Play, type PlayNode, policyOf, rolloutOf, type Stage } from './play.ts'
 
 /** Something that may happen next, and what causes it. */
 export interface Move {
   /** As a story tells it: `n1 applies it`. */
   readonly words: string
   readonly by: 'node' | 'time' | 'answer' | 'person'
+  /** A node or its program goes or comes back: stories do without that wherever they can. */
+  readonly isTrouble?: boolean
+  /** Of an answer to `check`. */
+  readonly verdict?: Verdict
   make(play: Play): Play
 }
 
-const VERDICTS: readonly Verdict[] = ['passed', 'failed', 'inconclusive', 'unknown']
+export const VERDICTS: readonly Verdict[] = ['passed', 'failed', 'inconclusive', 'unknown']
 const CONTROLS = { PAUSE: 'pauses', RESUME: 'resumes', PROMOTE: 'promotes' } as const
 const WAIT_MS = 60_000
 
 /** All that may happen in a moment. Aborting is tried apart: it must work everywhere. */
 export function movesOf(stage: Stage, play: Play): readonly Move[] {
   if (play.run.status === 'done') return []
+  const due = Object.entries(play.deadlines).filter(([, { behind }]) => behind.length === 0)
   return [
     ...play.nodes.flatMap(node => nodeMoves(stage, play, node)),
-    ...Object.keys(play.deadlines).map(deadline => ({
+    ...due.map(([deadline]) => ({
       words: `${delayOf(deadline)} later`,
       by: 'time' as const,
       make: (now: Play) => stage.fire(now, deadline),
@@ -29,23 +35,24 @@ export function movesOf(stage: Stage, play: Play): readonly Move[] {
   ]
 }
 
-/** The name or length of a deadline: `bake`, `10m`. */
-export function delayOf(deadline: string): string {
-  return deadline.split('.')[2] ?? deadline
-}
-
 function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly Move[] {
   const { node, told } = one
   const phase = told.progress?.phase
   const move = (words: string, make: Move['make']): Move => ({ words: `${node} ${words}`, by: 'node', make })
-  if (told.offline) return [move('comes back', now => stage.liveness(now, node, false))]
+  const trouble = (words: string, make: Move['make']): Move => ({ ...move(words, make), isTrouble: true })
+  if (told.offline) return [trouble('comes back', now => stage.liveness(now, node, false))]
   const offer = offerTo(play, one)
-  const goes = move('goes offline', now => stage.liveness(now, node, true))
-  if (offer === 'nothing' || phase === 'applied' || phase === 'rejected') return [goes]
+  const troubles = [trouble('goes offline', now => stage.liveness(now, node, true))]
+  if (told.programs === 'missing')
+    troubles.push(trouble('has its program again', now => stage.program(now, node, 'running')))
+  else if (one.isFragile === true)
+    troubles.push(trouble('loses its program', now => stage.program(now, node, 'missing')))
+  if (offer === 'nothing' || phase === 'applied' || phase === 'rejected') return troubles
+  const runs = told.programs === 'running' ? 'applies it' : 'has it'
   const refuses = move('rejects it', now => stage.report(now, node, 'rejected'))
-  if (offer === 'run') return [move('applies it', now => stage.report(now, node, 'applied')), refuses, goes]
-  if (phase === 'staged') return [goes]
-  return [move('stages it', now => stage.report(now, node, 'staged')), refuses, goes]
+  if (offer === 'run') return [move(runs, now => stage.report(now, node, 'applied')), refuses, ...troubles]
+  if (phase === 'staged') return troubles
+  return [move('stages it', now => stage.report(now, node, 'staged')), refuses, ...troubles]
 }
 
 function answers(stage: Stage, question: 'check' | 'calendar'): readonly Move[] {
@@ -55,9 +62,10 @@ function answers(stage: Stage, question: 'check' | 'calendar'): readonly Move[] 
     make: now => stage.tell(now, event),
   })
   if (question === 'check')
-    return VERDICTS.map(verdict =>
-      tell(`the checks are ${verdict}`, { type: 'CHECKED', verdict, findings: [] }),
-    )
+    return VERDICTS.map(verdict => ({
+      ...tell(`the checks are ${verdict}`, { type: 'CHECKED', verdict, findings: [] }),
+      verdict,
+    }))
   return [
     tell('the calendar is open', { type: 'CALENDAR', open: true, waitMs: 0, reason: null }),
     tell('the calendar is closed', { type: 'CALENDAR', open: false, waitMs: WAIT_MS, reason: 'closed' }),
@@ -74,25 +82,39 @@ function personMoves(stage: Stage, play: Play): readonly Move[] {
     }))
 }
 
+export interface KeyOptions {
+  /** The longest list among the options: no guard or offer tells more waves than that apart. */
+  readonly wavesMax: number
+  /** As in `Casts`. */
+  readonly keepsLabels: boolean
+}
+
 /**
- * What tells two moments apart. Nodes that are equally far are the same to a policy, whatever they are called.
+ * What tells two moments apart. Nodes that are equally far are the same to a policy, whatever they are called, and once
+ * they are chosen also whatever their labels are.
  */
-export function keyOf(play: Play): string {
+export function keyOf(play: Play, { wavesMax, keepsLabels }: KeyOptions): string {
   const { cohort, counts, stage, activate, paused, committed } = rolloutOf(play)
-  const { wave, offered, verdict, calendar, counts: known } = policyOf(play)
+  const { wave = 0, offered, verdict, calendar, counts: known } = policyOf(play)
+  const isForAll = cohort?.members === null
   const nodes = play.nodes
-    .map(({ node, told, ran }) => {
-      const isMember = cohort?.members?.includes(node) ?? true
-      return `${told.progress?.phase ?? ''}${told.offline ? '-' : '+'}${isMember}${ran}`
+    .map(({ node, labels, told, ran, isFragile }) => {
+      const isChosen = isForAll || cohort?.members?.includes(node) === true
+      const kind = isForAll || (isChosen && !keepsLabels) ? '' : JSON.stringify(labels)
+      return [told.progress?.phase, told.offline, told.programs, isFragile, isChosen, ran, kind].join()
     })
     .sort()
   return JSON.stringify([
     play.run.value,
     play.rollout.value,
     nodes,
-    [stage, activate, paused, committed, play.ending],
-    [wave, offered, verdict, calendar?.open, known.applied === counts.applied],
-    Object.keys(play.deadlines),
+    [stage, activate, paused, committed, play.ending, isForAll || cohort?.to],
+    [Math.min(wave, wavesMax), offered, verdict, calendar?.open],
+    // A machine that takes `FACTS` without `observe` decides on old counters.
+    isDeepStrictEqual(known, counts) || known,
+    Object.entries(play.deadlines)
+      .map(([id, { behind }]) => [id, behind])
+      .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
     play.asked,
   ])
 }

@@ -15,11 +15,10 @@ import { sharedMachines } from '../engine/shared-machines.ts'
 import { FOLD_VERSION } from '../kernel/fold-version.ts'
 import type { Machine } from '../kernel/machine.ts'
 import type { Snapshot, Step } from '../kernel/step.ts'
+import type { CastNode } from './casts.ts'
 
 /** A node of the play: how far it is with the candidate. */
-export interface PlayNode {
-  readonly node: string
-  readonly labels: Readonly<Record<string, string>>
+export interface PlayNode extends CastNode {
   readonly told: Standing
   /** It may have run the candidate, whatever became of it. */
   readonly ran: boolean
@@ -51,6 +50,10 @@ export interface Play {
 interface Deadline {
   readonly event: ActorEvent
   readonly dueMs: number
+  /** Undefined where it depends on an answer. */
+  readonly delayMs: number | undefined
+  /** Deadlines that certainly come before it: they are shorter, and did not begin later. */
+  readonly behind: readonly string[]
 }
 
 const GROUP = 'group'
@@ -61,13 +64,7 @@ const ROLLOUT = rolloutAddress(GROUP, REVISION)
 const RUN = policyRunAddress(GROUP, REVISION)
 /** Messages that one step may cause: a policy and its rollout need a few, and a runaway never ends. */
 const MESSAGES_MAX = 1_000
-const RUNNING_BEFORE: Standing = {
-  offline: false,
-  active: 1,
-  digest: null,
-  progress: null,
-  programs: 'running',
-}
+const RUNNING_BEFORE: Standing = { offline: false, active: 1, digest: null, progress: null }
 
 /**
  * A rollout with a few nodes and one policy, played without journal and network: the very charts that decide in a
@@ -79,25 +76,31 @@ export class Stage {
   readonly #rollout: Machine
   readonly #run: Machine
 
-  constructor(policy: ResolvedPolicy) {
+  /** @param run stands in for the machine of the policy, to watch it. */
+  constructor(policy: ResolvedPolicy, run?: Machine) {
     // The policies that follow are verified for themselves.
     const { then: _, ...alone } = policy
     this.#policy = alone
     const machines = sharedMachines()
     this.#rollout = machines.machineOf(machines.newestOf('rollout', FOLD_VERSION))
-    this.#run = machines.machineOf(policy.chart)
+    this.#run = run ?? machines.machineOf(policy.chart)
   }
 
-  begin(nodes: readonly Pick<PlayNode, 'node' | 'labels'>[]): Play {
+  begin(nodes: readonly CastNode[]): Play {
     const policy = this.#policy as unknown as CborValue
     const fixed = { group: GROUP, revision: REVISION, digest: DIGEST, kind: 'apply', job: 'job' }
     const counted = { nodes: nodes.length, offline: 0 }
+    const known = nodes.filter(({ programs }) => programs !== 'none').length
     const born = this.#rollout.start(
-      { ...fixed, policy, ...counted, programs: { ...counted, known: nodes.length } },
+      { ...fixed, policy, ...counted, programs: { nodes: known, offline: 0, known } },
       AT,
       ROLLOUT,
     )
-    const standing = nodes.map(one => ({ ...one, told: RUNNING_BEFORE, ran: false }))
+    const standing = nodes.map(one => ({
+      ...one,
+      told: { ...RUNNING_BEFORE, programs: one.programs ?? 'running' },
+      ran: false,
+    }))
     const draft = new Draft(this.#rollout, this.#run, born.snapshot, standing)
     draft.carryOut(born.instructions)
     return draft.finish()
@@ -116,6 +119,11 @@ export class Stage {
     return this.#change(play, node, told => ({ ...told, offline }))
   }
 
+  /** The program of a node ends, or is back. */
+  program(play: Play, node: string, programs: 'running' | 'missing'): Play {
+    return this.#change(play, node, told => ({ ...told, programs }))
+  }
+
   /** A deadline is over, an answer is there, a person has decided: the policy hears of it. */
   tell(play: Play, event: ActorEvent): Play {
     const draft = this.#draftOf(play)
@@ -128,7 +136,7 @@ export class Stage {
   fire(play: Play, deadline: string): Play {
     const draft = this.#draftOf(play)
     const due = draft.deadlines.get(deadline)
-    draft.deadlines.delete(deadline)
+    draft.endDeadline(deadline)
     if (due !== undefined) {
       draft.nowMs = Math.max(draft.nowMs, due.dueMs)
       draft.tell(RUN, due.event)
@@ -151,7 +159,12 @@ export class Stage {
 
   /** Whether the policy takes a control in its present state. */
   takes(play: Play, control: string): boolean {
-    return this.#run.step(play.run, { type: control }, AT).handled
+    try {
+      return this.#run.step(play.run, { type: control }, AT).handled
+    } catch {
+      // It takes the control and fails at it: the step that is played then says how.
+      return true
+    }
   }
 
   #draftOf(play: Play): Draft {
@@ -188,6 +201,11 @@ export function offerTo(play: Play, { node, told }: PlayNode): 'nothing' | 'stag
   const wish = { candidate, cohort: rollout.cohort, isHeld: rollout.paused }
   const offered = candidateFor(wish, { node, active: told.active, progress: told.progress }, null)
   return offered === null ? 'nothing' : offered.activate ? 'run' : 'stage'
+}
+
+/** The name or length of a deadline: `bake`, `10m`. */
+export function delayOf(deadline: string): string {
+  return deadline.split('.')[2] ?? deadline
 }
 
 export function rolloutOf({ rollout }: Play): RolloutContext {
@@ -236,13 +254,28 @@ class Draft {
       rollout: this.#rollout,
       run: this.#run,
       nodes: this.nodes,
-      deadlines: Object.fromEntries(this.deadlines),
+      deadlines: Object.fromEntries([...this.deadlines].map(([id, one]) => [id, this.#placed(id, one)])),
       nowMs: this.nowMs,
       asked: [...this.asked],
       ending: this.#ending,
       committedOn: this.#committedOn,
       begun: this.#begun,
     }
+  }
+
+  endDeadline(id: string): void {
+    this.deadlines.delete(id)
+    for (const [other, one] of this.deadlines)
+      this.deadlines.set(other, { ...one, behind: one.behind.filter(earlier => earlier !== id) })
+  }
+
+  /** A deadline that has just begun comes after all shorter ones that run now. */
+  #placed(id: string, deadline: Deadline): Deadline {
+    if (!this.#begun.includes(id)) return deadline
+    const shorter = [...this.deadlines].filter(
+      ([, { delayMs = Infinity }]) => delayMs < (deadline.delayMs ?? 0),
+    )
+    return { ...deadline, behind: shorter.map(([other]) => other) }
   }
 
   tell(to: Address, event: ActorEvent): void {
@@ -272,11 +305,16 @@ class Draft {
   #settle(step: Step): readonly Instruction[] {
     this.#run = step.snapshot
     for (const change of step.timers) {
-      if (change.timer === 'cancel') this.deadlines.delete(change.id)
-      else {
-        this.deadlines.set(change.id, { event: change.event, dueMs: this.nowMs + change.delayMs })
-        this.#begun.push(change.id)
-      }
+      this.endDeadline(change.id)
+      if (change.timer === 'cancel') continue
+      const delayMs = delayOf(change.id) === 'calendar' ? undefined : change.delayMs
+      this.deadlines.set(change.id, {
+        event: change.event,
+        dueMs: this.nowMs + change.delayMs,
+        delayMs,
+        behind: [],
+      })
+      this.#begun.push(change.id)
     }
     if (step.snapshot.status === 'done') this.deadlines.clear()
     return this.#withoutSideEffects(step.instructions)

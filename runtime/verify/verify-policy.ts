@@ -1,14 +1,18 @@
-import { appliedOf, failedOf, held } from '../../actors/vocabulary/counts.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { ProofVerdict, Verification } from '../engine/verdict-views.ts'
+import { appliedOf, type Counts, failedOf, held } from '../../actors/vocabulary/counts.ts'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
-import { budgetOf, hasAnswered } from '../../policies/vocabulary/offered.ts'
+import { machineNamed } from '../../policies/kit/own-chart.ts'
+import { budgetOf, decidingOf, hasAnswered } from '../../policies/vocabulary/offered.ts'
 import { neededOf } from '../../policies/vocabulary/quorum.ts'
-import { delayOf, keyOf, type Move, movesOf } from './moves.ts'
+import { sharedMachines } from '../engine/shared-machines.ts'
+import type { PolicyWarning, PromiseVerdict, Verification } from '../engine/verdict-views.ts'
+import { castsFor, openingOf } from './casts.ts'
+import { Coverage, type Gaps } from './coverage.ts'
+import { putOff, withoutEnd } from './endings.ts'
+import { Exploration, faultOf, type Reached, storyOf } from './explore.ts'
 import { type Play, policyOf, rolloutOf, Stage } from './play.ts'
 
 export interface VerifyOptions {
-  /** Nodes that take part, 3 to 5. */
+  /** Nodes that take part, 3 to 5. A policy that names more labels gets a node for each. */
   readonly nodes?: number
   readonly momentsMax?: number
 }
@@ -18,186 +22,174 @@ export const POLICY_PROMISES = {
   'commits-on-proof': 'commits only what a quorum holds, or what all have applied that were offered it',
   'always-ends': 'always ends, or waits for a person or a deadline',
   'leaves-nobody-behind': 'is over only when the candidate is committed, taken back or handed over',
-  'abort-works': 'can be aborted in every state',
+  'abort-works': 'ends when somebody aborts it, in every state',
   'deadlines-hold': 'lets no node put a deadline off for ever',
+  'can-succeed': 'lets nodes run the candidate and commits it, or hands it over, in some story',
+  'uses-every-state': 'has no state that nothing leads to',
 } as const
 export type PromiseName = keyof typeof POLICY_PROMISES
 
 const NODES = 4
 export const MOMENTS_MAX = 30_000
-
-/** A moment that was reached, and how. */
-interface Reached {
-  readonly play: Play
-  readonly from: Reached | undefined
-  readonly words: string
-  readonly next: Edge[]
-}
-
-interface Edge {
-  readonly move: Move
-  readonly to: Reached
-  /** Deadlines that began with it. */
-  readonly begun: readonly string[]
-}
+const NO_GAPS: Gaps = { orphans: [], unplayed: [], remarks: [] }
 
 /**
- * Plays a policy through: every order in which a few nodes, deadlines, answers and people can follow one another, the
- * shortest stories first. It yields now and then, so that a central that verifies goes on with everything else.
+ * Plays a policy through: every order in which a few nodes, deadlines, answers and people can follow one another, in
+ * each of the groups of `castsFor`. It is proved only when all of that was played, and every state of it was reached.
  */
 export function* verifyPolicy(
   policy: ResolvedPolicy,
-  options: VerifyOptions = {},
+  { nodes = NODES, momentsMax = MOMENTS_MAX }: VerifyOptions = {},
 ): Generator<void, Verification, void> {
-  try {
-    return yield* playThrough(policy, options)
-  } catch (thrown) {
-    // One step of it never ended, so the rest was not looked at.
-    if (!isKonorError(thrown, 'KONOR_POLICY_REFUTED')) throw thrown
-    return verificationOf(new Map([['always-ends', [thrown.message]]]), true, 0)
-  }
+  const { chart } = sharedMachines().machineOf(policy.chart)
+  const coverage = new Coverage(chart)
+  const stage = new Stage(policy, coverage.machine)
+  const judge = new Judge(stage, policy.then !== undefined)
+  const { all, keepsLabels } = castsFor([chart.config, { ...policy.options, then: null }], nodes)
+  const exploration = new Exploration(stage, {
+    momentsMax,
+    keepsLabels,
+    wavesMax: Math.max(0, ...Object.values(policy.options).map(one => (Array.isArray(one) ? one.length : 0))),
+    onStep: step => judge.step(step),
+    onMoment: moment => judge.moment(moment),
+    onFault: story => judge.fault(story),
+  })
+  for (const cast of all) yield* exploration.play(cast, openingOf(cast, nodes))
+  // Options switch off parts of a built-in chart, which the author neither wrote nor can mend.
+  const gaps = machineNamed(policy.chart) === undefined ? NO_GAPS : coverage.gaps()
+  return judge.verdict(exploration, gaps)
 }
 
-function* playThrough(
-  policy: ResolvedPolicy,
-  { nodes = NODES, momentsMax = MOMENTS_MAX }: VerifyOptions,
-): Generator<void, Verification, void> {
-  const stage = new Stage(policy)
-  const broken = new Map<PromiseName, readonly string[]>()
-  const refute = (promise: PromiseName, at: Reached, ...end: readonly string[]): void => {
-    if (!broken.has(promise)) broken.set(promise, [...storyOf(at), ...end])
+/** Holds the promises against what is played, and keeps the first story that breaks each. */
+class Judge {
+  readonly #stage: Stage
+  readonly #hasNext: boolean
+  readonly #broken = new Map<PromiseName, readonly string[]>()
+  #early: PolicyWarning | undefined
+  #hasFaulted = false
+  /** What some story with nodes came to. */
+  readonly #seen = { activated: false, committed: false, handedOver: false }
+
+  constructor(stage: Stage, hasNext: boolean) {
+    this.#stage = stage
+    this.#hasNext = hasNext
   }
-  const names = Array.from({ length: nodes }, (_, index) => ({ node: `n${index + 1}`, labels: {} }))
-  const first: Reached = { play: stage.begin(names), from: undefined, words: 'a rollout begins', next: [] }
-  const reached = new Map([[keyOf(first.play), first]])
-  const queue = [first]
-  let isBounded = false
-  let judged = 0
-  for (const now of queue) {
-    judgeMoment(stage, now, refute)
-    if (queue.length > momentsMax) {
-      isBounded = true
-      break
+
+  fault(story: readonly string[]): void {
+    this.#hasFaulted = true
+    if (!this.#broken.has('always-ends')) this.#broken.set('always-ends', story)
+  }
+
+  step(step: Reached): void {
+    const { play } = step
+    if (play.nodes.length === 0) return
+    const rollout = rolloutOf(play)
+    this.#seen.activated ||= rollout.activate
+    this.#seen.handedOver ||= play.ending === 'handed-over'
+    if (play.committedOn === null) return
+    this.#seen.committed = true
+    const counts = decidingOf(rollout)
+    if (!isLawful(play, play.committedOn)) return this.#refute('commits-on-proof', step, commitsWith(counts))
+    if (2 * (held(counts) - counts.rejected) >= counts.nodes - counts.offline) return
+    const message =
+      'it may commit when fewer than half of the nodes have it, and the others then get it all at once'
+    this.#early ??= { message, story: [...storyOf(step), commitsWith(counts)] }
+  }
+
+  moment(now: Reached): void {
+    const { play } = now
+    if (play.run.status === 'done') {
+      const left = leftOpen(play, this.#hasNext)
+      return left === undefined
+        ? undefined
+        : this.#refute('leaves-nobody-behind', now, `the policy is over, and ${left}`)
     }
-    for (const move of now.play.ending === 'undone' ? [] : movesOf(stage, now.play)) {
-      const play = move.make(now.play)
-      const key = keyOf(play)
-      const known = reached.get(key)
-      const to = known ?? { play, from: now, words: move.words, next: [] }
-      // The same moment may be reached by a commit that was lawful and by one that was not.
-      if (known !== undefined) judgeCommit({ ...known, play, from: now, words: move.words }, refute)
-      now.next.push({ move, to, begun: play.begun })
-      if (known !== undefined) continue
-      reached.set(key, to)
-      queue.push(to)
+    try {
+      const aborted = this.#stage.tell(play, { type: 'ABORT' })
+      if (aborted.ending !== 'undone' || aborted.run.status !== 'done')
+        this.#refute('abort-works', now, 'somebody aborts it, and it goes on')
+    } catch (thrown) {
+      this.#refute('abort-works', now, 'somebody aborts it', faultOf(thrown))
     }
-    if (++judged % 16 === 0) yield
   }
-  if (!isBounded) {
-    for (const stuck of withoutEnd(stage, queue)) refute('always-ends', stuck, 'and nothing ends it any more')
-    for (const [at, deadline] of putOff(queue))
-      refute('deadlines-hold', at, `and the nodes can do so again and again: ${deadline} never comes`)
+
+  verdict({ moments, isBounded }: Exploration, gaps: Gaps): Verification {
+    // What follows a step that failed, or the bound, is not known: it must not count as a dead end.
+    const isWhole = !isBounded && !this.#hasFaulted
+    if (isWhole) this.#judgeWhole(moments, gaps)
+    if (gaps.orphans.length > 0)
+      this.#broken.set('uses-every-state', [`nothing leads to ${statesNamed(gaps.orphans)}`])
+    const bounded = isBounded
+      ? `nothing was found in ${moments.length} moments, and there are more`
+      : gaps.unplayed.length > 0 &&
+        `no play reaches ${statesNamed(gaps.unplayed)}, so nothing is known of what happens there`
+    const otherwise = bounded === false && isWhole ? 'proved' : 'bounded'
+    const promises = (Object.keys(POLICY_PROMISES) as PromiseName[]).map((name): PromiseVerdict => {
+      const counterExample = this.#broken.get(name)
+      const promise = { name, means: POLICY_PROMISES[name] }
+      return counterExample
+        ? { ...promise, verdict: 'refuted', counterExample }
+        : { ...promise, verdict: otherwise }
+    })
+    if (this.#broken.size > 0) return { verdict: 'refuted', promises, moments: moments.length }
+    const warnings = [
+      ...(this.#early ? [this.#early] : []),
+      ...(isWhole ? gaps.remarks : []).map(message => ({ message })),
+    ]
+    return {
+      verdict: otherwise,
+      promises,
+      moments: moments.length,
+      ...(bounded === false ? {} : { bounded }),
+      ...(warnings.length === 0 ? {} : { warnings }),
+    }
   }
-  return verificationOf(broken, isBounded, queue.length)
+
+  #judgeWhole(moments: readonly Reached[], { unplayed }: Gaps): void {
+    const [stuck, late] = [withoutEnd(this.#stage, moments), putOff(moments)]
+    if (stuck !== undefined) this.#refute('always-ends', ...stuck)
+    if (late !== undefined) this.#refute('deadlines-hold', ...late)
+    const { activated, committed, handedOver } = this.#seen
+    if (handedOver || (activated && committed)) return
+    const never = activated
+      ? 'no story of a group with nodes ends in `commit`'
+      : 'no story comes to `activate`: no node runs the candidate before it is decided'
+    this.#broken.set('can-succeed', [
+      never,
+      ...(unplayed.length > 0 ? [`no play reaches ${statesNamed(unplayed)}`] : []),
+    ])
+  }
+
+  #refute(promise: PromiseName, at: Reached, ...end: readonly string[]): void {
+    if (!this.#broken.has(promise)) this.#broken.set(promise, [...storyOf(at), ...end])
+  }
 }
 
-type Refute = (promise: PromiseName, at: Reached, ...end: readonly string[]) => void
-
-function judgeMoment(stage: Stage, now: Reached, refute: Refute): void {
-  const { play } = now
-  judgeCommit(now, refute)
-  const isOver = play.run.status === 'done'
-  if (isOver && play.ending === null)
-    return refute('leaves-nobody-behind', now, `the policy is over, and ${leftBehind(play)}`)
-  if (isOver && play.ending === 'committed' && play.rollout.value === 'committed')
-    return refute(
-      'leaves-nobody-behind',
-      now,
-      'the policy is over, and never says that the rollout is finished',
-    )
-  if (isOver) return
-  const aborted = stage.tell(play, { type: 'ABORT' })
-  if (aborted.ending !== 'undone' || aborted.run.status !== 'done')
-    refute('abort-works', now, 'somebody aborts it, and it goes on')
-}
-
-function judgeCommit(now: Reached, refute: Refute): void {
-  const { play } = now
-  const { committedOn: offered } = play
-  if (offered === null) return
-  const { counts } = rolloutOf(play)
+/** @param offered how far those had come that were offered it. */
+function isLawful(play: Play, offered: Counts): boolean {
+  const counts = decidingOf(rolloutOf(play))
   const { options } = policyOf(play)
   const needed = neededOf(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0)
-  const isHeld = held(counts) - counts.rejected >= needed
-  const budget = budgetOf(offered, options['failureBudget'] ?? 0)
-  const isApplied = hasAnswered(offered) && failedOf(offered) <= budget
-  if (isHeld || isApplied) return
-  const applied = `${appliedOf(counts)} of ${counts.nodes} ${counts.nodes === 1 ? 'node' : 'nodes'}`
-  refute(
-    'commits-on-proof',
-    now,
-    `it commits, and ${applied} ${appliedOf(counts) === 1 ? 'has' : 'have'} applied it`,
-  )
+  if (held(counts) - counts.rejected >= needed) return true
+  return hasAnswered(offered) && failedOf(offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
 }
 
-function leftBehind({ nodes }: Play): string {
+function commitsWith(counts: Counts): string {
+  const applied = appliedOf(counts)
+  const nodes = counts.nodes === 1 ? 'node' : 'nodes'
+  return `it commits, and ${applied} of ${counts.nodes} ${nodes} ${applied === 1 ? 'has' : 'have'} applied it`
+}
+
+/** What a policy that is over has left undecided. */
+function leftOpen({ ending, rollout, nodes }: Play, hasNext: boolean): string | undefined {
+  if (ending === 'handed-over' && !hasNext) return 'hands over to nobody: `proceed` needs the option `then`'
+  if (rollout.value === 'committed') return 'never says that the rollout is finished'
+  if (ending !== null) return undefined
   const ran = nodes.filter(one => one.ran).map(({ node }) => node)
   if (ran.length === 0) return 'nobody decided what becomes of the candidate'
   return `${ran.join(' and ')} ${ran.length === 1 ? 'keeps' : 'keep'} a candidate that is neither committed nor taken back`
 }
 
-/** Moments from which, when no node says a word any more, neither an end nor a person's decision can be reached. */
-function withoutEnd(stage: Stage, all: readonly Reached[]): readonly Reached[] {
-  const before = new Map<Reached, Reached[]>()
-  for (const from of all)
-    for (const { move, to } of from.next)
-      if (move.by === 'time' || move.by === 'answer') before.set(to, [...(before.get(to) ?? []), from])
-  const good = new Set(all.filter(({ play }) => isAtRest(stage, play)))
-  for (const one of good) for (const earlier of before.get(one) ?? []) good.add(earlier)
-  return all.filter(one => !good.has(one))
-}
-
-function isAtRest(stage: Stage, play: Play): boolean {
-  return play.run.status === 'done' || stage.takes(play, 'RESUME') || stage.takes(play, 'PROMOTE')
-}
-
-/** Steps of nodes that begin a deadline anew, and that nodes alone can bring about again. */
-function putOff(all: readonly Reached[]): readonly (readonly [Reached, string])[] {
-  return all.flatMap(from =>
-    from.next.flatMap(({ move, to, begun: [deadline] }) => {
-      if (move.by !== 'node' || deadline === undefined || !leadsTo(to, from)) return []
-      return [[{ ...to, from, words: move.words }, delayOf(deadline)] as const]
-    }),
-  )
-}
-
-function leadsTo(from: Reached, wanted: Reached): boolean {
-  const seen = new Set([from])
-  for (const one of seen) {
-    if (one === wanted) return true
-    for (const { move, to } of one.next) if (move.by === 'node') seen.add(to)
-  }
-  return false
-}
-
-function storyOf(end: Reached): readonly string[] {
-  const words: string[] = []
-  for (let at: Reached | undefined = end; at !== undefined; at = at.from) words.unshift(at.words)
-  return words
-}
-
-function verificationOf(
-  broken: ReadonlyMap<PromiseName, readonly string[]>,
-  isBounded: boolean,
-  moments: number,
-): Verification {
-  const otherwise = isBounded ? 'bounded' : 'proved'
-  const promises = (Object.keys(POLICY_PROMISES) as PromiseName[]).map(name => {
-    const counterExample = broken.get(name)
-    const promise = { name, means: POLICY_PROMISES[name] }
-    return counterExample === undefined
-      ? { ...promise, verdict: otherwise as ProofVerdict }
-      : { ...promise, verdict: 'refuted' as const, counterExample }
-  })
-  return { verdict: broken.size > 0 ? 'refuted' : otherwise, promises, moments }
+function statesNamed(paths: readonly string[]): string {
+  return `the ${paths.length === 1 ? 'state' : 'states'} ${paths.join(', ')}`
 }

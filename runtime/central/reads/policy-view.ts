@@ -28,6 +28,7 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
     machine: machine as unknown as CborValue,
     builtIn: declared === undefined,
     ...(declared?.unverified === undefined ? {} : { unverified: declared.unverified }),
+    ...(declared?.bounded === undefined ? {} : { bounded: declared.bounded }),
   }
 }
 

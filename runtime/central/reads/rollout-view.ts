@@ -1,14 +1,17 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import { policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import { policyAddress, policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Cohort, Reach } from '../../../actors/vocabulary/cohort.ts'
 import { appliedOf, type Counts, failedOf, NO_COUNTS } from '../../../actors/vocabulary/counts.ts'
+import { ownChartName } from '../../../policies/kit/own-chart.ts'
 import { decidingOf } from '../../../policies/vocabulary/offered.ts'
 import { awaitsPerson } from '../../engine/awaits-person.ts'
 import { freezeOf } from '../../engine/freeze-of.ts'
 import type { RolloutView, WaveView } from '../../engine/views.ts'
 import { type ActorRecord, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { contextAt } from './context-at.ts'
 import { frozenGroup } from './freeze-text.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { missingPrograms } from './known-programs.ts'
@@ -53,6 +56,7 @@ export function rolloutView(
     state: rollout.paused ? 'paused' : stateText(record),
     policy: rollout.policy?.name ?? group.policy,
     by: (rollout.programs?.known ?? 0) > 0 ? 'programs' : 'agents',
+    ...doubtOf(view, rollout),
     phase: stateText(run ?? record),
     job: rollout.job,
     counts: {
@@ -70,6 +74,16 @@ export function rolloutView(
     startedAt: isoTime(rollout.startedAtMs),
     ...(until === undefined ? {} : { until, deadlineAt: until }),
   }
+}
+
+/** Of the policy as it is declared now, and only while that is the machine which this rollout runs. */
+function doubtOf(view: StateView, { policy }: RolloutContext): Pick<RolloutView, 'unproved'> {
+  const { machine, unverified, bounded } =
+    (policy && contextAt<PolicyContext>(view, policyAddress(policy.name))) ?? {}
+  const unproved = unverified === undefined ? bounded : `unverified: ${unverified}`
+  return unproved === undefined || machine === undefined || ownChartName(machine) !== policy?.chart
+    ? {}
+    : { unproved }
 }
 
 /** How far the nodes have come that may have the candidate so far. */

@@ -18,7 +18,7 @@ import { verifyDocuments } from '../../verify/verify-documents.ts'
 import { plainSecretsLeft } from './plain-secrets.ts'
 import type { ControlWrites } from './control-writes.ts'
 import { type CheckSources, dryRunWrites } from './dry-run.ts'
-import { breathe, policiesAmong, refuseRefuted } from './refuse-refuted.ts'
+import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
 import { refuseUnfit } from './refuse-unfit.ts'
 import { refuseUsed } from './refuse-used.ts'
 import { rulesChanged, valuesThatBreak } from './values-that-break.ts'
@@ -38,8 +38,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
   const checked: CheckSources = async (sources, { scopes }) => {
     const documents = await documentsOf(sources)
     // The fold refuses a caller that may write nothing: no policy is played through for them before.
-    if (scopes.includes('admin')) await refuseRefuted(documents)
-    return documents
+    return scopes.includes('admin') ? refuseRefuted(documents) : documents
   }
   return {
     ...dryRunWrites(context, checked),
@@ -49,7 +48,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const rules = rulesChanged(leader.view, documents)
       const job = await submitJob(context, asked, preparation => prepareApply(preparation, asked, documents))
       const broken = await valuesThatBreak(context, caller.principal, documents, rules)
-      const mistakes = likelyMistakes(leader.view, documents)
+      const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return warned(job, [...mistakes, ...broken, ...(await plainSecretsLeft(leader, sets))])
     },

@@ -6,6 +6,7 @@ import type { ManifestSource } from '../../manifest/manifest-source.ts'
 import type { ControlWrites } from './control-writes.ts'
 import { withPlainSecrets } from './plain-secrets.ts'
 import { previewOf } from './preview.ts'
+import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, valuesThatBreak } from './values-that-break.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 
@@ -40,7 +41,10 @@ export function dryRunWrites(
     })
     if (preview === undefined) throw kept('a part of what is declared')
     const rules = rulesChanged(context.leader.view, documents)
-    const broken = await valuesThatBreak(context, shownTo, documents, rules)
+    const broken = [
+      ...(await valuesThatBreak(context, shownTo, documents, rules)),
+      ...policyWarnings(context.leader.view, documents),
+    ]
     const diff = await withPlainSecrets(preview.diff)
     if (broken.length === 0) return { ...preview, diff }
     return { ...preview, diff: { ...diff, warnings: [...(diff.warnings ?? []), ...broken] } }

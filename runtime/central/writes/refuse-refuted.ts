@@ -1,7 +1,11 @@
 import { setImmediate } from 'node:timers/promises'
+import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../manifest/manifest-document.ts'
 import { playScenarios, verifyDocuments } from '../../verify/verify-documents.ts'
+import { contextAt } from '../reads/context-at.ts'
 
 /** A central that verifies a policy goes on with everything else. */
 export const breathe = (): Promise<void> => setImmediate()
@@ -12,9 +16,12 @@ export function policiesAmong(documents: readonly ManifestDocument[]): readonly 
 
 /**
  * Machines of authors are verified before anything is rolled out by them (`KONOR_POLICY_REFUTED`), and the stories
- * beside a policy must come true. The built-in ones are verified with the product.
+ * beside a policy must come true. The built-in ones are verified with the product. Answers the documents with what the
+ * verification has to say of each machine.
  */
-export async function refuseRefuted(documents: readonly ManifestDocument[]): Promise<void> {
+export async function refuseRefuted(
+  documents: readonly ManifestDocument[],
+): Promise<readonly ManifestDocument[]> {
   const policies = policiesAmong(documents).filter(({ unverified }) => unverified === undefined)
   const own = policies.filter(({ machine }) => machine !== undefined)
   const { policies: verdicts } = await verifyDocuments(own, breathe)
@@ -31,6 +38,27 @@ export async function refuseRefuted(documents: readonly ManifestDocument[]): Pro
     })
   }
   for (const policy of policies) await refuseFailedScenario(policy)
+  return documents.map(document => {
+    const found = document.kind === 'Policy' && verdicts.find(({ policy }) => policy === document.name)
+    if (!found) return document
+    const { bounded, warnings = [] } = found
+    const remarks = warnings.map(({ message, story }) =>
+      story ? `${message}: ${story.join('; ')}` : message,
+    )
+    return { ...document, ...(bounded === undefined ? {} : { bounded }), remarks }
+  })
+}
+
+/** What is doubtful about the policies that these documents declare, or give to a group. */
+export function policyWarnings(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
+  const declared = policiesAmong(documents)
+  const used = documents.flatMap(document => (document.kind === 'Group' ? document.policy : []))
+  return [...new Set([...declared.map(({ name }) => name), ...used])].flatMap(name => {
+    const document = declared.find(one => one.name === name)
+    const { bounded } = document ?? contextAt<PolicyContext>(view, policyAddress(name)) ?? {}
+    const remarks = (document?.remarks ?? []).map(remark => `the policy ${name}: ${remark}`)
+    return bounded === undefined ? remarks : [`the policy ${name} is not proved: ${bounded}`, ...remarks]
+  })
 }
 
 async function refuseFailedScenario(policy: PolicyDocument): Promise<void> {

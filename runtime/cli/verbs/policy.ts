@@ -29,7 +29,7 @@ function declareCheck(policy: Command): void {
     .command('check')
     .summary('prove that a policy keeps its promises, or show the shortest story in which it does not')
     .description(
-      'Plays every order in which nodes, deadlines and people can follow one another. Exit 0: proved; 1: refuted.',
+      'Plays every order in which nodes, deadlines and people can follow one another. Exit 0: proved; 1: refuted; 9: bounded, a part of it was not looked at.',
     )
     .argument('<file>', 'a manifest with policies, or a machine as JSON or YAML')
     .option('--nodes <count>', 'nodes that take part, 3 to 5 [4]')
@@ -44,6 +44,7 @@ function declareCheck(policy: Command): void {
         text: () => verdictText(session, found),
       })
       if (found.verdict === 'refuted') throw new ExitWith(1)
+      if (found.verdict === 'bounded') throw new ExitWith(9)
     })
   teach(verb, {
     examples: [
@@ -202,16 +203,24 @@ function verdictText({ io }: Session, { policies }: PoliciesVerdict): string {
     .join('')
 }
 
-function storiesOf({ promises, verdict, moments }: PolicyVerdict): string {
-  if (verdict === 'proved') return `, in all ${moments} moments that it can come to`
-  if (verdict === 'bounded') return `: nothing was found in ${moments} moments, and there are more`
-  return promises
-    .flatMap(({ name, counterExample }) =>
-      counterExample === undefined
-        ? []
-        : ['', `  ${name} is broken:`, ...counterExample.map((line, index) => `  ${index + 1}. ${line}`)],
-    )
-    .join('\n')
+function storiesOf({ promises, verdict, moments, bounded, warnings = [] }: PolicyVerdict): string {
+  const told = (title: string, story: readonly string[] = []) => [
+    '',
+    `  ${title}${story.length === 0 ? '' : ':'}`,
+    ...story.map((line, index) => `  ${index + 1}. ${line}`),
+  ]
+  const heads = {
+    proved: `, in all ${moments} moments that it can come to`,
+    bounded: `: ${bounded}`,
+    refuted: '',
+  }
+  return [
+    heads[verdict],
+    ...promises.flatMap(({ name, counterExample }) =>
+      counterExample ? told(`${name} is broken`, counterExample) : [],
+    ),
+    ...warnings.flatMap(({ message, story }) => told(`warning: ${message}`, story)),
+  ].join('\n')
 }
 
 function nodesOf(text: string): number {

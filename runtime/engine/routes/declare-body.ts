@@ -43,6 +43,7 @@ export interface DeclareBody {
     readonly with: Readonly<Record<string, CborValue>>
     readonly machine?: CborValue
     readonly unverified?: string
+    readonly bounded?: string
     readonly digest: string
   }[]
   /** Plain documents of any kind; left out where there are none, as in journals from before there were any. */

@@ -45,6 +45,7 @@ const rollout = object(
   {
     reason: text(),
     waitsFor: text('what it waits for, as a sentence; left out where nothing is missing'),
+    unproved: text('why its policy is not proved: it is bounded, or used as unverified'),
     needsPerson: {
       ...boolean,
       description: 'it goes on only when somebody resumes or promotes it, or thaws the cluster',

@@ -30,6 +30,9 @@ const promises = array(
   object({ name: text(), verdict }, { means: text('what is promised'), counterExample: array(text()) }),
 )
 
+const bounded = text('what its verification did not look at')
+const warnings = array(object({ message: text('what is likely not meant') }, { story: array(text()) }))
+
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }
 
 /** Central plays scenarios when a policy is declared: so many beside one, of so many nodes. */
@@ -47,6 +50,25 @@ const scenario = closed({
   },
   steps: array(closed({}, { when: sentences, then: sentences })),
 })
+
+const components = {
+  Policy: object(
+    {
+      name: text(),
+      uses: text(),
+      with: mapOf(anyValue),
+      digest,
+      machine: anyValue,
+      builtIn: boolean,
+    },
+    { unverified: text('why it may be used although it was refuted'), bounded },
+  ),
+  PolicyVerdict: object({
+    verdict,
+    promises,
+    policies: array(object({ policy: text(), verdict, promises, moments: integer }, { bounded, warnings })),
+  }),
+}
 
 /** A name for one of the policies in `known`, with options, or a machine of the author's own. */
 export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>): Kind {
@@ -81,24 +103,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
       origin,
     }),
     check: (document: PolicyDocument, checks) => checkPolicy(document, known, checks),
-    components: {
-      Policy: object(
-        {
-          name: text(),
-          uses: text(),
-          with: mapOf(anyValue),
-          digest,
-          machine: anyValue,
-          builtIn: boolean,
-        },
-        { unverified: text('why it may be used although it was refuted') },
-      ),
-      PolicyVerdict: object({
-        verdict,
-        promises,
-        policies: array(object({ policy: text(), verdict, promises, moments: integer })),
-      }),
-    },
+    components,
     routes: {
       list: (control, page) => control.policies(page),
       one: (control, name) => control.policy(name),
@@ -114,6 +119,10 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
       { title: 'USES', cell: policy => policy.uses },
       { title: 'BUILT-IN', cell: policy => policy.builtIn },
       { title: 'WITH', cell: policy => JSON.stringify(policy.with) },
+      {
+        title: 'DOUBT',
+        cell: policy => (policy.unverified ? 'unverified' : policy.bounded ? 'bounded' : ''),
+      },
       { title: 'DIGEST', cell: policy => policy.digest, wide: true },
     ],
     parts: [dataOf('Machine', (policy: PolicyView) => policy.machine)],

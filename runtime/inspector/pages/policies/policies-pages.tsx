@@ -50,6 +50,8 @@ export function PolicyPage({ name }: { readonly name: string }) {
       <Loaded of={policy}>
         {found => (
           <>
+            {found.bounded !== undefined && <p>This policy is not proved: {found.bounded}.</p>}
+            {found.unverified !== undefined && <p>This policy is used without proof: {found.unverified}</p>}
             <Panel title="Chart">
               {found.machine === null ? (
                 <p class="quiet">None.</p>
@@ -110,8 +112,14 @@ function Verdict({ found: { verdict, promises, policies } }: { readonly found: P
   return (
     <>
       <p role="status">
-        <Status is={verdict} /> {VERDICTS[verdict](plural(moments, 'moment'))}
+        <Status is={verdict} /> {VERDICTS[verdict](plural(moments, 'moment'))} {policies[0]?.bounded}
       </p>
+      {policies[0]?.warnings?.map(({ message, story }) => (
+        <div key={message}>
+          Warning: {message}
+          {story !== undefined && <Story lines={story} />}
+        </div>
+      ))}
       <ul class="plain">
         {promises.map(({ name, means = name, verdict: kept, counterExample }) => (
           <li key={name}>
@@ -139,7 +147,7 @@ function Story({ lines }: { readonly lines: readonly string[] }) {
 const VERDICTS: Readonly<Record<PoliciesVerdict['verdict'], (moments: string) => string>> = {
   proved: moments => `It keeps all of them, in all ${moments} that it can come to.`,
   refuted: () => 'It breaks a promise: below is the shortest story in which that happens.',
-  bounded: moments => `Nothing was found in ${moments}, and there are more than were looked at.`,
+  bounded: () => 'It is not proved:',
 }
 
 /** What would declare it; a policy that comes with the product has a name that nobody can declare. */
