@@ -111,7 +111,7 @@ export interface DiffView {
   readonly changed: boolean
   readonly groups: readonly { readonly group: string; readonly changes: readonly EntryDiff[] }[]
   readonly sets: readonly { readonly path: string; readonly changes: readonly EntryDiff[] }[]
-  /** Plain documents that are new, or other than before. */
+  /** Policies, groups and plain documents that are new, or other than before. */
   readonly documents?: readonly { readonly address: string; readonly changes: readonly EntryDiff[] }[]
   /** Groups that are left out, since they layer paths that the caller may not see. */
   readonly hidden?: readonly string[]

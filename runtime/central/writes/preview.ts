@@ -2,10 +2,14 @@ import type { DiffView, DryRunView } from '../../engine/control.ts'
 import { compileJob } from '../../engine/compile-job.ts'
 import { changeOf, declaredSet } from '../../engine/documents-to-changes.ts'
 import { documentChanges, declaredDocument, plannedDocuments } from '../../engine/documents.ts'
+import { groupNamed } from '../../engine/group-named.ts'
 import { BlobsNeeded, type Preparation, type SealingLeader } from '../../engine/leader.ts'
 import { NeededBlobs } from '../../engine/needed-blobs.ts'
 import type { PreparedApply } from '../../engine/prepare-apply.ts'
 import { sealedDocuments } from '../../engine/sealed-documents.ts'
+import { ABSENT_AFTER_DEFAULT } from '../../../actors/group/context.ts'
+import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -13,12 +17,13 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { notifyIn } from '../../governance/notify.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
-import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
+import type { Entries, GroupDocument, ManifestDocument } from '../../manifest/manifest-document.ts'
 import { diffEntries } from '../../planner/diff-entries.ts'
 import { planValue } from '../../planner/plan.ts'
 import type { Compiled } from '../../planner/planning.ts'
 import { layerEntries } from '../../planner/resolve-bundle.ts'
 import { shownAddress } from '../../sealing/sealed-address.ts'
+import { contextAt } from '../reads/context-at.ts'
 
 /**
  * What an apply of these documents would change, whether or not it would be accepted: a draft may be wrong, and people
@@ -59,18 +64,57 @@ function diffOf(
     const before = shownSpec(kind, declaredDocument(preparation.view, kind, name)?.spec ?? {})
     return { address, changes: changesIn(address, before, sorted(declare?.spec ?? {})) }
   })
+  const documents = [...plain, ...declared.flatMap(document => respecified(preparation, document))]
   const groups = compiled.explanations.map(({ group, diff }) => ({ group, changes: diff }))
   const changed =
     [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
-    compiled.plan.groups.length + plain.length > 0
+    compiled.plan.groups.length + compiled.plan.heads.length + documents.length > 0
   const warnings = likelyMistakes(preparation.view, given)
   return {
     changed,
     groups,
     sets,
-    ...(plain.length === 0 ? {} : { documents: plain }),
+    ...(documents.length === 0 ? {} : { documents }),
     ...(warnings.length === 0 ? {} : { warnings }),
   }
+}
+
+/** How a policy or a group differs from the one that is declared. A plan has no step for that, and an apply does it. */
+function respecified({ view }: Preparation, document: ManifestDocument): NonNullable<DiffView['documents']> {
+  const differing = (address: string, before: Entries, after: Entries) => {
+    const changes = changesIn(address, before, after)
+    return changes.length === 0 ? [] : [{ address, changes }]
+  }
+  if (document.kind === 'Group')
+    return differing(
+      groupAddress(document.name),
+      groupSpec(groupNamed(view, document.name)),
+      groupSpec(document),
+    )
+  if (document.kind !== 'Policy') return []
+  const address = policyAddress(document.name)
+  return differing(address, policySpec(contextAt<PolicyContext>(view, address)), policySpec(document))
+}
+
+function groupSpec(
+  group: { [Field in keyof GroupDocument]?: GroupDocument[Field] | undefined } = {},
+): Entries {
+  const { sets, policy, labels, absentAfter, processes } = group
+  const patience = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
+  return saidOf({ sets, policy, labels, absentAfter: patience, processes })
+}
+
+function policySpec(
+  policy: Partial<Pick<PolicyContext, 'uses' | 'with' | 'machine' | 'unverified'>> = {},
+): Entries {
+  const { uses, with: options, machine, unverified } = policy
+  return saidOf({ uses: machine === undefined ? uses : undefined, with: options, machine, unverified })
+}
+
+/** A field that is empty says the same as one that is left out. */
+function saidOf(fields: Readonly<Record<string, string | object | undefined>>): Entries {
+  const said = Object.entries(fields).filter(([, value = {}]) => Object.keys(value).length > 0)
+  return sorted(Object.fromEntries(said) as Entries)
 }
 
 function compileDocuments(preparation: Preparation, documents: readonly ManifestDocument[]): Compiled {

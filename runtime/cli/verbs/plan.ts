@@ -19,15 +19,17 @@ export function declarePlan(program: Command): void {
       const client = session.client()
       const body = await manifestBody(options.file)
       const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body })
+      const isQuiet = session.settings.isOn('quiet')
+      const needsDiff = !isQuiet || session.format === 'table'
+      const diff = needsDiff ? await client.write<DiffView>('POST', '/api/v1/diff', { body }) : undefined
       const { stringify } = await import('yaml')
       await session.print({
         data: plan,
         names: [`plan/${plan.digest}`],
         text: isWide =>
-          isWide ? `digest: ${plan.digest}\n${stringify({ plan: plan.plan })}` : renderPlan(plan),
+          isWide ? `digest: ${plan.digest}\n${stringify({ plan: plan.plan })}` : renderPlan(plan, diff),
       })
-      if (session.settings.isOn('quiet')) return
-      const diff = await client.write<DiffView>('POST', '/api/v1/diff', { body })
+      if (isQuiet || diff === undefined) return
       await tellPlan(session, client, diff)
       tellWarnings(session.io, diff)
     })

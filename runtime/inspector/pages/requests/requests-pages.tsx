@@ -135,11 +135,17 @@ function Effect({ request }: { readonly request: RequestView }) {
   return (
     <Panel title="What it changes">
       <Loaded of={diff}>
-        {({ sets, hidden = [] }) => (
+        {({ sets, documents = [], hidden = [] }) => (
           <>
             {sets.map(({ path, changes }) => (
               <section key={path}>
                 <h3>{path}</h3>
+                <EntryChanges changes={changes} />
+              </section>
+            ))}
+            {documents.map(({ address, changes }) => (
+              <section key={address}>
+                <h3>{address}</h3>
                 <EntryChanges changes={changes} />
               </section>
             ))}
