@@ -1,6 +1,8 @@
+import { ROOT_TARGET } from '../../actors/vocabulary/chart-parts.ts'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import { isDuration } from '../../actors/vocabulary/duration.ts'
 import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../vocabulary/meanings.ts'
+import { type Fields, idsIn, isFields, type Path, plainMachine, writtenPath } from './plain-machine.ts'
 
 /** What is wrong with a machine that an author wrote, and where: steps from its root. */
 export interface MachineProblem {
@@ -14,41 +16,71 @@ export interface MachineProblem {
 /** Longest machine as JSON, in characters: each rollout keeps the one that it began with. */
 export const MACHINE_LENGTH_MAX = 32_768
 const STATES_MAX = 200
+/** `and`, `or` and `not` within one another. */
+const GUARD_DEPTH_MAX = 6
 
 export const POLICY_EVENTS = ['FACTS', 'CHECKED', 'CALENDAR', 'PAUSE', 'RESUME', 'PROMOTE', 'ABORT'] as const
 const FIELDS = ['type', 'initial', 'states', 'on', 'after', 'always', 'entry', 'exit', 'description'] as const
 const TRANSITION_FIELDS = ['target', 'guard', 'actions', 'reenter', 'description'] as const
-type Path = readonly (string | number)[]
-type Fields = Readonly<Record<string, unknown>>
+
+const NO_ACTORS = 'a policy starts no actors: ask with the action `check`, and take the event CHECKED'
+const NO_HISTORY = 'a policy keeps no history: name the state that it returns to'
+const NO_CONTEXT = 'a policy has no context of its own: remember with a state, and count nodes with guards'
+const NO_EVENTS = 'a policy sends no events: go on with `always`, and tell people with `notify`'
+/** What XState has and a policy cannot mean, and what to write in its place. */
+const NOT_TAKEN: ReadonlyMap<string, string> = new Map([
+  ['field invoke', NO_ACTORS],
+  ['field history', NO_HISTORY],
+  ['field onDone', 'let the last inner state go on by itself, with a target as `#ID.STATE`'],
+  ['field context', NO_CONTEXT],
+  ['field cond', 'that is XState 4; write `guard`'],
+  ['field internal', 'that is XState 4; leave it out, or write `reenter: true` for `internal: false`'],
+  ['guard stateIn', 'a guard cannot ask for a state: put the transition into that state'],
+  ['action assign', NO_CONTEXT],
+  ...['spawnChild', 'stopChild'].map(name => [`action ${name}`, NO_ACTORS] as const),
+  ...['raise', 'sendTo', 'sendParent', 'emit', 'log'].map(name => [`action ${name}`, NO_EVENTS] as const),
+])
 
 /**
- * Whether a machine keeps to the vocabulary: names that exist, targets that exist, plain data. What it does is another
- * question, which `konor policy check` answers.
+ * Whether a machine, as its author wrote it, keeps to the vocabulary: names that exist, targets that exist, plain data.
+ * What it does is another question, which `konor policy check` answers.
  */
-export function checkMachine(machine: unknown, options: Fields): readonly MachineProblem[] {
-  const reader = new MachineReader(options)
-  if (!isFields(machine) || !isFields(machine['states']))
+export function checkMachine(written: unknown, options: Fields): readonly MachineProblem[] {
+  if (!isFields(written) || !isFields(written['states']))
     return [{ at: [], message: 'expected a machine with `initial` and `states`' }]
+  const machine = plainMachine(written, options)
   if (JSON.stringify(machine).length > MACHINE_LENGTH_MAX)
     return [{ at: [], message: `expected at most ${MACHINE_LENGTH_MAX} characters of JSON` }]
+  const ids = idsIn(written)
+  const known = ids.map(({ id }) => id)
+  const reader = new MachineReader(options, machine['states'] as Fields, known)
   reader.state(machine, [], {})
-  return reader.problems
+  const twice = ids.filter(({ id }, index) => known.indexOf(id) < index)
+  return [
+    ...twice.map(({ id, at }) => ({ at: [...at, 'id'], message: `expected the id ${id.slice(1)} once` })),
+    ...reader.problems.map(problem => ({ ...problem, at: writtenPath(written, problem.at) })),
+  ]
 }
 
 class MachineReader {
   readonly problems: MachineProblem[] = []
   readonly #options: Fields
+  readonly #outermost: Fields
+  readonly #ids: readonly string[]
   #states = 0
 
-  constructor(options: Fields) {
+  constructor(options: Fields, outermost: Fields, ids: readonly string[]) {
     this.#options = options
+    this.#outermost = outermost
+    this.#ids = ids
   }
 
   state(state: Fields, at: Path, siblings: Fields): void {
-    this.#fields(state, FIELDS, at)
+    if (state['type'] !== 'history') this.#fields(state, FIELDS, at)
     if (++this.#states === STATES_MAX + 1) this.#add(at, `expected at most ${STATES_MAX} states`)
     if (this.#states > STATES_MAX) return
     const { type, states, initial } = state
+    if (type === 'history') return this.#add([...at, 'type'], NO_HISTORY)
     if (type !== undefined && type !== 'final' && type !== 'parallel')
       this.#add([...at, 'type'], 'expected `final` or `parallel`, or no type')
     const inner = isFields(states) ? states : {}
@@ -102,19 +134,40 @@ class MachineReader {
     const { target, guard, actions } = transition
     if (typeof target === 'string') this.#target(target, [...at, 'target'], targets)
     else if (target !== undefined) this.#add([...at, 'target'], 'expected the name of one state')
-    if (guard !== undefined) this.#reference(guard, [...at, 'guard'], 'guard', Object.keys(GUARD_MEANINGS))
+    if (guard !== undefined) this.#guard(guard, [...at, 'guard'], 0)
     this.#actions(actions, [...at, 'actions'], false)
   }
 
-  /** The first name of a target is that of a sibling, or of an own state after a dot; further ones lead inwards. */
+  /**
+   * The first name of a target is that of a sibling, of an own state after a dot, or the id of the machine; further
+   * ones lead inwards. Every other id that exists was replaced by then.
+   */
   #target(target: string, at: Path, targets: Fields): void {
     const [first = '', ...further] = target.split(/(?<!^)\./)
-    let known = targets
-    for (const name of [first, ...further]) {
+    if (target === ROOT_TARGET)
+      return this.#add(at, 'expected a state of the machine, not the machine itself')
+    if (first.startsWith('#') && first !== ROOT_TARGET) return this.#name(at, 'id', first, this.#ids)
+    let known = first === ROOT_TARGET ? this.#outermost : targets
+    for (const name of first === ROOT_TARGET ? further : [first, ...further]) {
       if (!Object.hasOwn(known, name)) return this.#name(at, 'state', name, Object.keys(known))
       const state = known[name]
       known = isFields(state) && isFields(state['states']) ? state['states'] : {}
     }
+  }
+
+  #guard(guard: unknown, at: Path, depth: number): void {
+    const name = this.#reference(guard, at, 'guard', Object.keys(GUARD_MEANINGS))
+    if (name !== 'and' && name !== 'or' && name !== 'not') return
+    if (depth === GUARD_DEPTH_MAX)
+      return this.#add(at, `expected at most ${GUARD_DEPTH_MAX} of and, or, not within one another`)
+    const field = name === 'not' ? 'guard' : 'guards'
+    const given = isFields(guard) && isFields(guard['params']) ? guard['params'][field] : undefined
+    const where = [...at, 'params', field]
+    // That it is missing was said with the name.
+    if (given === undefined) return
+    if (name === 'not') return this.#guard(given, where, depth + 1)
+    if (!Array.isArray(given) || given.length === 0) return this.#add(where, 'expected a list of guards')
+    for (const [index, one] of given.entries()) this.#guard(one, [...where, index], depth + 1)
   }
 
   #actions(actions: unknown, at: Path, isEnd: boolean): void {
@@ -166,6 +219,11 @@ class MachineReader {
 
   #name(at: Path, what: string, said: string, known: readonly string[]): void {
     if (known.includes(said)) return
+    // Stately's editor exports a function under a name that begins so.
+    const why = said.startsWith('inline:')
+      ? `a policy runs no functions: name one of ${known.join(', ')}`
+      : NOT_TAKEN.get(`${what} ${said.replace(/^xstate\./, '')}`)
+    if (why !== undefined) return this.#add(at, `${said} is not taken: ${why}`)
     const choice = known.length === 0 ? 'none is there' : `expected one of ${known.join(', ')}`
     this.problems.push({ at, message: `unknown ${what} ${said}; ${choice}`, said, known })
   }
@@ -187,10 +245,6 @@ function isReach(to: unknown): boolean {
   if (typeof to === 'string') return /^(100|[1-9][0-9]?)%$/.test(to)
   const labels = isFields(to) && isFields(to['where']) ? Object.values(to['where']) : []
   return labels.length > 0 && labels.every(label => typeof label === 'string')
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /**

@@ -1,6 +1,7 @@
 import { DURATION_PATTERN } from '../../actors/vocabulary/duration.ts'
 import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../vocabulary/meanings.ts'
 import { POLICY_EVENTS } from './check-machine.ts'
+import { NOTES_OF_MACHINES, NOTES_OF_STATES, NOTES_OF_TRANSITIONS } from './plain-machine.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -15,11 +16,13 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
     type: 'object',
     additionalProperties: false,
     properties: {
+      ...notes([...NOTES_OF_MACHINES, ...NOTES_OF_STATES]),
+      id: { type: 'string', description: 'targets may begin with it, after `#`' },
       description: {
         type: 'string',
         description: 'what it waits for: people read it as the reason of a wait',
       },
-      type: { enum: ['final', 'parallel'] },
+      type: { enum: ['final', 'parallel', 'atomic', 'compound'] },
       initial: { type: 'string', description: 'the state that it begins with' },
       states: { type: 'object', additionalProperties: ref('State') },
       entry: actions,
@@ -35,6 +38,7 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
         propertyNames: {
           anyOf: [
             { pattern: DURATION_PATTERN },
+            { pattern: '^[0-9]+$', description: 'milliseconds' },
             { type: 'string', description: 'an option that holds a duration' },
           ],
         },
@@ -46,6 +50,7 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
     type: 'object',
     additionalProperties: false,
     properties: {
+      ...notes(NOTES_OF_TRANSITIONS),
       target: { type: 'string' },
       guard: ref('Guard'),
       actions,
@@ -57,8 +62,8 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
   return {
     State: state,
     Transitions: { anyOf: [...one.anyOf, { type: 'array', items: one }] },
-    Guard: referenceSchema(GUARD_MEANINGS),
-    Action: referenceSchema(ACTION_MEANINGS),
+    Guard: { anyOf: [...referenceSchemas(GUARD_MEANINGS), operatorSchema()] },
+    Action: { anyOf: referenceSchemas(ACTION_MEANINGS) },
   }
 }
 
@@ -66,22 +71,27 @@ function ref(name: string): Json {
   return { $ref: `#/$defs/${name}` }
 }
 
+function notes(fields: readonly string[]): Json {
+  return Object.fromEntries(fields.map(field => [field, { description: 'taken, and not kept' }]))
+}
+
+/** The short way to write `and`, `or` and `not`. */
+function operatorSchema(): Json {
+  const guards = { type: 'array', minItems: 1, items: ref('Guard') }
+  const properties = { and: guards, or: guards, not: ref('Guard') }
+  return { type: 'object', additionalProperties: false, minProperties: 1, maxProperties: 1, properties }
+}
+
 /** Names that need nothing may stand alone; the others bring their parameters. */
-function referenceSchema(meanings: Readonly<Record<string, Meaning>>): Json {
-  return {
-    anyOf: Object.entries(meanings).map(([name, { means, params }]) => {
-      const type = { const: name, description: means }
-      if (params === undefined) return type
-      const properties = Object.fromEntries(
-        Object.entries(params).map(([param, description]) => [param, { description }]),
-      )
-      return {
-        type: 'object',
-        description: means,
-        additionalProperties: false,
-        required: ['type', 'params'],
-        properties: { type, params: { type: 'object', required: Object.keys(params), properties } },
-      }
-    }),
-  }
+function referenceSchemas(meanings: Readonly<Record<string, Meaning>>): readonly Json[] {
+  return Object.entries(meanings).flatMap(([name, { means, params }]): Json[] => {
+    const type = { const: name, description: means }
+    const object = { type: 'object', description: means, additionalProperties: false }
+    if (params === undefined) return [type, { ...object, required: ['type'], properties: { type } }]
+    const properties = Object.fromEntries(
+      Object.entries(params).map(([param, description]) => [param, { description }]),
+    )
+    const given = { type: 'object', required: Object.keys(params), properties }
+    return [{ ...object, required: ['type', 'params'], properties: { type, params: given } }]
+  })
 }

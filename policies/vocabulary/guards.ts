@@ -1,5 +1,6 @@
 import { appliedOf, denominatorOf, held } from '../../actors/vocabulary/counts.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { NamedRef } from '../../actors/vocabulary/chart.ts'
 import type { PolicyContext, Verdict } from './context.ts'
 import { budgetOf, decidingOf, failuresOf, isOfferApplied, offeredOf } from './offered.ts'
 import { neededOf } from './quorum.ts'
@@ -51,7 +52,23 @@ export const policyGuards = {
     _: unknown,
     { name, is }: { readonly name: string; readonly is: CborValue },
   ) => options[name] === is,
+  and: (context: PolicyContext, event: unknown, { guards }: Operands): boolean =>
+    guards.every(guard => guardHolds(guard, context, event)),
+  or: (context: PolicyContext, event: unknown, { guards }: Operands): boolean =>
+    guards.some(guard => guardHolds(guard, context, event)),
+  not: (context: PolicyContext, event: unknown, { guard }: { readonly guard: NamedRef }): boolean =>
+    !guardHolds(guard, context, event),
 } as const
+
+type Operands = { readonly guards: readonly NamedRef[] }
+type Guard = (context: PolicyContext, event: never, params: never) => boolean
+
+/** Evaluates a guard as a checked machine names it. */
+function guardHolds(ref: NamedRef, context: PolicyContext, event: unknown): boolean {
+  const { type, params = {} } = typeof ref === 'string' ? { type: ref } : ref
+  const guard: Guard = policyGuards[type as keyof typeof policyGuards]
+  return guard(context, event as never, params as never)
+}
 
 function quorumOf(context: PolicyContext): number {
   const { quorum = 'majority', floor = 'third' } = context.options

@@ -33,6 +33,9 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
   'calendar-open': { means: 'a rollout may begin now, says the calendar that was asked for' },
   'calendar-closed': { means: 'it may not' },
   'option-is': { means: 'an option has this value', params: { name: 'name of the option', is: 'the value' } },
+  and: { means: 'all of these guards hold', params: { guards: 'a list of guards' } },
+  or: { means: 'at least one of these guards holds', params: { guards: 'a list of guards' } },
+  not: { means: 'this guard does not hold', params: { guard: 'a guard' } },
 }
 
 export const ACTION_MEANINGS: Readonly<Record<keyof typeof policyIntents | 'observe', Meaning>> = {

@@ -1,6 +1,10 @@
+/** A dot where a chart begins, a second border where it ends, and a box for what leaves any state. */
+export type Mark = 'beginning' | 'end' | 'any'
+
 /** What ELK adds to a graph. Places of children and edges count from the box around them. */
 export interface Placed {
   readonly id: string
+  readonly mark?: Mark
   readonly x: number
   readonly y: number
   readonly width: number
@@ -43,12 +47,20 @@ export interface ChartDrawing {
   readonly transitions: readonly DrawnTransition[]
 }
 
-export interface DrawnState extends Point {
+export interface DrawnState {
   /** Its path: `baking.watching`. */
   readonly id: string
+  readonly mark: Mark | undefined
+  /** The outer one first. */
+  readonly borders: readonly DrawnBorder[]
+  readonly title: DrawnText
+}
+
+/** The attributes of an SVG `rect`. */
+export interface DrawnBorder extends Point {
   readonly width: number
   readonly height: number
-  readonly title: DrawnText
+  readonly rx: number
 }
 
 export interface DrawnTransition {
@@ -64,6 +76,9 @@ export interface DrawnText extends Point {
 }
 
 const LINE = 16
+/** Round enough to make a dot of the small box of a beginning. */
+const CORNER = 8
+const BORDER_GAP = 4
 
 export function drawingOf(placed: Placed): ChartDrawing {
   const { width, height } = placed
@@ -78,12 +93,19 @@ export function drawingOf(placed: Placed): ChartDrawing {
 /** A box stands before those within it, so that it is below them. */
 function statesIn({ children = [] }: Placed, from: Point, boxes: Map<string, Point>): readonly DrawnState[] {
   return children.flatMap(child => {
-    const { id, width, height, labels } = child
+    const { id, mark, width, height, labels } = child
     const [x, y] = [from.x + child.x, from.y + child.y]
     boxes.set(id, { x, y })
     const foot = child.children === undefined ? height / 2 + 5 : 20
     const title = { text: labels?.[0]?.text ?? '', x: x + width / 2, y: y + foot }
-    return [{ id, x, y, width, height, title }, ...statesIn(child, { x, y }, boxes)]
+    const borders = (mark === 'end' ? [0, BORDER_GAP] : [0]).map(gap => ({
+      x: x + gap,
+      y: y + gap,
+      width: width - 2 * gap,
+      height: height - 2 * gap,
+      rx: CORNER - gap,
+    }))
+    return [{ id, mark, borders, title }, ...statesIn(child, { x, y }, boxes)]
   })
 }
 

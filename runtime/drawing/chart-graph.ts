@@ -1,9 +1,12 @@
-import type { NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
+import { childPath, refText, targetPath, transitionsIn } from '../../actors/vocabulary/chart-parts.ts'
+import type { StateConfig } from '../../actors/vocabulary/chart.ts'
+import type { Mark } from './chart-drawing.ts'
 
 /** A statechart as boxes and arrows, for the layout of ELK. Sizes are in pixels. */
 
 export interface GraphNode {
   readonly id: string
+  readonly mark?: Mark
   readonly width?: number
   readonly height?: number
   readonly labels: readonly GraphLabel[]
@@ -29,7 +32,11 @@ export interface GraphEdge {
 const LETTER = 6.6
 const LINE = 16
 const LABEL_MAX = 44
+const DOT = 14
 const ROOT = ''
+/** Ids of what is drawn and is no state have a `#`, which no name of a state has. */
+const BEGINNING = '#beginning'
+const ANY_STATE = '#any'
 
 const LAYOUT = {
   'elk.algorithm': 'layered',
@@ -46,82 +53,70 @@ const LAYOUT = {
 
 /** The whole chart below one root. Transitions that leave no state are not drawn: they change nothing to be seen. */
 export function graphOf(chart: StateConfig): GraphNode {
+  const edges = edgesOf(chart, ROOT)
+  const isLeftAnywhere = edges.some(({ sources }) => sources.includes(ANY_STATE))
+  const any = isLeftAnywhere ? [{ ...boxOf(ANY_STATE, 'any state'), mark: 'any' as const }] : []
   return {
-    id: 'chart',
+    id: '#chart',
     labels: [],
     layoutOptions: LAYOUT,
-    children: childrenOf(chart, ROOT),
-    edges: edgesOf(chart, ROOT),
+    children: [...any, ...childrenOf(chart, ROOT)],
+    edges,
   }
 }
 
 function childrenOf(state: StateConfig, path: string): readonly GraphNode[] {
-  return Object.entries(state.states ?? {}).map(([name, child]) => {
-    const id = join(path, name)
-    const label = labelOf(name)
+  const states = Object.entries(state.states ?? {}).map(([name, child]): GraphNode => {
+    const id = childPath(path, name)
     const children = childrenOf(child, id)
-    if (children.length > 0)
-      return {
-        id,
-        labels: [label],
-        children,
-        layoutOptions: { 'elk.padding': '[top=34,left=16,bottom=16,right=16]' },
-      }
-    return { id, labels: [label], width: Math.max(72, label.width + 28), height: 36 }
+    if (children.length === 0) return { ...boxOf(id, name), ...(child.type === 'final' && { mark: 'end' }) }
+    const layoutOptions = { 'elk.padding': '[top=34,left=16,bottom=16,right=16]' }
+    return { id, labels: [labelOf(name)], children, layoutOptions }
   })
+  if (initialOf(state) === undefined) return states
+  return [
+    { id: childPath(path, BEGINNING), mark: 'beginning', labels: [], width: DOT, height: DOT },
+    ...states,
+  ]
+}
+
+/** The regions of a parallel state all begin at once. */
+function initialOf({ type, initial = '', states = {} }: StateConfig): string | undefined {
+  return type !== 'parallel' && Object.hasOwn(states, initial) ? initial : undefined
+}
+
+function boxOf(id: string, name: string): GraphNode {
+  const label = labelOf(name)
+  return { id, labels: [label], width: Math.max(72, label.width + 28), height: 36 }
 }
 
 /** Transitions between the same two states share an arrow, with a line of text for each. */
 function edgesOf(state: StateConfig, path: string): readonly GraphEdge[] {
   const texts = new Map<string, string[]>()
-  const own = [
-    ...transitions('', state.always),
-    ...Object.entries(state.on ?? {}).flatMap(([event, one]) => transitions(event, one)),
-    ...Object.entries(state.after ?? {}).flatMap(([delay, one]) => transitions(`after ${delay}`, one)),
+  const tables = [
+    ['', state.always] as const,
+    ...Object.entries(state.on ?? {}),
+    ...Object.entries(state.after ?? {}).map(([delay, one]) => [`after ${delay}`, one] as const),
   ]
-  for (const { event, target, guard } of path === ROOT ? [] : own) {
-    if (target === undefined) continue
-    const to = resolved(path, target)
-    const text = [event, guard === undefined ? '' : `[${nameOf(guard)}]`]
-      .filter(part => part !== '')
-      .join(' ')
-    texts.set(to, [...(texts.get(to) ?? []), ...(text === '' ? [] : [text])])
+  for (const [event, given] of tables) {
+    for (const { target, guard } of transitionsIn(given)) {
+      if (typeof target !== 'string') continue
+      const to = targetPath(path, target)
+      const text = `${event}${guard === undefined ? '' : ` [${refText(guard)}]`}`.trim()
+      texts.set(to, [...(texts.get(to) ?? []), ...(text === '' ? [] : [text])])
+    }
   }
-  const edges = [...texts].map(([to, lines]) => ({
-    id: `${path}>${to}`,
-    sources: [path],
-    targets: [to],
-    labels: lines.length === 0 ? [] : [labelOf(...lines)],
-  }))
+  const initial = initialOf(state)
   return [
-    ...edges,
-    ...Object.entries(state.states ?? {}).flatMap(([name, child]) => edgesOf(child, join(path, name))),
+    ...(initial === undefined ? [] : [edgeOf(childPath(path, BEGINNING), childPath(path, initial), [])]),
+    ...[...texts].map(([to, lines]) => edgeOf(path === ROOT ? ANY_STATE : path, to, lines)),
+    ...Object.entries(state.states ?? {}).flatMap(([name, child]) => edgesOf(child, childPath(path, name))),
   ]
 }
 
-interface Taken {
-  readonly event: string
-  readonly target: string | undefined
-  readonly guard: NamedRef | undefined
-}
-
-function transitions(event: string, given: StateConfig['always']): readonly Taken[] {
-  if (given === undefined) return []
-  return ([given].flat() as readonly (string | TransitionConfig)[]).map(one => {
-    if (typeof one === 'string') return { event, target: one, guard: undefined }
-    return { event, target: typeof one.target === 'string' ? one.target : undefined, guard: one.guard }
-  })
-}
-
-/** `.child` is below the state itself, a plain name beside it. */
-function resolved(path: string, target: string): string {
-  if (target.startsWith('.')) return join(path, target.slice(1))
-  return join(path.slice(0, Math.max(0, path.lastIndexOf('.'))), target)
-}
-
-function nameOf(ref: NamedRef): string {
-  if (typeof ref === 'string') return ref
-  return [ref.type, ...Object.values(ref.params ?? {}).map(String)].join(' ')
+function edgeOf(from: string, to: string, lines: readonly string[]): GraphEdge {
+  const labels = lines.length === 0 ? [] : [labelOf(...lines)]
+  return { id: `${from}>${to}`, sources: [from], targets: [to], labels }
 }
 
 function labelOf(...lines: readonly string[]): GraphLabel {
@@ -130,16 +125,12 @@ function labelOf(...lines: readonly string[]): GraphLabel {
   return { text: shown.join('\n'), width, height: shown.length * LINE }
 }
 
-function join(path: string, name: string): string {
-  return path === ROOT ? name : `${path}.${name}`
-}
-
 /** Paths of the states that an actor is in, with those around them: `baking`, `baking.watching`. */
 export function activePaths(value: unknown, path = ROOT): readonly string[] {
-  if (typeof value === 'string') return [join(path, value)]
+  if (typeof value === 'string') return [childPath(path, value)]
   if (typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([name, inner]) => [
-    join(path, name),
-    ...activePaths(inner, join(path, name)),
+    childPath(path, name),
+    ...activePaths(inner, childPath(path, name)),
   ])
 }

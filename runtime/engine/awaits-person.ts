@@ -1,5 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
+import { operandsOf, transitionsIn, typeOf } from '../../actors/vocabulary/chart-parts.ts'
+import type { NamedRef, StateConfig } from '../../actors/vocabulary/chart.ts'
 import type { PolicyContext } from '../../policies/vocabulary/context.ts'
 import { needOf } from '../../policies/vocabulary/need.ts'
 import { type ActorRecord, contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
@@ -43,10 +44,13 @@ function namesOf(value: CborValue | undefined): readonly string[] {
 }
 
 /** The guards that let a policy go on by itself, by name. */
-export function guardsOf({ always = [] }: StateConfig): readonly string[] {
-  return ([always].flat() as readonly (string | TransitionConfig)[]).flatMap(one =>
-    typeof one === 'object' && typeof one.guard === 'string' ? [one.guard] : [],
-  )
+export function guardsOf({ always }: StateConfig): readonly string[] {
+  return transitionsIn(always).flatMap(({ guard }) => (guard === undefined ? [] : awaitedIn(guard)))
+}
+
+/** A policy does not wait for a guard that stands behind `not`. */
+function awaitedIn(guard: NamedRef): readonly string[] {
+  return typeOf(guard) === 'not' ? [] : (operandsOf(guard)?.flatMap(awaitedIn) ?? [typeOf(guard)])
 }
 
 function awaitsNodes(states: readonly StateConfig[], context: PolicyContext): boolean {

@@ -1,4 +1,11 @@
-import type { NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
+import {
+  childPath,
+  parentPath,
+  refText,
+  targetPath,
+  transitionsIn,
+} from '../../actors/vocabulary/chart-parts.ts'
+import type { NamedRef, StateConfig } from '../../actors/vocabulary/chart.ts'
 
 /** One way out of a state, or one thing that it does without leaving. */
 export interface Edge {
@@ -18,7 +25,22 @@ export function drawChart(config: StateConfig): string {
 
 /** The same for a file of its own. */
 export function chartText(config: StateConfig): string {
-  return ['stateDiagram-v2', ...drawStates(config, '', 1), ''].join('\n')
+  // Mermaid puts a state into the box in which it is first named: arrows that leave a box come after all boxes.
+  const leaving = edgesOf(config, '').filter(leavesItsBox)
+  return [
+    'stateDiagram-v2',
+    ...drawStates(config, '', 1),
+    ...leaving.map(one => `  ${arrowOf(one)}`),
+    '',
+  ].join('\n')
+}
+
+function leavesItsBox({ from, to }: Edge): boolean {
+  return to !== '' && !to.startsWith(childPath(parentPath(from), ''))
+}
+
+function arrowOf({ from, to, event, guard }: Edge): string {
+  return `${idOf(from)} --> ${idOf(to)}${labelOf(event, guard)}`
 }
 
 /** What a chart takes and does, row by row: what the drawing leaves out (guards' order, actions) is here. */
@@ -43,17 +65,17 @@ export function tabulateChart(config: StateConfig): string {
 function drawStates(config: StateConfig, path: string, depth: number): string[] {
   const indent = '  '.repeat(depth)
   const lines: string[] = []
-  if (config.initial !== undefined) lines.push(`${indent}[*] --> ${idOf(join(path, config.initial))}`)
+  if (config.initial !== undefined) lines.push(`${indent}[*] --> ${idOf(childPath(path, config.initial))}`)
   const children = Object.entries(config.states ?? {})
   for (const [index, [name, state]] of children.entries()) {
-    const own = join(path, name)
+    const own = childPath(path, name)
     if (config.type === 'parallel' && index > 0) lines.push(`${indent}--`)
     const nested = state.states !== undefined
     if (nested || idOf(own) !== name) lines.push(`${indent}state "${name}" as ${idOf(own)}`)
     if (nested)
       lines.push(`${indent}state ${idOf(own)} {`, ...drawStates(state, own, depth + 1), `${indent}}`)
-    for (const { from, to, event, guard } of ownEdges(state, own)) {
-      if (to !== '') lines.push(`${indent}${idOf(from)} --> ${idOf(to)}${labelOf(event, guard)}`)
+    for (const edge of ownEdges(state, own)) {
+      if (edge.to !== '' && !leavesItsBox(edge)) lines.push(`${indent}${arrowOf(edge)}`)
     }
     if (state.type === 'final') lines.push(`${indent}${idOf(own)} --> [*]`)
   }
@@ -64,7 +86,7 @@ function drawStates(config: StateConfig, path: string, depth: number): string[] 
 export function edgesOf(config: StateConfig, path = ''): readonly Edge[] {
   return [
     ...ownEdges(config, path),
-    ...Object.entries(config.states ?? {}).flatMap(([name, state]) => edgesOf(state, join(path, name))),
+    ...Object.entries(config.states ?? {}).flatMap(([name, state]) => edgesOf(state, childPath(path, name))),
   ]
 }
 
@@ -75,14 +97,14 @@ function ownEdges(state: StateConfig, path: string): readonly Edge[] {
       edges.push({ from: path, event, guard: '', to: '', actions: namesOf(refs), description: '' })
   }
   const taken = (event: string, transitions: StateConfig['always']) => {
-    for (const one of listOf(transitions)) {
+    for (const one of transitionsIn(transitions)) {
       const { target, guard, actions, description = '' } = one
-      const to = typeof target === 'string' ? resolve(path, target) : ''
+      const to = typeof target === 'string' ? targetPath(path, target) : ''
       const named = actions === undefined ? [] : namesOf(actions)
       edges.push({
         from: path,
         event,
-        guard: guard === undefined ? '' : nameOf(guard),
+        guard: guard === undefined ? '' : refText(guard),
         to,
         actions: named,
         description,
@@ -97,38 +119,14 @@ function ownEdges(state: StateConfig, path: string): readonly Edge[] {
   return edges
 }
 
-function listOf(transitions: StateConfig['always']): readonly TransitionConfig[] {
-  if (transitions === undefined) return []
-  if (typeof transitions === 'string') return [{ target: transitions }]
-  return Array.isArray(transitions) ? transitions : [transitions as TransitionConfig]
-}
-
-/** `.child` is below the state itself, a plain name beside it. */
-function resolve(path: string, target: string): string {
-  if (target.startsWith('.')) return join(path, target.slice(1))
-  return join(path.slice(0, Math.max(0, path.lastIndexOf('.'))), target)
-}
-
 function namesOf(refs: NamedRef | readonly NamedRef[]): readonly string[] {
-  return (Array.isArray(refs) ? refs : [refs]).map(nameOf)
-}
-
-function nameOf(ref: NamedRef): string {
-  if (typeof ref === 'string') return ref
-  const params = Object.values(ref.params ?? {}).map(value =>
-    typeof value === 'string' ? value : JSON.stringify(value),
-  )
-  return params.length === 0 ? ref.type : `${ref.type} ${params.join(' ')}`
+  return (Array.isArray(refs) ? refs : [refs]).map(refText)
 }
 
 function labelOf(event: string, guard: string): string {
   const named = event === '*always*' ? '' : event
   const label = [named, guard === '' ? '' : `[${guard}]`].filter(part => part !== '').join(' ')
   return label === '' ? '' : `: ${label}`
-}
-
-function join(path: string, name: string): string {
-  return path === '' ? name : `${path}.${name}`
 }
 
 function idOf(path: string): string {

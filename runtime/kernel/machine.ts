@@ -1,5 +1,6 @@
 import { type AnyStateMachine, assign, createMachine } from 'xstate'
-import type { AnyChart, NamedRef, StateConfig } from '../../actors/vocabulary/chart.ts'
+import type { AnyChart, NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
+import { ROOT_TARGET } from '../../actors/vocabulary/chart-parts.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/instruction.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
@@ -203,11 +204,15 @@ function compileState(chart: AnyChart, state: StateConfig): Record<string, unkno
 }
 
 function compileTransitions(chart: AnyChart, transitions: NonNullable<StateConfig['always']>): unknown {
-  if (typeof transitions === 'string') return transitions
+  if (typeof transitions === 'string') return transitions.replace(ROOT_TARGET, `#${idOf(chart)}`)
   if (Array.isArray(transitions)) return transitions.map(one => compileTransitions(chart, one))
-  const one = transitions as { readonly actions?: NamedRef | readonly NamedRef[]; readonly guard?: NamedRef }
+  const one = transitions as TransitionConfig
   if (one.guard !== undefined) mustKnow(chart, chart.guards, one.guard, 'guard')
-  return one.actions === undefined ? one : { ...one, actions: compileActions(chart, one.actions) }
+  return {
+    ...one,
+    ...(typeof one.target === 'string' && { target: compileTransitions(chart, one.target) }),
+    ...(one.actions !== undefined && { actions: compileActions(chart, one.actions) }),
+  }
 }
 
 function compileActions(chart: AnyChart, refs: NamedRef | readonly NamedRef[]): unknown[] {

@@ -13,8 +13,8 @@ export interface DocumentKind {
   /** JSON Schema (2020-12) of `spec`. */
   readonly spec: Schema
   read(text: DocumentText): ManifestDocument
-  /** What is wrong with a document that its schema cannot say. */
-  check?(document: ManifestDocument, checks: Checks): readonly Problem[]
+  /** What is wrong with a document that its schema cannot say; `text` is what it was read from. */
+  check?(document: ManifestDocument, checks: Checks, text: DocumentText): readonly Problem[]
 }
 
 /** A document as it was written. Its schema has proved the shape of `spec`, so a kind may say its type. */

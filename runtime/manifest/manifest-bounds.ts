@@ -22,6 +22,8 @@ export const LABELS_MAX = 64
 export const LABEL_LENGTH_MAX = 256
 /** Longest text of a secret reference. */
 export const SECRET_REFERENCE_LENGTH_MAX = 2_048
+/** Characters of a file of JavaScript or TypeScript that holds a machine. */
+export const CODE_LENGTH_MAX = 256 * 1024
 /** Problems that are reported at once; more are only counted. */
 export const MANIFEST_ERRORS_MAX = 100
 /** Values of one document that are told because other readers of YAML take them for something else. */

@@ -58,7 +58,8 @@ function validate(
     const { unavailable } = validated
     problems.addUnavailable(file, () => read.lineOf(unavailable.pointer), unavailable)
   } else {
-    for (const problem of validated.problems) problems.add(file, () => read.lineOf(problem.pointer), problem)
+    for (const { pointer, message } of validated.problems)
+      problems.add(file, () => read.lineOf(pointer), { pointer: read.written?.(pointer) ?? pointer, message })
   }
 }
 

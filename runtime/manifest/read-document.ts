@@ -12,4 +12,6 @@ export interface ReadDocument {
   readonly asides?: readonly Aside[]
   /** Line (from 1) where a pointer's key, element or nearest existing ancestor stands. */
   lineOf(pointer: string): number
+  /** The pointer into what its author wrote, where that has another shape than `value`. */
+  written?(pointer: string): string
 }

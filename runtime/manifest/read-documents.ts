@@ -5,6 +5,8 @@ import { type Problem } from './problems.ts'
 import type { ManifestSource } from './manifest-source.ts'
 import { asTyped } from './as-typed.ts'
 import { documentsIn } from './documents-in.ts'
+import { machineAsDocument } from './machine-as-document.ts'
+import { isCode, machineInCode } from './machine-in-code.ts'
 import type { Aside, ReadDocument } from './read-document.ts'
 import { readJson } from './read-json.ts'
 import { type Findings, type ReadValue, toJson } from './to-json.ts'
@@ -31,10 +33,16 @@ const OPTIONS = {
  * Bounded in tokens and depth before any tree is built.
  */
 export function readDocuments(source: ManifestSource, onProblem: OnProblem): ReadDocument[] {
-  const pasted = asTyped(source)
-  const json = readJson(pasted.text)
+  const typed = asTyped(source)
+  const text = isCode(typed.text) ? machineInCode(typed.text) : typed.text
+  if (typeof text !== 'string') {
+    onProblem(text.line, { pointer: '', message: text.message })
+    return []
+  }
+  const pasted = { ...typed, text }
+  const json = readJson(text)
   const found = json === undefined ? readYaml(pasted, onProblem) : [jsonDocument(pasted, json)]
-  return found.flatMap(documentsIn)
+  return found.flatMap(documentsIn).map(one => machineAsDocument(one, source.file))
 }
 
 /** The documents of a YAML file that another program has, too: what there is in it is taken as far as JSON goes. */

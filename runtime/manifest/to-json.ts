@@ -108,8 +108,8 @@ class TreeReader {
 
   #key(node: unknown): string | undefined {
     const offset = offsetOf(node)
-    const key =
-      this.#manners.isForeign && isScalar(node) ? textOfKey(node) : isScalar(node) ? node.value : null
+    const takesNumbers = this.#manners.isForeign || this.#isInDelays()
+    const key = takesNumbers && isScalar(node) ? textOfKey(node) : isScalar(node) ? node.value : null
     if (typeof key !== 'string') {
       const shown =
         isScalar(node) && node.source !== undefined ? ` ${node.source.slice(0, 64)}: put it in quotes` : ''
@@ -126,6 +126,13 @@ class TreeReader {
     }
     this.#weight += key.length
     return key
+  }
+
+  /** The keys of `after` in the machine of a policy may be numbers of milliseconds, as XState has them. */
+  #isInDelays(): boolean {
+    const [first, second] = this.#steps
+    const isMachine = first === 'spec' ? second === 'machine' : first === 'states' || first === 'after'
+    return isMachine && this.#steps.at(-1) === 'after'
   }
 
   #scalar(node: Scalar): ReadValue {

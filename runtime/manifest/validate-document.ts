@@ -48,8 +48,9 @@ export function validateDocument(
   if (problems.length > 0) return { problems }
   const { metadata, spec } = value as RawDocument
   const name = metadata[kind.namedBy] ?? ''
-  const document = kind.read({ name, labels: metadata.labels ?? {}, spec, origin })
-  const objections = kind.check?.(document, CHECKS) ?? []
+  const text = { name, labels: metadata.labels ?? {}, spec, origin }
+  const document = kind.read(text)
+  const objections = kind.check?.(document, CHECKS, text) ?? []
   return objections.length > 0 ? { problems: objections } : { document, kind, name }
 }
 

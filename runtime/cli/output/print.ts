@@ -3,7 +3,7 @@ import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../kinds/column.ts'
 import { renderTable } from './table.ts'
 
-export type OutputFormat = 'table' | 'wide' | 'json' | 'jsonl' | 'yaml' | 'name' | 'svg'
+export type OutputFormat = 'table' | 'wide' | 'json' | 'jsonl' | 'yaml' | 'name' | 'svg' | 'xstate'
 
 /** An answer: what it is as data, and how a person reads it. */
 export interface Printable {
@@ -15,6 +15,8 @@ export interface Printable {
   readonly text: (isWide: boolean, isCovered: boolean) => string
   /** As a drawing, where there is one. */
   readonly svg?: () => Promise<string>
+  /** As code for XState, where it is a statechart. */
+  readonly xstate?: () => Promise<string>
 }
 
 /** A list of things in columns. */
@@ -32,11 +34,8 @@ export function oneOf<Row>(row: Row, columns: readonly Column<Row>[], name: stri
 }
 
 /** Prints an answer on standard output; a list as JSON is `{ items, next }`, as the API has it. */
-export async function print(
-  io: CliIo,
-  format: OutputFormat,
-  { data, names, text, svg }: Printable,
-): Promise<void> {
+export async function print(io: CliIo, format: OutputFormat, printable: Printable): Promise<void> {
+  const { data, names, text } = printable
   switch (format) {
     case 'json':
       return io.out(`${JSON.stringify(enveloped(data), null, 2)}\n`)
@@ -54,15 +53,18 @@ export async function print(
     case 'name':
       return io.out(names.map(name => `${name}\n`).join(''))
     case 'svg':
-      if (svg === undefined) throw noDrawing()
-      return io.out(await svg())
+    case 'xstate': {
+      const drawn = printable[format]
+      if (drawn === undefined) throw noDrawing(format)
+      return io.out(await drawn())
+    }
     default:
       return io.out(text(format === 'wide', io.covered))
   }
 }
 
-export function noDrawing(): KonorError {
-  return new KonorError('KONOR_CLI_USAGE', 'this answer has no drawing: leave out -o svg')
+export function noDrawing(format: OutputFormat): KonorError {
+  return new KonorError('KONOR_CLI_USAGE', `this answer has no drawing: leave out -o ${format}`)
 }
 
 function enveloped(data: unknown): unknown {

@@ -2,7 +2,7 @@ import { IDENTITY_SETTINGS } from './identity-declarations.ts'
 import { JOURNAL_SETTINGS } from './journal-declarations.ts'
 import type { Setting } from './setting.ts'
 
-export const OUTPUT_FORMATS = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name', 'svg'] as const
+export const OUTPUT_FORMATS = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name', 'svg', 'xstate'] as const
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
 const logging = (section: 'up' | 'agent'): readonly Setting[] => [
@@ -56,7 +56,7 @@ export const SETTINGS: readonly Setting[] = [
     value: 'format',
     choices: OUTPUT_FORMATS,
     fallback: 'table',
-    help: 'How the answer is printed; svg is for drawings.',
+    help: 'How the answer is printed; svg and xstate are for statecharts.',
   },
   {
     name: 'timeout',

@@ -1,8 +1,7 @@
-import { basename } from 'node:path'
 import type { Command } from 'commander'
+import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { KINDS } from '../../kinds/kinds.ts'
-import type { ManifestSource } from '../../manifest/manifest-source.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import type { PoliciesVerdict, PolicyVerdict } from '../../engine/verdict-views.ts'
 import { ExitWith } from '../exit-with.ts'
@@ -58,17 +57,22 @@ function declareCheck(policy: Command): void {
 function declareGraph(policy: Command): void {
   const verb = policy
     .command('graph')
-    .summary('draw a policy as a statechart, for Mermaid or as SVG')
+    .summary('draw a policy as a statechart, for Mermaid, as SVG, or for XState')
     .argument('<file>', 'a manifest with policies, a machine, or the name of a built-in policy')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const { chartText } = await import('../../kernel/draw-chart.ts')
       const machines = await machinesOf(file)
       await session.print({
-        data: machines,
+        data: machines.map(({ name, machine }) => ({ name, machine })),
         names: machines.map(({ name }) => `policy/${name}`),
         text: () => machines.map(({ machine }) => chartText(machine)).join('\n'),
-        svg: () => drawn(file, machines),
+        svg: () => drawn(onlyOf(machines, file, 'svg').machine),
+        xstate: async () => {
+          const { xstateCode } = await import('../../../policies/kit/xstate-code.ts')
+          const { own, machine, options } = onlyOf(machines, file, 'xstate')
+          return xstateCode(own, machine, options)
+        },
       })
     })
   teach(verb, {
@@ -76,6 +80,7 @@ function declareGraph(policy: Command): void {
       ['konor policy graph gradual', 'a built-in one'],
       ['konor policy graph careful.yaml > careful.mmd', 'for a page'],
       ['konor policy graph gradual -o svg > gradual.svg', 'as a picture'],
+      ['konor policy graph gradual -o xstate > mine.js', "for Stately's editor; every verb takes it back"],
     ],
     next: 'konor policy check FILE.',
   })
@@ -133,67 +138,46 @@ function declareSchema(policy: Command): void {
 }
 
 async function policiesOf(file: string): Promise<readonly PolicyDocument[]> {
-  const [{ parseManifests }, { parse }] = await Promise.all([
-    import('../../manifest/parse-manifests.ts'),
-    import('yaml'),
-  ])
-  const sources = (await readManifests([file])).map(source => asManifest(source, parse))
+  const { parseManifests } = await import('../../manifest/parse-manifests.ts')
+  const sources = await readManifests([file])
   const found = parseManifests(sources, KINDS).filter(document => document.kind === 'Policy')
   if (found.length > 0) return found
   throw new KonorError('KONOR_CLI_USAGE', `${file} has no document of kind Policy, and is no machine`)
 }
 
-/** A machine alone is what editors of statecharts export. */
-function asManifest(source: ManifestSource, parse: (text: string) => unknown): ManifestSource {
-  const value = parsed(source.text, parse)
-  if (typeof value !== 'object' || value === null || !('states' in value) || 'kind' in value) return source
-  const name = basename(source.file)
-    .replace(/\..*$/, '')
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9-]+/g, '-')
-  const spec = { machine: value }
-  const text = JSON.stringify({
-    apiVersion: 'konorkestra/v1',
-    kind: 'Policy',
-    metadata: { name: name === '' ? 'machine' : name },
-    spec,
-  })
-  return { ...source, text }
-}
-
-/** What cannot be read is refused by the reader of manifests, which says why and where. */
-function parsed(text: string, parse: (text: string) => unknown): unknown {
-  try {
-    return parse(text)
-  } catch {
-    return undefined
-  }
-}
-
+/** `own` is a name under which the machine can be declared: that of a built-in policy is taken. */
 async function machinesOf(file: string) {
   const { builtInPolicies } = await import('../../../policies/built-in.ts')
-  const builtIn = builtInPolicies.get(file)
-  if (builtIn !== undefined) return [{ name: file, machine: builtIn.machine }]
-  return (await policiesOf(file)).flatMap(({ name, uses, machine }) => {
-    const found = machine ?? builtInPolicies.get(uses)?.machine
-    return found === undefined ? [] : [{ name, machine: found }]
+  const policies: readonly Pick<PolicyDocument, 'name' | 'uses' | 'with' | 'machine'>[] = builtInPolicies.has(
+    file,
+  )
+    ? [{ name: file, uses: file, with: {} }]
+    : await policiesOf(file)
+  return policies.flatMap(({ name, uses, with: given, machine: written }) => {
+    const builtIn = builtInPolicies.get(uses)
+    const machine = written ?? builtIn?.machine
+    const own = builtInPolicies.has(name) ? `my-${name}` : name
+    return machine === undefined ? [] : [{ name, own, machine, options: { ...builtIn?.defaults, ...given } }]
   })
 }
 
-/** A file of SVG holds one drawing. */
-async function drawn(file: string, machines: Awaited<ReturnType<typeof machinesOf>>): Promise<string> {
+/** A file of SVG or of code holds one machine. */
+function onlyOf<Machine>(machines: readonly Machine[], file: string, format: string): Machine {
   const [first, second] = machines
-  if (first === undefined || second !== undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `${file} holds ${machines.length} policies, and -o svg draws one: give each its file`,
-    )
+  if (first !== undefined && second === undefined) return first
+  throw new KonorError(
+    'KONOR_CLI_USAGE',
+    `${file} holds ${machines.length} policies, and -o ${format} draws one: give each its file`,
+  )
+}
+
+async function drawn(machine: StateConfig): Promise<string> {
   const [{ chartSvg }, { drawingOf }, { layOutHere }] = await Promise.all([
     import('../../drawing/chart-svg.ts'),
     import('../../drawing/chart-drawing.ts'),
     import('../../drawing/lay-out-here.ts'),
   ])
-  return chartSvg(drawingOf(layOutHere(first.machine)))
+  return chartSvg(drawingOf(layOutHere(machine)))
 }
 
 function verdictText({ io }: Session, { policies }: PoliciesVerdict): string {

@@ -20,7 +20,7 @@ export function declareRead(program: Command): void {
     .option('--watch', 'print again whenever it changes')
     .action(async (group: string, key: string | undefined, options: ReadOptions, command: Command) => {
       const { format, io } = await openSession(command)
-      if (format === 'svg') throw noDrawing()
+      if (format === 'svg' || format === 'xstate') throw noDrawing(format)
       const { readGroup } = await import('../../../agent/run/read-group.ts')
       const stopped = new AbortController()
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())

@@ -49,9 +49,11 @@ export function Statechart({ chart, value }: StatechartProps) {
             <path d="M0 0 8 4 0 8Z" />
           </marker>
         </defs>
-        {states.map(({ id, title, ...box }) => (
-          <g key={id} class={active.has(id) ? 'state active' : 'state'}>
-            <rect {...box} rx="8" />
+        {states.map(({ id, title, borders, mark = '' }) => (
+          <g key={id} class={`${active.has(id) ? 'state active' : 'state'} ${mark}`.trim()}>
+            {borders.map(border => (
+              <rect key={border.rx} {...border} />
+            ))}
             <Text of={title} />
           </g>
         ))}

@@ -1,6 +1,7 @@
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { checkMachine } from '../../../policies/kit/check-machine.ts'
 import type { Machine } from '../../../policies/kit/own-chart.ts'
+import { plainMachine } from '../../../policies/kit/plain-machine.ts'
 import type { Scenario } from '../../../policies/vocabulary/scenario.ts'
 import type { PolicyDefinition } from '../../../policies/vocabulary/policy-definition.ts'
 import type { PolicyView } from '../../engine/views.ts'
@@ -70,6 +71,21 @@ const components = {
   }),
 }
 
+const specSchema = closed(
+  {},
+  {
+    uses: nameSchema,
+    with: { type: 'object' },
+    machine: { type: 'object', description: 'a statechart of your own, in the place of `uses`' },
+    unverified: {
+      ...text('why it is to be used although it is refuted'),
+      minLength: 1,
+      maxLength: 1_000,
+    },
+    scenarios: { ...array(scenario), maxItems: SCENARIOS_MAX },
+  },
+)
+
 /** A name for one of the policies in `known`, with options, or a machine of the author's own. */
 export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>): Kind {
   return defineKind<PolicyView>({
@@ -77,32 +93,21 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
     singular: 'policy',
     plural: 'policies',
     namedBy: 'name',
-    spec: closed(
-      {},
-      {
-        uses: nameSchema,
-        with: { type: 'object' },
-        machine: { type: 'object', description: 'a statechart of your own, in the place of `uses`' },
-        unverified: {
-          ...text('why it is to be used although it is refuted'),
-          minLength: 1,
-          maxLength: 1_000,
-        },
-        scenarios: { ...array(scenario), maxItems: SCENARIOS_MAX },
-      },
-    ),
+    spec: specSchema,
     read: ({ name, labels, spec, origin }: DocumentText<PolicySpec>) => ({
       kind: 'Policy',
       name,
       labels,
       uses: spec.uses ?? (spec.machine === undefined ? '' : 'machine'),
       with: spec.with ?? {},
-      ...(spec.machine === undefined ? {} : { machine: spec.machine }),
+      ...(spec.machine === undefined ? {} : { machine: plainMachine({ ...spec.machine }, spec.with ?? {}) }),
       ...(spec.unverified === undefined ? {} : { unverified: spec.unverified }),
       ...(spec.scenarios === undefined ? {} : { scenarios: spec.scenarios }),
       origin,
     }),
-    check: (document: PolicyDocument, checks) => checkPolicy(document, known, checks),
+    check: (document: PolicyDocument, checks, { spec }: DocumentText<PolicySpec>) =>
+      // Problems are told of the machine as it was written, where they have a line.
+      checkPolicy({ ...document, ...(spec.machine && { machine: spec.machine }) }, known, checks),
     components,
     routes: {
       list: (control, page) => control.policies(page),
