@@ -84,7 +84,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'docs/examples',
-    mayImport: ['agent/sdk', 'policies'],
+    mayImport: ['agent/sdk', 'runtime/authoring'],
     why: 'An example shows what users can import: the SDK and the kit for policies.',
   },
 ]
