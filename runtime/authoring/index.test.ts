@@ -57,3 +57,7 @@ test('a unit test hears of a policy that is refuted, and of the sentence that di
   await t.throwsAsync(testPolicy(late, after('9m pass')), { message: /fails "slow": step 1, "it commits"/ })
   await t.throwsAsync(testPolicy(late), { message: /has no scenarios/ })
 })
+
+test('the package offers it as konorkestra/policy', t => {
+  t.is(import.meta.resolve('konorkestra/policy'), new URL('index.js', import.meta.url).href)
+})

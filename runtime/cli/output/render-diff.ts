@@ -32,7 +32,9 @@ export function renderDiff(diff: DiffView, io: Io): string {
   const told = new Set(diff.sets.flatMap(({ changes }) => changes.map(fingerprint)))
   const parts = [
     ...diff.sets.map(({ path, changes }) => section({ title: `configset${path}`, changes, path }, io)),
-    ...(diff.documents ?? []).map(({ address, changes }) => section({ title: address, changes }, io)),
+    ...(diff.documents ?? []).map(({ address, changes }) =>
+      section({ title: address, changes, path: address }, io),
+    ),
     ...diff.groups.map(({ group, changes }) => groupSection(group, changes, told, io)),
     ...(diff.hidden ?? []).map(
       group => `group/${group} layers paths that are kept from you: what changes there is not shown\n`,

@@ -1,0 +1,11 @@
+import test from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { runKonor } from './run-konor.test.kit.ts'
+
+test('a built-in policy is given to XState with its options, under a name that can be declared', async t => {
+  const home = tempDir(t)
+  const given = await runKonor(home, ['policy', 'graph', 'gradual', '-o', 'xstate'])
+  t.regex(given.out, /createMachine\(\{\n {2}id: "my-gradual",\n {2}meta: \{\s+with: \{\s[^]*waves: /)
+  const again = await runKonor(home, ['policy', 'graph', '-', '-o', 'xstate'], { input: given.out })
+  t.deepEqual(again, given)
+})
