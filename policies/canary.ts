@@ -1,4 +1,4 @@
-import type { TransitionConfig } from '../actors/vocabulary/chart.ts'
+import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
 import {
   budget,
   duration,
@@ -7,43 +7,20 @@ import {
   PROCESS_TIMEOUTS,
   processTimeouts,
   reach,
+  REACH_FORMS,
   then,
   timeout,
 } from './kit/option-schemas.ts'
-import { ABORT, PAUSE, progressTimeout, tooManyFailed } from './kit/usual-moves.ts'
+import {
+  ABORT,
+  checkFailed,
+  goesBackInconclusive,
+  PAUSE,
+  progressTimeout,
+  tooManyFailed,
+  verdict,
+} from './kit/usual-moves.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
-
-const rollback = (reason: string) => ({ type: 'rollback', params: { reason } })
-const verdict = (is: string) => ({ type: 'verdict-is', params: { is } })
-const limit = { type: 'number' } as const
-
-/** What is measured, and the limit that it keeps to. */
-const checkOf = (source: string, description: string) => ({
-  type: 'object',
-  additionalProperties: false,
-  required: [source],
-  minProperties: 2,
-  properties: {
-    [source]: { type: 'string', minLength: 1, description },
-    max: limit,
-    min: limit,
-    worseThanControl: { type: 'string', pattern: '^[0-9]{1,4}%$' },
-  },
-})
-
-const check = {
-  anyOf: [
-    checkOf('metric', 'what processes report by this name'),
-    checkOf('prometheus', 'a query; its highest value counts'),
-    checkOf('heartbeat', 'a statistic of the agents, as `loopLagMs`'),
-  ],
-}
-
-export const goesBackInconclusive: TransitionConfig = {
-  guard: { type: 'option-is', params: { name: 'onInconclusive', is: 'rollback' } },
-  target: 'undone',
-  actions: rollback('inconclusive'),
-}
 
 /**
  * Goes to a few nodes and watches them: what they and their processes measure must stay within limits, or no worse than
@@ -60,13 +37,11 @@ export const canary: PolicyDefinition = {
     properties: {
       cohort: {
         ...reach,
-        description: 'who gets it first: a number of nodes, a share, or `{ where: LABELS }`',
+        description: `who gets it first: ${REACH_FORMS}`,
       },
       control: { ...reach, description: 'as many that keep what they have, to compare with' },
       bake: { ...duration, description: 'how long they are watched' },
-      checks: { type: 'array', maxItems: 32, items: check, description: 'what must be well' },
-      checkEvery: { ...timeout, description: 'how often it is looked at; a failure ends it at once' },
-      onInconclusive: { enum: ['pause', 'rollback'], description: 'what happens when nobody can tell' },
+      ...checkOptions,
       failureBudget: { ...budget, description: 'nodes, or a share of those that have it, that may fail' },
       progressTimeout: { ...timeout, description: 'how long they may take to apply it' },
       onTimeout,
@@ -79,9 +54,7 @@ export const canary: PolicyDefinition = {
     cohort: '5%',
     control: '5%',
     bake: '15m',
-    checks: [],
-    checkEvery: '1m',
-    onInconclusive: 'pause',
+    ...CHECK_DEFAULTS,
     failureBudget: 0,
     progressTimeout: '15m',
     onTimeout: ON_TIMEOUT,
@@ -110,10 +83,7 @@ export const canary: PolicyDefinition = {
       baking: {
         description: 'the canaries are watched',
         initial: 'watching',
-        always: [
-          tooManyFailed,
-          { guard: verdict('failed'), target: 'undone', actions: rollback('check-failed') },
-        ],
+        always: [tooManyFailed, checkFailed],
         on: {
           FACTS: { actions: 'observe' },
           CHECKED: { target: '.watching', actions: 'observe' },
@@ -133,7 +103,7 @@ export const canary: PolicyDefinition = {
         always: [
           tooManyFailed,
           { guard: verdict('passed'), target: 'passed' },
-          { guard: verdict('failed'), target: 'undone', actions: rollback('check-failed') },
+          checkFailed,
           { guard: verdict('inconclusive'), target: 'undecided' },
           { guard: verdict('unknown'), target: 'undecided' },
         ],

@@ -1,3 +1,7 @@
+import type { CborValue } from '../actors/vocabulary/canonical/cbor-value.ts'
+import type { Reach } from '../actors/vocabulary/cohort.ts'
+import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
+import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
 import {
   budget,
   duration,
@@ -6,47 +10,49 @@ import {
   PROCESS_TIMEOUTS,
   processTimeouts,
   reach,
+  REACH_FORMS,
   timeout,
 } from './kit/option-schemas.ts'
-import { ABORT, PAUSE, progressTimeout, tooManyFailed } from './kit/usual-moves.ts'
+import { shrinkingWaves } from './kit/shrinking-waves.ts'
+import {
+  ABORT,
+  checkFailed,
+  goesBackInconclusive,
+  PAUSE,
+  progressTimeout,
+  tooManyFailed,
+  verdict,
+} from './kit/usual-moves.ts'
 import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-definition.ts'
-import type { Reach } from '../actors/vocabulary/cohort.ts'
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
+const given = (name: string) => ({ type: 'option-given', params: { name } })
+const promoteIs = (is: string) => ({ type: 'option-is', params: { name: 'promote', is } })
+const observes = { actions: 'observe' } as const
+const usual = { FACTS: observes, PAUSE, ABORT }
 
-/**
- * Waves that reach fewer nodes than one before them, however many nodes there are. Of a count and a share nobody knows
- * before they meet a group, nor of labels, unless everybody has it already.
- */
-function shrinkingWaves(waves: readonly Reach[]): readonly OptionProblem[] {
-  return waves.flatMap((wave, index) => {
-    const before = waves.slice(0, index).findIndex(one => isSurelyLess(wave, one))
-    if (before === -1) return []
-    const [fewer, more] = [`wave ${index + 1} (${said(wave)})`, `wave ${before + 1} (${said(waves[before])})`]
-    const message = `${fewer} reaches fewer nodes than ${more}, and would reach nobody new: put the smaller wave first`
-    return [{ at: ['waves', index], message }]
-  })
-}
+/** A person ends every wait of a wave but one: nothing is committed before the last wave has applied it. */
+const PROMOTE = [{ guard: lastWave, target: 'recovering' }, { target: 'offering' }]
 
-function isSurelyLess(wave: Reach, before: Reach): boolean {
-  if (before === '100%') return wave !== '100%'
-  if (typeof wave === 'number' && typeof before === 'number') return wave < before
-  const areShares = typeof wave === 'string' && typeof before === 'string'
-  return areShares && Number.parseInt(wave, 10) < Number.parseInt(before, 10)
-}
-
-function said(wave: Reach | undefined): string {
-  return typeof wave === 'object' ? 'by labels' : String(wave)
+/** The last wave leaves no node without the candidate, so there would be nobody to compare with. */
+function comparisons(checks: CborValue): readonly OptionProblem[] {
+  const message =
+    'waves keep no control to compare with: use `max` or `min`, or a `canary` with this policy as its `then`'
+  return (checks as readonly CborValue[]).flatMap((check, index) =>
+    typeof check === 'object' && check !== null && 'worseThanControl' in check
+      ? [{ at: ['checks', index, 'worseThanControl'], message }]
+      : [],
+  )
 }
 
 /**
  * Goes to more and more nodes, one wave after the other: each must apply the candidate, and then live with it for a
- * while, before the next begins. More failures than the budget allows take it back everywhere.
+ * while, before the next begins. More failures than the budget allows, or a check that fails, take it back everywhere.
  */
 export const gradual: PolicyDefinition = {
   name: 'gradual',
-  version: 2,
-  agreedAs: { version: 1, defaults: { onTimeout: 'rollback' } },
+  version: 3,
+  agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(CHECK_DEFAULTS) },
   summary: 'goes out in waves, and commits when the last one has lived with the candidate for a while',
   options: {
     type: 'object',
@@ -57,21 +63,39 @@ export const gradual: PolicyDefinition = {
         minItems: 1,
         maxItems: 50,
         items: reach,
-        description: 'how far each wave goes: a number of nodes, a share, or `{ where: LABELS }`',
+        description: `how far each wave goes: ${REACH_FORMS}`,
       },
       bake: { ...duration, description: 'how long a wave lives with it before the next begins' },
+      ...checkOptions,
       failureBudget: { ...budget, description: 'nodes, or a share of those that have it, that may fail' },
       progressTimeout: { ...timeout, description: 'how long a wave may take to apply it' },
+      silenceTimeout: {
+        ...timeout,
+        description: 'in its place: how long no node may get further, however long the wave takes',
+      },
       onTimeout,
-      promote: { enum: ['automatic', 'manual'], description: 'whether each further wave waits for a person' },
+      promote: {
+        enum: ['automatic', 'manual', 'once'],
+        description: 'which further waves wait for a person: none, each (`manual`), or the second (`once`)',
+      },
+      windows: {
+        ...windows,
+        description: 'when a further wave may begin, or a person is called; none: always',
+      },
+      freezes: { ...freezes, description: 'when neither may happen' },
       salt: { type: 'string', maxLength: 128, description: 'another text chooses other nodes to begin with' },
       ...processTimeouts,
     },
   },
-  check: ({ waves = [] }) => shrinkingWaves(waves as unknown as readonly Reach[]),
+  check: options => [
+    ...shrinkingWaves((options['waves'] ?? []) as unknown as readonly Reach[]),
+    ...comparisons(options['checks'] ?? []),
+    ...calendarProblems(options),
+  ],
   defaults: {
     waves: [1, '10%', '50%', '100%'],
     bake: '5m',
+    ...CHECK_DEFAULTS,
     failureBudget: '10%',
     progressTimeout: '15m',
     onTimeout: ON_TIMEOUT,
@@ -86,46 +110,116 @@ export const gradual: PolicyDefinition = {
       },
       offering: {
         entry: [{ type: 'offer', params: { to: { nextOf: 'waves' } } }, 'activate'],
-        always: { target: 'applying' },
+        always: { target: 'offered' },
       },
+      offered: { always: [{ guard: given('silenceTimeout'), target: 'listening' }, { target: 'applying' }] },
       applying: {
         description: 'the nodes of this wave are taking it',
-        always: [tooManyFailed, { guard: 'offered-applied', target: 'baking' }],
-        on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
+        always: [tooManyFailed, { guard: 'offered-applied', target: 'applied' }],
+        on: usual,
         after: { progressTimeout },
       },
+      listening: {
+        description: 'the nodes of this wave are taking it, and have time while one of them gets further',
+        entry: 'listen',
+        always: [
+          tooManyFailed,
+          { guard: 'offered-applied', target: 'applied' },
+          { guard: 'heard-news', target: 'listening', reenter: true },
+        ],
+        on: usual,
+        after: { silenceTimeout: progressTimeout },
+      },
+      applied: { always: [{ guard: given('checks'), target: 'watching' }, { target: 'baking' }] },
       baking: {
         description: 'this wave lives with it for a while',
         always: tooManyFailed,
-        on: {
-          FACTS: { actions: 'observe' },
-          PROMOTE: [{ guard: lastWave, target: 'recovering' }, { target: 'offering' }],
-          PAUSE,
-          ABORT,
+        on: { ...usual, PROMOTE },
+        after: { bake: 'passed' },
+      },
+      watching: {
+        description: 'this wave lives with it for a while, and is checked',
+        initial: 'resting',
+        always: [tooManyFailed, checkFailed],
+        on: { ...usual, CHECKED: { target: '.resting', ...observes }, PROMOTE },
+        after: { bake: 'judging' },
+        states: {
+          resting: { after: { checkEvery: 'checking' } },
+          checking: { entry: 'check-wave' },
         },
-        after: { bake: 'recovering' },
+      },
+      judging: {
+        description: 'this wave is judged by its checks',
+        entry: 'check-wave',
+        always: [
+          tooManyFailed,
+          checkFailed,
+          { guard: verdict('passed'), target: 'passed' },
+          { guard: verdict('inconclusive'), target: 'doubtful' },
+          { guard: verdict('unknown'), target: 'doubtful' },
+        ],
+        on: { ...usual, CHECKED: observes, PROMOTE },
+      },
+      // After the last wave no node gets anything new and nobody is called: the commit waits for no calendar.
+      passed: { always: [{ guard: lastWave, target: 'recovering' }, { target: 'scheduling' }] },
+      doubtful: { always: [goesBackInconclusive, { target: 'scheduling' }] },
+      scheduling: {
+        always: [
+          { guard: given('windows'), target: 'asking' },
+          { guard: given('freezes'), target: 'asking' },
+          { target: 'due' },
+        ],
+      },
+      asking: {
+        description: 'the calendar is looked at',
+        entry: 'ask-calendar',
+        always: [
+          tooManyFailed,
+          { guard: 'calendar-open', target: 'due' },
+          { guard: 'calendar-closed', target: 'closed' },
+        ],
+        on: { ...usual, CALENDAR: observes, PROMOTE },
+      },
+      closed: {
+        description: 'it goes on with `konor rollout promote`, or when the calendar opens',
+        always: tooManyFailed,
+        on: { ...usual, PROMOTE },
+        // The checks go on through the night, so the verdict is fresh when the calendar opens.
+        after: { calendar: [{ guard: given('checks'), target: 'judging' }, { target: 'asking' }] },
+      },
+      due: {
+        always: [
+          { guard: verdict('inconclusive'), target: 'undecided' },
+          { guard: verdict('unknown'), target: 'undecided' },
+          { target: 'recovering' },
+        ],
+      },
+      undecided: {
+        description: 'nobody can tell from the checks: `konor rollout promote` or `abort` decides',
+        always: tooManyFailed,
+        on: { ...usual, PROMOTE },
       },
       recovering: {
         description: 'a node of this wave has to come back before the next one begins',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'promoting' }],
-        on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
+        on: usual,
         after: { progressTimeout },
       },
       promoting: {
         always: [
           { guard: lastWave, target: 'settled', actions: 'commit' },
-          { guard: { type: 'option-is', params: { name: 'promote', is: 'manual' } }, target: 'waiting' },
+          { guard: promoteIs('automatic'), target: 'offering' },
+          { guard: promoteIs('manual'), target: 'waiting' },
+          { guard: 'first-wave', target: 'waiting' },
           { target: 'offering' },
         ],
       },
       waiting: {
         description: 'the next wave begins with `konor rollout promote`',
         always: tooManyFailed,
-        on: { FACTS: { actions: 'observe' }, PROMOTE: 'offering', PAUSE, ABORT },
+        on: { ...usual, PROMOTE: 'offering' },
       },
-      paused: {
-        on: { FACTS: { actions: 'observe' }, RESUME: { target: 'applying', actions: 'resume' }, ABORT },
-      },
+      paused: { on: { FACTS: observes, RESUME: { target: 'offered', actions: 'resume' }, ABORT } },
       settled: { type: 'final', entry: 'finish' },
       undone: { type: 'final' },
     },

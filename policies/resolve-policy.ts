@@ -45,10 +45,11 @@ export function resolvePolicy(
 }
 
 function agreedOf(policy: PolicyDefinition, given: DeclaredPolicy['with']) {
-  const { name, defaults, agreedAs = policy } = policy
+  const { name, defaults, agreedAs } = policy
+  const known = Object.entries(defaults).filter(([option]) => agreedAs?.without?.includes(option) !== true)
   return {
-    chart: chartNameOf({ name, version: agreedAs.version }),
-    options: { ...defaults, ...agreedAs.defaults, ...given },
+    chart: chartNameOf({ name, version: (agreedAs ?? policy).version }),
+    options: { ...Object.fromEntries(known), ...agreedAs?.defaults, ...given },
   }
 }
 

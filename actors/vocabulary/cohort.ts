@@ -1,7 +1,13 @@
 import { type Counts, denominatorOf } from './counts.ts'
 
-/** How far an offer goes: so many nodes, a share of them (`10%`), or those that have these labels. */
-export type Reach = number | string | { readonly where: Readonly<Record<string, string>> }
+/** So many nodes, or a share of them (`10%`). */
+export type Amount = number | string
+
+/** How far an offer goes: an amount of all nodes, those that have these labels, or an amount for each value of a label. */
+export type Reach =
+  | Amount
+  | { readonly where: Readonly<Record<string, string>> }
+  | { readonly perLabel: string; readonly count: Amount }
 
 /** What a policy asks of its rollout: who may have the candidate next, beside those who may already. */
 export interface Offer {

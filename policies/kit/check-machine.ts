@@ -202,7 +202,10 @@ class MachineReader {
       const option = isFields(to) ? (to['option'] ?? to['nextOf']) : undefined
       if (typeof option === 'string') this.#name([...at, name], 'option', option, Object.keys(this.#options))
       else if (!isReach(to))
-        this.#add([...at, name], 'expected a number of nodes, a share as 10%, or `{ where: LABELS }`')
+        this.#add(
+          [...at, name],
+          'expected a number of nodes, a share as 10%, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`',
+        )
     }
   }
 
@@ -243,6 +246,11 @@ function paramsOf(name: string): readonly string[] {
 function isReach(to: unknown): boolean {
   if (typeof to === 'number') return Number.isInteger(to) && to > 0
   if (typeof to === 'string') return /^(100|[1-9][0-9]?)%$/.test(to)
+  if (isFields(to) && !('where' in to)) {
+    const { perLabel, count, ...others } = to
+    const isNamed = typeof perLabel === 'string' && perLabel !== ''
+    return isNamed && !isFields(count) && isReach(count) && Object.keys(others).length === 0
+  }
   const labels = isFields(to) && isFields(to['where']) ? Object.values(to['where']) : []
   return labels.length > 0 && labels.every(label => typeof label === 'string')
 }

@@ -1,5 +1,5 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Cohort, Reach } from '../../actors/vocabulary/cohort.ts'
+import type { Amount, Cohort, Reach } from '../../actors/vocabulary/cohort.ts'
 import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
 
 /** A node of a group, as far as it matters for who comes first. */
@@ -20,7 +20,8 @@ export interface Candidate {
  * return.
  *
  * A candidate is tried where programs run: a number of nodes begins with those. A share is taken of them and of the
- * others by themselves, since ten percent of all nodes may be every node that has a program.
+ * others by themselves, since ten percent of all nodes may be every node that has a program. With
+ * `perLabel` the same is done for each value of the label; a node without the label is not chosen.
  */
 export function chooseNodes(
   nodes: readonly Candidate[],
@@ -30,44 +31,68 @@ export function chooseNodes(
   const inLine = (programs: ProgramsThere) => orderOf(salt)(nodes.filter(one => one.programs === programs))
   const there = [inLine('running'), inLine('none')]
   // Nodes whose program is gone come with the last wave, which goes to all: there nobody can say how it does.
-  const lines = there.flat().length > 0 && typeof to !== 'object' ? there : [...there, inLine('missing')]
-  const parts = typeof to === 'string' ? lines : [lines.flat()]
+  const lines = there.flat().length > 0 && !isWhere(to) ? there : [...there, inLine('missing')]
+  const amount = amountOf(to)
+  const parts = dividedBy(to, lines).flatMap(some => (typeof amount === 'string' ? some : [some.flat()]))
   const known = new Set(before)
   for (const part of parts) for (const { name } of addedOf(part, to, known)) known.add(name)
   return {
     members: [...known].sort(),
     controls: control === undefined ? [] : controlsOf(lines, control, known),
-    wanted: parts.reduce((sum, part) => sum + countOf(part, to), 0),
+    wanted: parts.reduce((sum, part) => sum + countOf(part, amount), 0),
   }
+}
+
+/** Nodes in the order in which they are chosen, a line for each state of their programs. */
+type Lines = readonly (readonly Candidate[])[]
+
+/** The nodes that a reach takes its amount of: all, those with its labels, or those of each value of its label. */
+function dividedBy(to: Reach, lines: Lines): readonly Lines[] {
+  if (typeof to !== 'object') return [lines]
+  if (isWhere(to)) return [[lines.flat().filter(matching(to.where))]]
+  const byValue = new Map<string, Candidate[][]>()
+  for (const [index, line] of lines.entries())
+    for (const node of line) {
+      const labels = node.labels()
+      const value = Object.hasOwn(labels, to.perLabel) ? labels[to.perLabel] : undefined
+      if (value === undefined) continue
+      const own = byValue.get(value) ?? lines.map((): Candidate[] => [])
+      own[index]?.push(node)
+      byValue.set(value, own)
+    }
+  return [...byValue.values()]
 }
 
 function addedOf(line: readonly Candidate[], to: Reach, known: ReadonlySet<string>): readonly Candidate[] {
   const others = line.filter(({ name }) => !known.has(name))
-  if (typeof to === 'object') return others.filter(matching(to.where))
+  if (isWhere(to)) return others
   const there = line.filter(({ name, counts }) => counts && known.has(name)).length
-  return others.filter(({ offline }) => !offline).slice(0, Math.max(0, countOf(line, to) - there))
+  return others.filter(({ offline }) => !offline).slice(0, Math.max(0, countOf(line, amountOf(to)) - there))
 }
 
 /** The last in line, which will be the last to get it. Where there are programs they are what is compared. */
-function controlsOf(
-  lines: readonly (readonly Candidate[])[],
-  control: Reach,
-  known: ReadonlySet<string>,
-): string[] {
-  const comparable = typeof control === 'object' ? lines.flat() : (lines.find(line => line.length > 0) ?? [])
-  const rest = comparable.filter(({ name, offline }) => !offline && !known.has(name))
-  const chosen =
-    typeof control === 'object'
-      ? rest.filter(matching(control.where))
-      : rest.slice(Math.max(0, rest.length - countOf(comparable, control)))
+function controlsOf(lines: Lines, control: Reach, known: ReadonlySet<string>): string[] {
+  const chosen = dividedBy(control, lines).flatMap(some => {
+    const comparable = some.find(line => line.length > 0) ?? []
+    const rest = comparable.filter(({ name, offline }) => !offline && !known.has(name))
+    return rest.slice(Math.max(0, rest.length - countOf(comparable, amountOf(control))))
+  })
   return chosen.map(({ name }) => name).sort()
 }
 
+function isWhere(to: Reach): to is Extract<Reach, { readonly where: unknown }> {
+  return typeof to === 'object' && 'where' in to
+}
+
+function amountOf(to: Reach): Amount {
+  if (isWhere(to)) return '100%'
+  return typeof to === 'object' ? to.count : to
+}
+
 /** A share is rounded up: the smallest is one node. */
-function countOf(nodes: readonly Candidate[], to: Reach): number {
-  if (typeof to === 'object') return nodes.filter(matching(to.where)).length
-  const count = typeof to === 'number' ? to : Math.ceil((nodes.length * Number.parseInt(to, 10)) / 100)
-  return Math.min(nodes.length, count)
+function countOf({ length }: readonly Candidate[], amount: Amount): number {
+  const count = typeof amount === 'number' ? amount : Math.ceil((length * Number.parseInt(amount, 10)) / 100)
+  return Math.min(length, count)
 }
 
 function matching(where: Readonly<Record<string, string>>) {

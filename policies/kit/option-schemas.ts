@@ -21,11 +21,15 @@ export const timeout = {
 
 const share = { type: 'string', pattern: '^(100|[1-9]?[0-9])%$', examples: ['10%'] } as const
 
-/** Nodes of a group: a count, a share, or labels that they have. */
+const amounts = [
+  { type: 'integer', minimum: 1 },
+  { type: 'string', pattern: '^(100|[1-9][0-9]?)%$', examples: ['10%'] },
+] as const
+
+/** Nodes of a group: a count, a share, labels that they have, or so many for each value of a label. */
 export const reach = {
   anyOf: [
-    { type: 'integer', minimum: 1 },
-    { type: 'string', pattern: '^(100|[1-9][0-9]?)%$', examples: ['10%'] },
+    ...amounts,
     {
       type: 'object',
       additionalProperties: false,
@@ -34,8 +38,21 @@ export const reach = {
         where: { type: 'object', minProperties: 1, additionalProperties: { type: 'string' } },
       },
     },
+    {
+      type: 'object',
+      additionalProperties: false,
+      required: ['perLabel', 'count'],
+      properties: {
+        perLabel: { type: 'string', minLength: 1, description: 'a label of nodes, as `zone`' },
+        count: { anyOf: amounts, description: 'nodes, or a share of them, for each value of the label' },
+      },
+    },
   ],
 } as const
+
+/** The ways to write a reach, for people. */
+export const REACH_FORMS =
+  'a number of nodes, a share, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`'
 
 /** How many nodes may fail: a number, or a share. */
 export const budget = { anyOf: [{ type: 'integer', minimum: 0 }, share] } as const

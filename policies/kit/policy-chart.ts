@@ -4,6 +4,7 @@ import type { PolicyContext, PolicyEvent } from '../vocabulary/context.ts'
 import { durationMs } from '../../actors/vocabulary/duration.ts'
 import { policyGuards } from '../vocabulary/guards.ts'
 import { policyIntents } from '../vocabulary/intents.ts'
+import { stepsOf } from '../vocabulary/offered.ts'
 import { chartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
 
 /** Policy runs that ended and stay readable. */
@@ -29,9 +30,11 @@ export function chartOfMachine(
     guards: policyGuards,
     updates: {
       observe,
+      listen: ({ counts }) => ({ heard: stepsOf(counts) }),
       // What an intent asks for is not known yet: what was known of it before decides nothing any more.
       offer: ({ offers = 0, wave = 0 }) => ({ offers: offers + 1, wave: wave + 1, offered: null }),
       check: () => ({ verdict: null }),
+      'check-wave': ({ wave = 0 }) => ({ verdict: null, checkedWave: wave }),
       'ask-calendar': () => ({ calendar: null }),
     },
     instructions: policyIntents,

@@ -1,4 +1,5 @@
 import type { StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
+import type { Verdict } from '../vocabulary/context.ts'
 
 /** Transitions that policies share. */
 
@@ -16,6 +17,20 @@ export const tooManyFailed: TransitionConfig = {
   guard: 'too-many-failed',
   target: 'undone',
   actions: { type: 'rollback', params: { reason: 'rejected' } },
+}
+
+export const verdict = (is: Verdict) => ({ type: 'verdict-is', params: { is } })
+
+export const checkFailed: TransitionConfig = {
+  guard: verdict('failed'),
+  target: 'undone',
+  actions: { type: 'rollback', params: { reason: 'check-failed' } },
+}
+
+export const goesBackInconclusive: TransitionConfig = {
+  guard: { type: 'option-is', params: { name: 'onInconclusive', is: 'rollback' } },
+  target: 'undone',
+  actions: { type: 'rollback', params: { reason: 'inconclusive' } },
 }
 
 const whenOption = (is: string) => ({ type: 'option-is', params: { name: 'onTimeout', is } })

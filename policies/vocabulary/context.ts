@@ -21,7 +21,11 @@ export interface PolicyContext {
   /** How far those have come that were offered the candidate; null until the nodes of a new offer are chosen. */
   readonly offered?: Counts | null
   readonly offeredPrograms?: Counts
+  /** How far the nodes had come at the last `listen`, as `stepsOf` counts; left out before the first. */
+  readonly heard?: number
   readonly verdict?: Verdict | null
+  /** The wave of the last `check-wave`: its findings say nothing of a later one. */
+  readonly checkedWave?: number
   /** What each check found, as people read it. */
   readonly findings?: readonly string[]
   readonly calendar?: CalendarAnswer | null

@@ -2,7 +2,7 @@ import { appliedOf, denominatorOf, held } from '../../actors/vocabulary/counts.t
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { NamedRef } from '../../actors/vocabulary/chart.ts'
 import type { PolicyContext, Verdict } from './context.ts'
-import { budgetOf, decidingOf, failuresOf, isOfferApplied, offeredOf } from './offered.ts'
+import { budgetOf, decidingOf, failuresOf, isOfferApplied, offeredOf, stepsOf } from './offered.ts'
 import { neededOf } from './quorum.ts'
 
 /** The guards a policy may name. All decide on the options and on what the policy was told last. */
@@ -41,6 +41,10 @@ export const policyGuards = {
     const waves = options[of]
     return !Array.isArray(waves) || wave >= waves.length
   },
+  /** The policy has made one offer, and no second. */
+  'first-wave': ({ wave }: PolicyContext) => wave === 1,
+  /** Nodes have got further since the last `listen`. */
+  'heard-news': ({ counts, heard }: PolicyContext) => heard !== undefined && stepsOf(counts) > heard,
   /** The last `check` came to this verdict. */
   'verdict-is': ({ verdict }: PolicyContext, _: unknown, { is }: { readonly is: Verdict }) => verdict === is,
   /** The calendar was looked at, and a rollout may begin now. */
@@ -52,6 +56,9 @@ export const policyGuards = {
     _: unknown,
     { name, is }: { readonly name: string; readonly is: CborValue },
   ) => options[name] === is,
+  /** Option `name` is there, and is no empty list. */
+  'option-given': ({ options }: PolicyContext, _: unknown, { name }: { readonly name: string }) =>
+    Object.hasOwn(options, name) && [options[name] ?? []].flat().length > 0,
   and: (context: PolicyContext, event: unknown, { guards }: Operands): boolean =>
     guards.every(guard => guardHolds(guard, context, event)),
   or: (context: PolicyContext, event: unknown, { guards }: Operands): boolean =>

@@ -1,6 +1,7 @@
 import { policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Reach } from '../../actors/vocabulary/cohort.ts'
+import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
 import { emit, type Instruction, type Stamp, tell } from '../../actors/vocabulary/instruction.ts'
 import type { PolicyContext } from './context.ts'
 
@@ -33,12 +34,12 @@ export const policyIntents = {
     })
   },
   /** Asks for a verdict on the nodes that have it: `CHECKED` brings it. */
-  check: ({ group, revision, options }: PolicyContext, { at }: Asked) => ({
-    do: 'effect' as const,
-    key: `${policyRunAddress(group, revision)}#check.${at.seq}`,
-    kind: 'check',
-    data: { group, revision, checks: options['checks'] ?? [] },
-  }),
+  check: (context: PolicyContext, event: Asked) => checkEffect(context, event, {}),
+  /** The same by what was measured during the last `bake` alone: earlier waves prove nothing of this one. */
+  'check-wave': (context: PolicyContext, event: Asked) => {
+    const bake = String(context.options['bake'])
+    return checkEffect(context, event, isDuration(bake) ? { lastMs: durationMs(bake) } : {})
+  },
   /** Asks whether a rollout may begin now: `CALENDAR` brings the answer. */
   'ask-calendar': ({ group, revision, options }: PolicyContext, { at }: Asked) => ({
     do: 'effect' as const,
@@ -83,8 +84,21 @@ interface OfferParams {
   readonly control?: OfferTo
 }
 
+function checkEffect(
+  { group, revision, options }: PolicyContext,
+  { at }: Asked,
+  span: Readonly<Record<string, number>>,
+): Instruction {
+  return {
+    do: 'effect',
+    key: `${policyRunAddress(group, revision)}#check.${at.seq}`,
+    kind: 'check',
+    data: { group, revision, checks: options['checks'] ?? [], ...span },
+  }
+}
+
 function reachOf({ options, wave = 0 }: PolicyContext, to: OfferTo): Reach | null {
-  if (typeof to !== 'object' || 'where' in to) return to
+  if (typeof to !== 'object' || 'where' in to || 'perLabel' in to) return to
   if ('option' in to) return (options[to.option] ?? null) as Reach | null
   const waves = options[to.nextOf] as readonly Reach[] | undefined
   return waves?.[wave] ?? null

@@ -26,6 +26,11 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
     means: 'there were as many offers as an option lists',
     params: { of: 'name of the option' },
   },
+  'first-wave': { means: 'there was one offer, and no second' },
+  'heard-news': {
+    means:
+      'a node has staged, applied or rejected it since the last `listen`; going and coming back is no news',
+  },
   'verdict-is': {
     means: 'the last `check` came to this verdict',
     params: { is: '`passed`, `failed`, `inconclusive` or `unknown`' },
@@ -33,21 +38,27 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
   'calendar-open': { means: 'a rollout may begin now, says the calendar that was asked for' },
   'calendar-closed': { means: 'it may not' },
   'option-is': { means: 'an option has this value', params: { name: 'name of the option', is: 'the value' } },
+  'option-given': {
+    means: 'an option is there, and is no empty list',
+    params: { name: 'name of the option' },
+  },
   and: { means: 'all of these guards hold', params: { guards: 'a list of guards' } },
   or: { means: 'at least one of these guards holds', params: { guards: 'a list of guards' } },
   not: { means: 'this guard does not hold', params: { guard: 'a guard' } },
 }
 
-export const ACTION_MEANINGS: Readonly<Record<keyof typeof policyIntents | 'observe', Meaning>> = {
+export const ACTION_MEANINGS: Readonly<Record<keyof typeof policyIntents | 'listen' | 'observe', Meaning>> = {
   offer: {
     means: 'some nodes may have the candidate, beside those that may already',
     params: {
-      to: 'a number of nodes, a share, `{ where: LABELS }`, `{ option: NAME }` or `{ nextOf: NAME }`, the next item of a list',
+      to: 'a number of nodes, a share, `{ where: LABELS }`, `{ perLabel: LABEL, count: N }`, `{ option: NAME }` or `{ nextOf: NAME }`, the next item of a list',
     },
   },
   stage: { means: 'every node may fetch the candidate, and ask the processes that want to be asked' },
   activate: { means: 'who staged it may run it' },
   check: { means: 'asks for a verdict by option `checks`' },
+  'check-wave': { means: 'the same, by what was measured during the last `bake` alone' },
+  listen: { means: 'notes how far the nodes have come, for `heard-news`' },
   'ask-calendar': { means: 'asks whether a rollout may begin, by options `windows`, `freezes` and `every`' },
   commit: { means: 'the candidate is what the group has from now on' },
   rollback: {

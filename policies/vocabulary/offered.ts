@@ -50,3 +50,12 @@ export function isOfferApplied(context: PolicyContext): boolean {
 export function failuresOf({ programs }: PolicyContext, offered: Counts): number {
   return programs === undefined ? failedOf(offered) : offered.rejected
 }
+
+/**
+ * The steps that all nodes have made with the candidate, added up. Going offline, or losing a program, takes no step
+ * back and coming back makes none: nodes that flap are no news.
+ */
+export function stepsOf({ staged, activated, applied, rejected, missing = 0 }: Counts): number {
+  // A node whose program is missing has applied it, and is counted as activated meanwhile.
+  return staged + 2 * activated + 3 * (applied + rejected) + missing
+}

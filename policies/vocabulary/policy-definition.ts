@@ -18,7 +18,10 @@ export interface PolicyDefinition {
    * What digests of plans call it, where that is an earlier version with other defaults. People approved plans by their
    * digest; a program that only carries the same policy out better leaves those approvals good.
    */
-  readonly agreedAs?: Pick<PolicyDefinition, 'version' | 'defaults'>
+  readonly agreedAs?: Pick<PolicyDefinition, 'version' | 'defaults'> & {
+    /** Options that came later: a digest covers them only where a policy sets them. */
+    readonly without?: readonly string[]
+  }
   /** What is wrong with options that their schema cannot say. */
   check?(options: Readonly<Record<string, CborValue>>): readonly OptionProblem[]
 }

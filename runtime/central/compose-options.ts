@@ -1,5 +1,6 @@
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Condition } from '../analytics/watch-conditions.ts'
+import type { AskProbe } from '../checks/probes/probe.ts'
 import type { AskPrometheus } from '../checks/prometheus/prometheus.ts'
 import type { SealingLeader } from '../engine/leader.ts'
 import type { Appended } from '../engine/leader-options.ts'
@@ -51,6 +52,7 @@ export interface ComposeOptions {
   readonly conditions?: readonly Condition[]
   /** Where the checks of policies ask; left out: nobody. */
   readonly askPrometheus?: AskPrometheus
+  readonly askProbe?: AskProbe
   /** Puts others around the executors of steps, by kind; left out, they are as they are. */
   executors?(own: Readonly<Record<string, StepExecutor>>): Readonly<Record<string, StepExecutor>>
   /** Records between two checkpoints; default `CHECKPOINT_RECORDS`. */

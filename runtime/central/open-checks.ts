@@ -1,7 +1,11 @@
 import type { HealthStore } from '../analytics/health-store.ts'
 import { createCheckStep } from '../checks/check-step.ts'
 import { MeasuredStore, type OnMeasured } from '../checks/measured-store.ts'
+import { type AllowedProbes, askAllowed } from '../checks/probes/ask-allowed.ts'
+import { type AskProbe, notAllowed } from '../checks/probes/probe.ts'
+import { askOverHttp } from '../checks/prometheus/ask-over-http.ts'
 import { type AskPrometheus, noPrometheus } from '../checks/prometheus/prometheus.ts'
+import type { WebAddress } from '../checks/web-address.ts'
 import type { StepExecutor } from '../engine/step-runner.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -13,8 +17,27 @@ export interface OpenChecks {
   close(): void
 }
 
+/** Where the checks of policies ask; left out: nobody. */
+export interface CheckAskers {
+  readonly askPrometheus?: AskPrometheus
+  readonly askProbe?: AskProbe
+}
+
+/** What the operator allows the checks of policies to ask. */
+export interface CheckSettings {
+  readonly prometheus?: WebAddress
+  readonly probes?: AllowedProbes
+}
+
+export function checkAskers({ prometheus, probes }: CheckSettings, clock: Clock): CheckAskers {
+  return {
+    ...(prometheus === undefined ? {} : { askPrometheus: askOverHttp(prometheus, clock) }),
+    ...(probes === undefined ? {} : { askProbe: askAllowed(probes, clock) }),
+  }
+}
+
 export function openChecks(
-  { clock, askPrometheus = noPrometheus }: { readonly clock: Clock; readonly askPrometheus?: AskPrometheus },
+  { clock, askPrometheus = noPrometheus, askProbe = notAllowed }: CheckAskers & { readonly clock: Clock },
   health: HealthStore,
 ): OpenChecks {
   const measured = new MeasuredStore(clock)
@@ -22,7 +45,8 @@ export function openChecks(
   const { signal } = closing
   return {
     onMeasured: measured.take,
-    stepFor: view => createCheckStep({ view, clock, measured, health, askPrometheus, closing: signal }),
+    stepFor: view =>
+      createCheckStep({ view, clock, measured, health, askPrometheus, askProbe, closing: signal }),
     close: () => closing.abort(),
   }
 }

@@ -7,8 +7,6 @@ import type { TlsFiles } from '../api/renew-certificate.ts'
 import { readPageFiles } from '../api/pages/read-page-files.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
 import { createMetrics } from '../api/metrics/create-metrics.ts'
-import { askOverHttp } from '../checks/prometheus/ask-over-http.ts'
-import type { PrometheusAddress } from '../checks/prometheus/prometheus-address.ts'
 import type { Control } from '../engine/control.ts'
 import type { Leader } from '../engine/leader.ts'
 import type { IdentityProvider } from '../identity/identity-provider.ts'
@@ -43,6 +41,7 @@ import { watchOperations } from './watch-operations.ts'
 import { WriteWatch } from './write-watch.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { feedGossipMetrics } from './feed-gossip-metrics.ts'
+import { checkAskers, type CheckSettings } from './open-checks.ts'
 import { openSessions } from './open-sessions.ts'
 import { openSwarm } from './open-swarm.ts'
 import { openRingFile, RING_FILE } from './ring-file.ts'
@@ -52,7 +51,7 @@ import { type GossipAddresses, gossipAddresses } from './membership/gossip-addre
 import { adminKey, keepAdminKey, whenKeyRotated } from './admin-key.ts'
 import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
 
-export interface CentralOptions {
+export interface CentralOptions extends CheckSettings {
   readonly dataDir: string
   /** `host:port` of HTTP and of the link; port 0 takes a free one. */
   readonly http: string
@@ -62,8 +61,6 @@ export interface CentralOptions {
   readonly gossipPreset?: PresetName
   /** How long the history of health is kept, and who is told of alerts. */
   readonly analytics?: AnalyticsSettings
-  /** Where the checks of policies ask. */
-  readonly prometheus?: PrometheusAddress
   /** The keys that seal values; default: `values.keys` in the data directory. */
   readonly valueKeysFile?: string
   /** As `UpkeepOptions.keepHistoryMs`. */
@@ -174,7 +171,7 @@ async function open(
       random,
       logger,
       faults,
-      ...(options.prometheus === undefined ? {} : { askPrometheus: askOverHttp(options.prometheus, clock) }),
+      ...checkAskers(options, clock),
       gossip: gossipDoor(options, addresses),
       conditions,
       analytics: await centralAnalytics(options, keys, metrics, closers),

@@ -7,7 +7,6 @@ import { type Api, createApi } from '../api/create-api.ts'
 import { createMetrics, type Metrics } from '../api/metrics/create-metrics.ts'
 import { readPageFiles } from '../api/pages/read-page-files.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
-import { askOverHttp } from '../checks/prometheus/ask-over-http.ts'
 import type { SealingLeader } from '../engine/leader.ts'
 import type { GossipSockets } from '../gossip/udp/gossip-sockets.ts'
 import { awaitJetStream } from '../journal/jetstream/await-jetstream.ts'
@@ -22,6 +21,7 @@ import { centralAnalytics } from './central-analytics.ts'
 import { type ClusterKeys, givenClusterKeys } from './cluster-keys.ts'
 import { closeAll } from './close-all.ts'
 import type { Closers } from './compose-options.ts'
+import { checkAskers } from './open-checks.ts'
 import { composeReplica, type Replica, type ReplicaRole } from './compose-replica.ts'
 import { readArrival } from './history/arrival-file.ts'
 import { startUpkeep } from './journal-upkeep.ts'
@@ -261,7 +261,7 @@ class SharedCentral {
   }
 
   async #compose(relay: LinkRelay, port: GossipPort, name: string): Promise<Replica> {
-    const { advertise, clock, prometheus, gossipPreset: preset = 'lan' } = this.#options
+    const { advertise, clock, gossipPreset: preset = 'lan' } = this.#options
     const { kinds = KINDS } = this.#options
     const { keys, ring, journal, closers } = this.#parts
     return composeReplica({
@@ -277,7 +277,7 @@ class SharedCentral {
       link: relay.address,
       ...(advertise === undefined ? {} : { advertise }),
       addressesFor: own => this.#board.linkAddresses(own),
-      ...(prometheus === undefined ? {} : { askPrometheus: askOverHttp(prometheus, clock) }),
+      ...checkAskers(this.#options, clock),
       gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
       analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
       conditions: [...this.#log.conditions, ...this.#operations.conditions],

@@ -1,12 +1,14 @@
 import test from 'ava'
 import { groupAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { CHECKS_MAX } from '../../policies/kit/check-options.ts'
 import { createMemoryHealthStore } from '../analytics/memory-health-store.ts'
 import type { Preparation } from '../engine/leader.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Effect, StateView } from '../kernel/kernel-state.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
-import { CHECKS_MAX, createCheckStep } from './check-step.ts'
+import { createCheckStep } from './check-step.ts'
+import { probeName } from './check.ts'
 import { MeasuredStore } from './measured-store.ts'
 import { STRETCH_MS } from './stretch.ts'
 
@@ -25,6 +27,7 @@ function prepared() {
     offeredAtMs = clock.wallMs()
   }
   const contexts = new Map<string, unknown>([
+    ['check/healthy', { spec: { all: [{ prometheus: 'up', max: 0 }] } }],
     [groupAddress(GROUP), { committed: { revision: COMMITTED } }],
     [
       rolloutAddress(GROUP, CANDIDATE),
@@ -37,7 +40,8 @@ function prepared() {
       },
     ],
   ])
-  const recordOf = (context: unknown) => ({ snapshot: { context } }) as unknown as ActorRecord
+  const recordOf = (context: unknown) =>
+    ({ snapshot: { context, value: 'declared' } }) as unknown as ActorRecord
   const get: StateView['get'] = address =>
     contexts.has(address) ? recordOf(contexts.get(address)) : undefined
   const step = createCheckStep({
@@ -46,13 +50,19 @@ function prepared() {
     measured,
     health,
     closing: new AbortController().signal,
+    askProbe: async (probe, { nodes }) => {
+      asked.push(`${probeName(probe)} of ${nodes.join()}`)
+      return 'url' in probe
+        ? { verdict: 'passed', how: 'answered 200' }
+        : { verdict: 'passed', how: 'exited with 0', value: 7 }
+    },
     askPrometheus: async query => {
       asked.push(query)
       return { values: [1] }
     },
   })
-  const judge = async (checks: readonly CborValue[], group = GROUP) => {
-    const data = { group, revision: CANDIDATE, checks }
+  const judge = async (checks: readonly CborValue[], group = GROUP, span = {}) => {
+    const data = { group, revision: CANDIDATE, checks, ...span }
     const result = await step.perform({ data } as unknown as Effect)
     return result(undefined as unknown as Preparation).event
   }
@@ -131,4 +141,29 @@ test('no checks have passed; checks that nobody understands, or of nothing, have
     verdict: 'unknown',
     findings: ['the checks could not be made: see the log of central'],
   })
+})
+
+test('an address or a program is asked once, and a limit needs a number', async t => {
+  const { asked, judge } = prepared()
+  t.like(await judge([{ url: 'smoke' }, { program: 'lag' }, { program: 'lag', max: 5 }]), {
+    verdict: 'failed',
+    findings: ['program lag 7 is above 5', 'url smoke answered 200', 'program lag exited with 0'],
+  })
+  t.deepEqual(asked, ['url smoke of n1', 'program lag of n1'])
+  t.like(await judge([{ url: 'smoke', max: 5 }]), { verdict: 'unknown' })
+})
+
+test('a name stands for the checks that are declared under it; a name without any has not passed', async t => {
+  const { judge } = prepared()
+  t.like(await judge(['healthy']), { verdict: 'failed', findings: ['up 1 is above 0'] })
+  t.like(await judge(['gone']), { verdict: 'unknown', findings: ['the Check gone is not declared'] })
+})
+
+test('what an earlier wave measured does not let a later one pass', async t => {
+  const { clock, judge, report } = prepared()
+  const checks = [{ metric: 'latencyMs', max: 100 }]
+  report('n1', CANDIDATE, 1)
+  clock.advanceBy(10 * STRETCH_MS)
+  t.like(await judge(checks), { verdict: 'passed' })
+  t.like(await judge(checks, GROUP, { lastMs: 5 * STRETCH_MS }), { verdict: 'unknown' })
 })

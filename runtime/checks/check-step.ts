@@ -5,20 +5,20 @@ import { groupAddress, rolloutAddress } from '../../actors/vocabulary/addresses.
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Revision } from '../../actors/vocabulary/revision.ts'
+import { CHECKS_MAX } from '../../policies/kit/check-options.ts'
 import type { HealthStore } from '../analytics/health-store.ts'
 import type { StepExecutor } from '../engine/step-runner.ts'
 import { contextOf, isDone } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Clock } from '../ports/clock.ts'
-import { type Check, checkOf } from './check.ts'
+import { type Check, checkOf, isProbe, probeName } from './check.ts'
 import { type HeartbeatName, isHeartbeatName, readHeartbeats } from './heartbeat-evidence.ts'
 import { type ComparedSides, type Evidence, judgeChecks, type Judgement } from './judge-checks.ts'
 import type { MeasuredStore } from './measured-store.ts'
+import { checksBehind } from './named-checks.ts'
+import type { AskProbe, ProbeAnswer } from './probes/probe.ts'
 import type { AskPrometheus, PrometheusAnswer } from './prometheus/prometheus.ts'
 import { stretchAt } from './stretch.ts'
-
-/** Checks of one policy. */
-export const CHECKS_MAX = 32
 
 export interface CheckStepOptions {
   readonly view: StateView
@@ -26,6 +26,7 @@ export interface CheckStepOptions {
   readonly measured: MeasuredStore
   readonly health: HealthStore
   readonly askPrometheus: AskPrometheus
+  readonly askProbe: AskProbe
   /** Ends what is asked when central closes: the next leader asks anew. */
   readonly closing: AbortSignal
 }
@@ -34,7 +35,10 @@ export interface CheckStepOptions {
 interface CheckEffect {
   readonly group: string
   readonly revision: Revision
+  /** Checks, and names of declared ones. */
   readonly checks: readonly CborValue[]
+  /** Only what was measured in the last so long counts; left out: all since the first offer. */
+  readonly lastMs?: number
 }
 
 /** Who has the candidate, who is compared with it, and since when. */
@@ -70,15 +74,21 @@ function checked({ verdict, findings }: Judgement) {
 
 async function judge(
   options: CheckStepOptions,
-  { group, revision, checks }: CheckEffect,
+  { group, revision, checks: listed, lastMs = Infinity }: CheckEffect,
 ): Promise<Judgement> {
+  const { view, clock } = options
+  const checks = listed.flatMap(one => (typeof one === 'string' ? (checksBehind(view, one) ?? [one]) : [one]))
+  const missing = checks.find(one => typeof one === 'string')
+  if (missing !== undefined) return { verdict: 'unknown', findings: [`the Check ${missing} is not declared`] }
   const read = checks.map(checkOf)
   if (checks.length > CHECKS_MAX || read.includes(undefined)) {
     const finding = `expected at most ${CHECKS_MAX} checks, each with what it looks at and max, min or worseThanControl`
     return { verdict: 'unknown', findings: [finding] }
   }
   const known = read.filter(check => check !== undefined)
-  return judgeChecks(known, await evidenceFor(options, known, trialOf(options.view, group, revision)))
+  const trial = trialOf(view, group, revision)
+  const fromMs = Math.max(trial.fromMs, clock.wallMs() - lastMs)
+  return judgeChecks(known, await evidenceFor(options, known, { ...trial, fromMs }))
 }
 
 function trialOf(view: StateView, group: string, revision: Revision): Trial {
@@ -109,11 +119,30 @@ async function evidenceFor(
     query,
     await options.askPrometheus(query, options.closing),
   ])
+  const probes = probed(options, checks, trial)
   return {
     metrics: Object.fromEntries(metrics.map(metric => [metric, reported(options.measured, metric, trial)])),
     heartbeats: await measuredByAgents(options, heartbeats.filter(isHeartbeatName), trial),
     prometheus: Object.fromEntries(await Promise.all(answers)),
+    probes: await probes,
   }
+}
+
+/** Each address and program is asked once, however many checks name it. */
+async function probed(
+  { view, askProbe, closing }: CheckStepOptions,
+  checks: readonly Check[],
+  { group, revision, members }: Trial,
+): Promise<Record<string, ProbeAnswer>> {
+  const probes = new Map(
+    checks.flatMap(({ source }) => (isProbe(source) ? [[probeName(source), source] as const] : [])),
+  )
+  if (probes.size === 0) return {}
+  const subject = { group, revision, nodes: members ?? nodesOf(view, group) }
+  const answers = [...probes].map(
+    async ([name, probe]) => [name, await askProbe(probe, subject, closing)] as const,
+  )
+  return Object.fromEntries(await Promise.all(answers))
 }
 
 function reported(store: MeasuredStore, metric: string, trial: Trial): ComparedSides {

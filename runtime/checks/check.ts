@@ -1,10 +1,23 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 
-/** What a check looks at: what processes report, what agents measure of themselves, or an answer of Prometheus. */
+/** What a check looks at: what processes report, what agents measure of themselves, or an answer from outside. */
 export type CheckedSource =
   | { readonly metric: string }
   | { readonly heartbeat: string }
   | { readonly prometheus: string }
+  | Probe
+
+/** An address or a program, by the name that the operator of central gave it. */
+export type Probe = { readonly url: string } | { readonly program: string }
+
+export function isProbe(source: CheckedSource): source is Probe {
+  return 'url' in source || 'program' in source
+}
+
+/** `url smoke`, `program smoke`: what findings call it. */
+export function probeName(probe: Probe): string {
+  return 'url' in probe ? `url ${probe.url}` : `program ${probe.program}`
+}
 
 /** One check of a policy, as it is written there, with its share as a number. */
 export interface Check {
@@ -25,16 +38,18 @@ export function checkOf(value: CborValue): Check | undefined {
   const source = sourceOf(fields)
   const bounds = boundsOf(fields)
   if (source === undefined || bounds === undefined) return undefined
-  if ('prometheus' in source && bounds.worseThanControl !== undefined) return undefined
-  return { source, ...bounds }
+  const hasControl = 'metric' in source || 'heartbeat' in source
+  if (!hasControl && bounds.worseThanControl !== undefined) return undefined
+  // A probe says by itself whether all is well; a number needs a limit.
+  return isProbe(source) || Object.keys(bounds).length > 0 ? { source, ...bounds } : undefined
 }
 
-function sourceOf({ metric, heartbeat, prometheus }: Readonly<Record<string, CborValue>>) {
-  const named = [metric, heartbeat, prometheus].filter(name => name !== undefined)
-  if (named.length !== 1) return undefined
-  if (typeof metric === 'string') return { metric }
-  if (typeof heartbeat === 'string') return { heartbeat }
-  return typeof prometheus === 'string' ? { prometheus } : undefined
+const SOURCES = ['metric', 'heartbeat', 'prometheus', 'url', 'program'] as const
+
+function sourceOf(fields: Readonly<Record<string, CborValue>>): CheckedSource | undefined {
+  const [kind, another] = SOURCES.filter(name => fields[name] !== undefined)
+  if (kind === undefined || another !== undefined || typeof fields[kind] !== 'string') return undefined
+  return { [kind]: fields[kind] } as unknown as CheckedSource
 }
 
 function boundsOf(fields: Readonly<Record<string, CborValue>>): Omit<Check, 'source'> | undefined {
@@ -42,7 +57,6 @@ function boundsOf(fields: Readonly<Record<string, CborValue>>): Omit<Check, 'sou
   const share = typeof worseThanControl === 'string' ? SHARE.exec(worseThanControl)?.[1] : undefined
   if (worseThanControl !== undefined && share === undefined) return undefined
   for (const bound of [max, min]) if (bound !== undefined && typeof bound !== 'number') return undefined
-  if (max === undefined && min === undefined && share === undefined) return undefined
   return {
     ...(typeof max === 'number' ? { max } : {}),
     ...(typeof min === 'number' ? { min } : {}),

@@ -1,6 +1,7 @@
-import type { Check } from './check.ts'
+import { type Check, isProbe, probeName } from './check.ts'
 import { compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
 import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-evidence.ts'
+import type { ProbeAnswer } from './probes/probe.ts'
 import type { PrometheusAnswer } from './prometheus/prometheus.ts'
 import { meanOf, type Stretch } from './stretch.ts'
 
@@ -23,6 +24,8 @@ export interface Evidence {
   readonly metrics: Readonly<Record<string, ComparedSides>>
   readonly heartbeats: Readonly<Record<string, ComparedSides>>
   readonly prometheus: Readonly<Record<string, PrometheusAnswer>>
+  /** By `probeName`. */
+  readonly probes?: Readonly<Record<string, ProbeAnswer>>
 }
 
 export interface Judgement {
@@ -49,6 +52,7 @@ export function judgeChecks(checks: readonly Check[], evidence: Evidence): Judge
 function findingsOf(check: Check, evidence: Evidence): Finding[] {
   const { source } = check
   if ('prometheus' in source) return judgeAnswer(check, source.prometheus, evidence.prometheus)
+  if (isProbe(source)) return judgeProbe(check, probeName(source), evidence.probes)
   const [name, measured] =
     'metric' in source ? [source.metric, evidence.metrics] : [source.heartbeat, evidence.heartbeats]
   const sides = Object.hasOwn(measured, name) ? measured[name] : undefined
@@ -73,6 +77,18 @@ function judgeAnswer(
   if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not asked` }]
   if ('failure' in answer) return [{ verdict: 'unknown', text: `${name}: ${answer.failure}` }]
   return judgeBounds(name, check, answer.values)
+}
+
+/** A limit is held against the number that a probe gave, and only when the probe itself says that all is well. */
+function judgeProbe(check: Check, name: string, answers: Evidence['probes']): Finding[] {
+  const answer = answers?.[name]
+  if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not asked` }]
+  const { verdict, how, value } = answer
+  if (verdict !== 'passed' || (check.max === undefined && check.min === undefined))
+    return [{ verdict, text: `${name} ${how}` }]
+  if (value === undefined)
+    return [{ verdict: 'unknown', text: `${name} gave no number to hold to its limit` }]
+  return judgeBounds(name, check, [value])
 }
 
 /** The highest of the values must not be above `max`, the lowest not below `min`. */

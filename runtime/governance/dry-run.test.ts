@@ -58,6 +58,7 @@ const REFUSED: readonly (readonly [who: string, what: string, code: string, ...l
     'KONOR_ENGINE_DENIED',
     'ConfigSet /closed { entries: { pin: 1 } }',
   ],
+  ['ana', 'a Check', 'KONOR_ENGINE_DENIED', 'Check healthy { all: [{ url: smoke }] }'],
   ['ana', 'a team', 'KONOR_ENGINE_DENIED', 'Team leads { members: [ana] }'],
   [
     'ana',

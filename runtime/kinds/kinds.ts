@@ -1,3 +1,4 @@
+import { check } from './check/check.ts'
 import { configSet } from './configset/configset.ts'
 import { group } from './group/group.ts'
 import type { Kind } from './kind.ts'
@@ -7,4 +8,4 @@ import { schema } from './schema/schema.ts'
 import { team } from './team/team.ts'
 
 /** Every kind that can be declared. */
-export const KINDS: readonly Kind[] = [configSet, group, policy, namespace, schema, team]
+export const KINDS: readonly Kind[] = [configSet, group, policy, namespace, schema, team, check]

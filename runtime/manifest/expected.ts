@@ -22,7 +22,8 @@ export function problemsOf(errors: readonly ErrorObject[]): Problem[] {
       keyword === 'type' && instancePath === choice.instancePath
     const others = new Set(branches.filter(isOfOtherType).map(branchOf))
     // A value of the right type was meant for that branch: what is wrong with it there is the mistake.
-    const meant = branches.filter(error => !others.has(branchOf(error)))
+    const typed = branches.filter(error => !others.has(branchOf(error)))
+    const meant = typeof choice.data === 'object' ? ofNearestBranch(typed, branchOf) : typed
     const dropped = new Set(
       meant.length > 0 ? [choice, ...branches.filter(one => !meant.includes(one))] : branches,
     )
@@ -34,6 +35,17 @@ export function problemsOf(errors: readonly ErrorObject[]): Problem[] {
     if (branches === undefined) return problemOf(error)
     return { pointer: error.instancePath, message: `expected ${oneOfThem(branches)}` }
   })
+}
+
+/** Of several forms that an object may have, the one with the fewest mistakes was meant. */
+function ofNearestBranch(
+  errors: readonly ErrorObject[],
+  branchOf: (error: ErrorObject) => string,
+): readonly ErrorObject[] {
+  const branches = [...new Set(errors.map(branchOf))].map(name =>
+    errors.filter(one => branchOf(one) === name),
+  )
+  return branches.toSorted((a, b) => a.length - b.length)[0] ?? []
 }
 
 /** At the pointer that a reader should look at. */

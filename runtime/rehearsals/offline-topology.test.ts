@@ -32,6 +32,8 @@ test('made-up nodes have the labels that the policies go by', t => {
   const labelsOf = (...documents: readonly ManifestDocument[]) =>
     offlineTopology(documents, { nodes: 3, processes: 1 }).topology.nodes.map(({ labels }) => labels)
   t.deepEqual(labelsOf(set, given), [{ zone: 'a' }, { zone: 'b' }, {}])
+  const spread = policy('spread', { uses: 'gradual', with: { waves: [{ perLabel: 'rack', count: 1 }] } })
+  t.deepEqual(labelsOf(set, spread), [{ rack: 'rack-1' }, { rack: 'rack-2' }, { rack: 'rack-3' }])
   t.deepEqual(labelsOf(set), [undefined, undefined, undefined])
 })
 

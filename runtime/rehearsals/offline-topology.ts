@@ -1,3 +1,4 @@
+import type { Amount, Reach } from '../../actors/vocabulary/cohort.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
@@ -22,6 +23,8 @@ export interface OfflineOptions {
 
 /** What a group is called that no manifest declares. */
 const NAMELESS = 'rehearsed'
+/** Values that made-up nodes have of a label that `perLabel` names: three zones. */
+const LABEL_VALUES = 3
 
 /**
  * A cluster made up from the manifests alone: their groups, all of whose nodes are well, as they are before
@@ -51,7 +54,7 @@ export function offlineTopology(
       )
   const layered = new Set(chosen.flatMap(({ sets }) => sets))
   const moved = declared.paths.filter(path => layered.has(path))
-  const labels = policies.flatMap(shape => labelsIn([shape.with, shape.machine]))
+  const reaches = policies.flatMap(shape => reachesIn([shape.with, shape.machine]))
   const membership = Object.fromEntries(chosen.map(({ name }) => [name, processes]))
   return {
     topology: {
@@ -61,8 +64,7 @@ export function offlineTopology(
         name: `n${index + 1}`,
         liveness: 'alive' as const,
         groups: membership,
-        // The last in turn has none, or a wave that goes by labels would reach everybody.
-        ...(labels.length === 0 ? {} : { labels: labels[index % (labels.length + 1)] ?? {} }),
+        ...(reaches.length === 0 ? {} : { labels: labelsAt(index, reaches) }),
       })),
     },
     change: { policies: [], groups: [], paths: moved.length === 0 ? [...layered] : moved },
@@ -71,11 +73,24 @@ export function offlineTopology(
 
 type Labels = NonNullable<NodeShape['labels']>
 
-/** The labels by which a policy chooses nodes, wherever it says so: made-up nodes have no others. */
-function labelsIn(part: unknown): readonly Labels[] {
+type ByLabels = Exclude<Reach, Amount>
+
+/** Where a policy chooses nodes by labels: made-up nodes have no other labels than these ask for. */
+function reachesIn(part: unknown): readonly ByLabels[] {
   if (typeof part !== 'object' || part === null) return []
-  const { where } = part as { readonly where?: Labels }
-  return [...(where === undefined ? [] : [where]), ...Object.values(part).flatMap(labelsIn)]
+  return 'where' in part || 'perLabel' in part ? [part as ByLabels] : Object.values(part).flatMap(reachesIn)
+}
+
+function labelsAt(index: number, reaches: readonly ByLabels[]): Labels {
+  const named = reaches.flatMap(to => ('where' in to ? [to.where] : []))
+  const spread = reaches.flatMap(to => ('where' in to ? [] : [to.perLabel]))
+  // Counted by rounds, so that the nodes which no `where` names have every value.
+  const round = Math.floor(index / (named.length + 1))
+  return {
+    ...Object.fromEntries(spread.map(label => [label, `${label}-${(round % LABEL_VALUES) + 1}`])),
+    // The last in turn has none, or a wave that goes by labels would reach everybody.
+    ...named[index % (named.length + 1)],
+  }
 }
 
 /** The policy of a made-up group: the declared one that no other hands over to, since somebody gave its file. */

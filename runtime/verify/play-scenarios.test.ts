@@ -46,3 +46,26 @@ test('a machine that asks anew at each answer is refuted', t => {
   t.throws(() => played(states), { code: 'KONOR_POLICY_REFUTED' })
   t.is(endOf(verifyPolicy(policyOf(states))).verdict, 'refuted')
 })
+
+test('a machine offers to one node for each zone, and gives up when nothing is heard for ten minutes', t => {
+  const policy = policyOf({
+    a: {
+      entry: [{ type: 'offer', params: { to: { perLabel: 'zone', count: 1 } } }, 'activate'],
+      always: 'b',
+    },
+    b: {
+      entry: 'listen',
+      always: { guard: 'heard-news', target: 'b', reenter: true },
+      after: { '10m': 'undone' },
+      on: { ABORT },
+    },
+    undone,
+  })
+  const steps = [
+    { then: '1 node for each zone is offered it' },
+    { when: ['9m pass', '1 node applies it', '9m pass'], then: 'it goes on' },
+    { when: ['1 node goes offline', '1 node comes back', '1m pass'], then: 'it goes back' },
+  ]
+  const given = [{ zone: 'a' }, { zone: 'a' }, { zone: 'b' }, { zone: 'b' }]
+  t.like(endOf(playScenario(policy, { name: 'silence', given, steps })), { passed: true })
+})

@@ -83,6 +83,18 @@ const THENS: readonly (readonly [string, Then])[] = [
       return isSo ? undefined : `${offered.length} of ${play.nodes.length} nodes are offered it`
     },
   ],
+  [
+    '([0-9]+ nodes?) for each (\\S+) (?:is|are) offered it',
+    (play, [count = '', label = '']) => {
+      const values = new Set(play.nodes.flatMap(({ labels }) => labels[label] ?? []))
+      if (values.size === 0) return `no node of \`given\` has the label ${label}`
+      for (const value of values) {
+        const { length } = play.nodes.filter(one => one.labels[label] === value && hasIt(one, play))
+        if (length !== Number.parseInt(count, 10)) return `${length} of ${label}=${value} are offered it`
+      }
+      return undefined
+    },
+  ],
   ['nobody is offered it', play => said(play, 'nobody', offeredCount(play) === 0)],
   ['it commits', play => said(play, 'it commits', play.ending === 'committed')],
   ['it goes back', play => said(play, 'it goes back', play.ending === 'undone')],
@@ -122,6 +134,7 @@ function understood<Meaning>(
 function exampleOf(pattern: string): string {
   return pattern
     .replace(WHO, '3 nodes')
+    .replace('([0-9]+ nodes?) for each (\\S+)', '1 node for each zone')
     .replace('([0-9][0-9a-z.]*) pass(?:es)?', '10m pass')
     .replace(/\(\?:([^|)]*)[^)]*\)\??/g, '$1')
     .replace('([^ ]+)', 'STATE')

@@ -53,6 +53,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/analytics/sqlite': 'the history of health on a disk',
   'runtime/api': 'the HTTP server',
   'runtime/central': 'composes a central: its directory, its keys, its listeners',
+  'runtime/checks/probes/run-program.ts': 'starts the programs that the operator allows as checks',
   'runtime/cli': 'programs that people start',
   'runtime/drawing/lay-out-here.ts': 'reads the program that places charts',
   'runtime/gossip/udp/gossip-address.ts': 'what is an IP address',

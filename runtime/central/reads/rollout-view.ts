@@ -108,10 +108,11 @@ function servedOf({ activated, activatedOffline, applied, appliedOffline }: Coun
   return activated - activatedOffline + applied - appliedOffline
 }
 
-/** `3 nodes`, `10%` or `zone=eu-1`. */
+/** `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
 function reachText(to: Reach): string {
   if (typeof to === 'number') return to === 1 ? '1 node' : `${to} nodes`
   if (typeof to === 'string') return to
+  if (!('where' in to)) return `${reachText(to.count)} for each ${to.perLabel}`
   return Object.entries(to.where)
     .map(([label, value]) => `${label}=${value}`)
     .join(',')

@@ -14,6 +14,7 @@ import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
 import type { ReadManifests } from '../../manifest/read-manifests.ts'
+import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
 import { verifyDocuments } from '../../verify/verify-documents.ts'
 import { plainSecretsLeft } from './plain-secrets.ts'
 import type { ControlWrites } from './control-writes.ts'
@@ -38,7 +39,9 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
   const checked: CheckSources = async (sources, { scopes }) => {
     const documents = await documentsOf(sources)
     // The fold refuses a caller that may write nothing: no policy is played through for them before.
-    return scopes.includes('admin') ? refuseRefuted(documents) : documents
+    if (!scopes.includes('admin')) return documents
+    refuseUndeclaredChecks(leader.view, documents)
+    return refuseRefuted(documents)
   }
   return {
     ...dryRunWrites(context, checked),

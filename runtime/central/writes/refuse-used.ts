@@ -3,13 +3,14 @@ import type { Address } from '../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Kind } from '../../kinds/kind.ts'
 
 /**
- * Refuses to delete what a plain document refers to, or a policy that another hands over to (`KONOR_ENGINE_IN_USE`).
+ * Refuses to delete what a plain document refers to, or what a policy hands over to or checks by (`KONOR_ENGINE_IN_USE`).
  * What is deleted refers to nothing.
  */
 export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[]): void {
@@ -27,9 +28,11 @@ export function refuseUsed(view: StateView, address: Address, kinds: readonly Ki
   const policies = view
     .list('policy')
     .filter(record => !isDone(record))
-    .filter(record =>
-      namedBy(contextOf<PolicyContext>(record).with).some(next => policyAddress(next) === address),
-    )
+    .filter(record => {
+      const { with: options } = contextOf<PolicyContext>(record)
+      const isCheck = checksNamedBy(options).some(name => `check/${name}` === address)
+      return isCheck || namedBy(options).some(next => policyAddress(next) === address)
+    })
     .map(record => record.address)
   const users = [...documents, ...policies]
   if (users.length === 0) return

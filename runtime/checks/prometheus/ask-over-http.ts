@@ -1,6 +1,6 @@
 import type { Clock } from '../../ports/clock.ts'
+import { textOf, type WebAddress } from '../web-address.ts'
 import type { AskPrometheus, PrometheusAnswer } from './prometheus.ts'
-import type { PrometheusAddress } from './prometheus-address.ts'
 import { readAnswer } from './read-answer.ts'
 
 /** How long Prometheus may take for one query, its answer included. */
@@ -15,7 +15,7 @@ export const ANSWER_BYTES_MAX = 1024 * 1024
  * Asks over the HTTP API of Prometheus, and of all that speak it. Redirects are not followed: they could lead the
  * credentials elsewhere. What went wrong is said with the host alone, and causes are dropped, since they may hold more.
  */
-export function askOverHttp(address: PrometheusAddress, clock: Clock): AskPrometheus {
+export function askOverHttp(address: WebAddress, clock: Clock): AskPrometheus {
   return async (query, closing) => {
     for (let attempt = 1; ; attempt++) {
       const answer = await askOnce(address, clock, query, closing)
@@ -30,7 +30,7 @@ export function askOverHttp(address: PrometheusAddress, clock: Clock): AskPromet
 type Attempted = PrometheusAnswer | { readonly failure: string; readonly passing: true }
 
 async function askOnce(
-  { endpoint, authorization, host }: PrometheusAddress,
+  { endpoint, authorization, host }: WebAddress,
   clock: Clock,
   query: string,
   closing: AbortSignal,
@@ -70,21 +70,8 @@ async function answerOf(response: Response, who: string): Promise<Attempted> {
     await response.body?.cancel()
     return { failure: `${who} refuses the credentials of --prometheus (${status})` }
   }
-  const text = await textOf(response)
+  const text = await textOf(response, ANSWER_BYTES_MAX)
   if (text === undefined) return { failure: `${who} answered with more than ${ANSWER_BYTES_MAX} bytes` }
   const answer = readAnswer(status, text, who)
   return status >= 502 && 'failure' in answer ? { ...answer, passing: true } : answer
-}
-
-/** The body; undefined when it is too long. */
-async function textOf({ body }: Response): Promise<string | undefined> {
-  const parts: Uint8Array[] = []
-  let bytes = 0
-  for await (const part of body ?? []) {
-    bytes += part.length
-    // Leaving the loop cancels the rest.
-    if (bytes > ANSWER_BYTES_MAX) return undefined
-    parts.push(part)
-  }
-  return Buffer.concat(parts).toString('utf8')
 }

@@ -1,3 +1,4 @@
+import { CHECK_SETTINGS } from './check-declarations.ts'
 import { IDENTITY_SETTINGS } from './identity-declarations.ts'
 import { JOURNAL_SETTINGS } from './journal-declarations.ts'
 import type { Setting } from './setting.ts'
@@ -257,13 +258,7 @@ export const SETTINGS: readonly Setting[] = [
     help: 'Where people reach the inspector, as in https://konor.example: what notifications link to.',
   },
   ...IDENTITY_SETTINGS,
-  {
-    name: 'prometheus',
-    section: 'up',
-    type: 'text',
-    value: 'url',
-    help: 'Where the checks of policies ask Prometheus, as in http://HOST:9090. With a user and password in it, prefer the variable: flags are visible.',
-  },
+  ...CHECK_SETTINGS,
   ...logging('up'),
   {
     name: 'token',

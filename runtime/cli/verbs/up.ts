@@ -4,7 +4,6 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Environment } from '../../api/api-context.ts'
 import type { CentralOptions, RunningCentral } from '../../central/start-central.ts'
 import type { SharedCentralOptions } from '../../central/start-shared-central.ts'
-import { prometheusAddressOf } from '../../checks/prometheus/prometheus-address.ts'
 import type { PresetName } from '../../gossip/core/presets.ts'
 import type { IdentityProvider } from '../../identity/identity-provider.ts'
 import { natsSizeBytes } from '../../journal/jetstream/log-storage.ts'
@@ -18,6 +17,7 @@ import { programVersion } from '../program-version.ts'
 import { runUntilSignalled } from '../run-until-signalled.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { analyticsSettings } from '../settings/analytics-settings.ts'
+import { checkSettings } from '../settings/check-settings.ts'
 import { identitySettings } from '../settings/identity-settings.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
 import { beginReloads, reloadedSecret } from '../settings/reload-settings.ts'
@@ -173,7 +173,6 @@ function centralOptions(settings: Settings, reloads: Reloads) {
   const rateLimitPerSecond = settings.count('rate-limit')
   const keepHistoryMs = settings.durationMs('keep-history')
   const backupAgeMsMax = settings.durationMs('alert-backup-age')
-  const prometheus = settings.text('prometheus')
   const label = settings.text('label')
   const tls = tlsSettings(settings, reloads)
   const swarm = swarmSettings(settings)
@@ -192,7 +191,7 @@ function centralOptions(settings: Settings, reloads: Reloads) {
     ...(label === undefined ? {} : { environment: environmentOf(label) }),
     ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
     ...(backupAgeMsMax === undefined ? {} : { backupAgeMsMax }),
-    ...(prometheus === undefined ? {} : { prometheus: prometheusAddressOf(prometheus) }),
+    ...checkSettings(settings),
     ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
     ...(advertise === undefined ? {} : { advertise: addressOf(settings, 'advertise') }),
     ...(tls === undefined ? {} : { tls }),

@@ -128,6 +128,8 @@ function wasPublished(view: StateView, path: string, digest: string): boolean {
 /** A person who gives rights has to be admin where they hold; those of a team hold in the whole cluster. */
 function checkDocument(view: StateView, person: Person, kind: string, name: string): Refusal | undefined {
   if (kind === 'team') return operatorsOnly(view, person)
+  // A Check judges the rollouts of every policy that names it, those under way too.
+  if (kind === 'check') return operatorsOnly(view, person)
   if (kind !== 'namespace' && kind !== 'schema') return undefined
   const namespaces = namespacesOf(view, name)
   return namespaces.length === 0 ? operatorsOnly(view, person) : lacks(namespaces, person, 'admin', name)

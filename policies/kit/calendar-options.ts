@@ -1,0 +1,91 @@
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { OptionProblem } from '../vocabulary/policy-definition.ts'
+
+const zone = { type: 'string', description: 'as `Europe/Berlin`' } as const
+const timeOfDay = { type: 'string', pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$|^24:00$' } as const
+const DAY = '(mon|tue|wed|thu|fri|sat|sun)'
+
+/** JSON Schema of option `windows`: spans of the day, on some days of the week. */
+export const windows = {
+  type: 'array',
+  maxItems: 50,
+  items: {
+    type: 'object',
+    additionalProperties: false,
+    required: ['from', 'to'],
+    properties: {
+      days: { type: 'string', pattern: `^${DAY}(-${DAY})?(,${DAY}(-${DAY})?)*$` },
+      from: timeOfDay,
+      to: timeOfDay,
+      zone,
+    },
+  },
+} as const
+
+/** JSON Schema of option `freezes`: spans of days. */
+export const freezes = {
+  type: 'array',
+  maxItems: 200,
+  items: {
+    type: 'object',
+    additionalProperties: false,
+    required: ['from', 'to'],
+    properties: {
+      from: { type: 'string', pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}(T[0-9]{2}:[0-9]{2})?$' },
+      to: { type: 'string', pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}(T[0-9]{2}:[0-9]{2})?$' },
+      zone,
+    },
+  },
+} as const
+
+/** What is wrong with `windows` and `freezes` that their schemas cannot say. */
+export function calendarProblems(options: Readonly<Record<string, CborValue>>): readonly OptionProblem[] {
+  return [
+    ...spansOf(options['windows'] ?? []).flatMap((one, index) => zoneProblem(one, ['windows', index])),
+    ...spansOf(options['freezes'] ?? []).flatMap((one, index) => [
+      ...zoneProblem(one, ['freezes', index]),
+      ...dayProblems(one, ['freezes', index]),
+    ]),
+  ]
+}
+
+interface Spanned {
+  readonly from: string
+  readonly to: string
+  readonly zone?: string
+}
+
+/** Their shape was checked before. */
+function spansOf(option: CborValue): readonly Spanned[] {
+  return option as unknown as readonly Spanned[]
+}
+
+function zoneProblem({ zone }: Spanned, at: readonly (string | number)[]): readonly OptionProblem[] {
+  try {
+    Intl.DateTimeFormat('en', { timeZone: zone })
+    return []
+  } catch {
+    return [
+      { at: [...at, 'zone'], message: `unknown time zone ${zone}; expected one as Europe/Berlin or UTC` },
+    ]
+  }
+}
+
+function dayProblems({ from, to }: Spanned, at: readonly (string | number)[]): readonly OptionProblem[] {
+  const wrong = (
+    [
+      ['from', from],
+      ['to', to],
+    ] as const
+  ).flatMap(([name, text]) => (isDay(text) ? [] : [{ at: [...at, name], message: `there is no ${text}` }]))
+  // A day without a time lasts until its end.
+  return wrong.length > 0 || from <= (to.includes('T') ? to : `${to}T24:00`)
+    ? wrong
+    : [{ at: [...at, 'to'], message: 'expected no day before `from`' }]
+}
+
+/** `2026-02-30` has the form of a day, and is none. */
+function isDay(text: string): boolean {
+  const at = new Date(`${text.includes('T') ? text : `${text}T00:00`}:00Z`)
+  return !Number.isNaN(at.getTime()) && at.toISOString().startsWith(text.slice(0, 10))
+}

@@ -1,0 +1,61 @@
+import test from 'ava'
+import fc from 'fast-check'
+import { type Candidate, chooseNodes } from './choose-nodes.ts'
+
+const fleet = fc
+  .array(
+    fc.record({
+      zone: fc.constantFrom('a', 'b', 'c', undefined),
+      offline: fc.boolean(),
+      programs: fc.constantFrom('running' as const, 'none' as const),
+    }),
+    { maxLength: 12 },
+  )
+  .map(nodes =>
+    nodes.map(({ zone, offline, programs }, index): Candidate => ({
+      name: `n${index}`,
+      offline,
+      counts: !offline,
+      programs,
+      labels: () => (zone === undefined ? {} : { zone }),
+    })),
+  )
+
+test('each zone gets its count, of nodes that are there, with programs first, and its own controls', t => {
+  const law = fc.property(fleet, fc.integer({ min: 1, max: 3 }), (nodes, count) => {
+    const to = { perLabel: 'zone', count }
+    const { members, controls } = chooseNodes(nodes, { to, control: to, salt: 's', members: [] })
+    const isChosen = ({ name }: Candidate) => members?.includes(name) === true
+    for (const zone of ['a', 'b', 'c', undefined]) {
+      const own = nodes.filter(one => one.labels()['zone'] === zone)
+      const live = own.filter(({ offline }) => !offline)
+      const chosen = own.filter(isChosen)
+      t.is(chosen.length, zone === undefined ? 0 : Math.min(count, live.length))
+      t.false(chosen.some(({ offline }) => offline))
+      if (chosen.some(({ programs }) => programs === 'none'))
+        t.true(live.filter(({ programs }) => programs === 'running').every(isChosen))
+      const compared = own.filter(({ name }) => controls.includes(name))
+      t.true(compared.length <= (zone === undefined ? 0 : count) && !compared.some(isChosen))
+    }
+    t.deepEqual(chooseNodes(nodes.toReversed(), { to, salt: 's', members }).members, members)
+  })
+  fc.assert(law)
+})
+
+test('a share is taken of each zone by itself, and rounded up', t => {
+  const nodes = ['a', 'a', 'a', 'a', 'b'].map((zone, index): Candidate => ({
+    name: `${zone}${index}`,
+    offline: false,
+    counts: true,
+    programs: 'running',
+    labels: () => ({ zone }),
+  }))
+  const to = { perLabel: 'zone', count: '50%' }
+  const { members, controls } = chooseNodes(nodes, {
+    to,
+    control: { ...to, count: 1 },
+    salt: 's',
+    members: [],
+  })
+  t.deepEqual([members?.map(name => name[0]), controls.map(name => name[0])], [['a', 'a', 'b'], ['a']])
+})

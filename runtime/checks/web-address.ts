@@ -1,0 +1,46 @@
+/** Where a check asks, and with what. Only `host` may be told to anybody. */
+export interface WebAddress {
+  /** Without credentials. */
+  readonly endpoint: URL
+  readonly authorization: string | undefined
+  readonly host: string
+}
+
+/** From `http[s]://[USER:PASSWORD@]HOST[:PORT][/PATH]`; undefined for any other text. */
+export function webAddressOf(text: string): WebAddress | undefined {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url === undefined || !['http:', 'https:'].includes(url.protocol)) return undefined
+  const endpoint = new URL(url)
+  endpoint.username = ''
+  endpoint.password = ''
+  endpoint.hash = ''
+  return { endpoint, authorization: authorizationOf(url), host: url.host }
+}
+
+/** The body of an answer; undefined when it is longer than `bytesMax`. */
+export async function textOf({ body }: Response, bytesMax: number): Promise<string | undefined> {
+  const parts: Uint8Array[] = []
+  let bytes = 0
+  for await (const part of body ?? []) {
+    bytes += part.length
+    // Leaving the loop cancels the rest.
+    if (bytes > bytesMax) return undefined
+    parts.push(part)
+  }
+  return Buffer.concat(parts).toString('utf8')
+}
+
+function authorizationOf({ username, password }: URL): string | undefined {
+  if (username === '' && password === '') return undefined
+  const credentials = [username, password].map(decoded).join(':')
+  return `Basic ${Buffer.from(credentials).toString('base64')}`
+}
+
+/** A `%` that begins no escape stands for itself. */
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part)
+  } catch {
+    return part
+  }
+}
