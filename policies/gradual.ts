@@ -112,7 +112,11 @@ export const gradual: PolicyDefinition = {
         entry: [{ type: 'offer', params: { to: { nextOf: 'waves' } } }, 'activate'],
         always: { target: 'offered' },
       },
-      offered: { always: [{ guard: given('silenceTimeout'), target: 'listening' }, { target: 'applying' }] },
+      // What was found of the wave before, or before a pause, explains no wait of this one.
+      offered: {
+        entry: 'forget',
+        always: [{ guard: given('silenceTimeout'), target: 'listening' }, { target: 'applying' }],
+      },
       applying: {
         description: 'the nodes of this wave are taking it',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'applied' }],
@@ -130,7 +134,10 @@ export const gradual: PolicyDefinition = {
         on: usual,
         after: { silenceTimeout: progressTimeout },
       },
-      applied: { always: [{ guard: given('checks'), target: 'watching' }, { target: 'baking' }] },
+      applied: {
+        entry: 'forget',
+        always: [{ guard: given('checks'), target: 'watching' }, { target: 'baking' }],
+      },
       baking: {
         description: 'this wave lives with it for a while',
         always: tooManyFailed,
@@ -219,7 +226,10 @@ export const gradual: PolicyDefinition = {
         always: tooManyFailed,
         on: { ...usual, PROMOTE: 'offering' },
       },
-      paused: { on: { FACTS: observes, RESUME: { target: 'offered', actions: 'resume' }, ABORT } },
+      paused: {
+        entry: 'forget',
+        on: { FACTS: observes, RESUME: { target: 'offered', actions: 'resume' }, ABORT },
+      },
       settled: { type: 'final', entry: 'finish' },
       undone: { type: 'final' },
     },

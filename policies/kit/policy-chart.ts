@@ -30,11 +30,12 @@ export function chartOfMachine(
     guards: policyGuards,
     updates: {
       observe,
+      forget: () => ({ verdict: undefined, findings: undefined, calendar: undefined, heard: undefined }),
       listen: ({ counts }) => ({ heard: stepsOf(counts) }),
       // What an intent asks for is not known yet: what was known of it before decides nothing any more.
       offer: ({ offers = 0, wave = 0 }) => ({ offers: offers + 1, wave: wave + 1, offered: null }),
       check: () => ({ verdict: null }),
-      'check-wave': ({ wave = 0 }) => ({ verdict: null, checkedWave: wave }),
+      'check-wave': () => ({ verdict: null }),
       'ask-calendar': () => ({ calendar: null }),
     },
     instructions: policyIntents,

@@ -22,13 +22,11 @@ export interface PolicyContext {
   readonly offered?: Counts | null
   readonly offeredPrograms?: Counts
   /** How far the nodes had come at the last `listen`, as `stepsOf` counts; left out before the first. */
-  readonly heard?: number
-  readonly verdict?: Verdict | null
-  /** The wave of the last `check-wave`: its findings say nothing of a later one. */
-  readonly checkedWave?: number
+  readonly heard?: number | undefined
+  readonly verdict?: Verdict | null | undefined
   /** What each check found, as people read it. */
-  readonly findings?: readonly string[]
-  readonly calendar?: CalendarAnswer | null
+  readonly findings?: readonly string[] | undefined
+  readonly calendar?: CalendarAnswer | null | undefined
 }
 
 /** `unknown`: there was nothing to judge. That is not healthy. */

@@ -47,7 +47,9 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
   not: { means: 'this guard does not hold', params: { guard: 'a guard' } },
 }
 
-export const ACTION_MEANINGS: Readonly<Record<keyof typeof policyIntents | 'listen' | 'observe', Meaning>> = {
+export const ACTION_MEANINGS: Readonly<
+  Record<keyof typeof policyIntents | 'forget' | 'listen' | 'observe', Meaning>
+> = {
   offer: {
     means: 'some nodes may have the candidate, beside those that may already',
     params: {
@@ -59,6 +61,7 @@ export const ACTION_MEANINGS: Readonly<Record<keyof typeof policyIntents | 'list
   check: { means: 'asks for a verdict by option `checks`' },
   'check-wave': { means: 'the same, by what was measured during the last `bake` alone' },
   listen: { means: 'notes how far the nodes have come, for `heard-news`' },
+  forget: { means: 'drops the last verdict, answer of the calendar and `listen`, as for a new wave' },
   'ask-calendar': { means: 'asks whether a rollout may begin, by options `windows`, `freezes` and `every`' },
   commit: { means: 'the candidate is what the group has from now on' },
   rollback: {

@@ -21,8 +21,8 @@ interface WatchedGuard {
 type Transitions = NonNullable<StateConfig['always']>
 type Guard = (context: never, event: never, params: unknown) => boolean
 
-/** Its answer is the same in every play, by design. */
-const CONSTANT_GUARD = 'option-is'
+/** Their answers are the same in every play, by design. */
+const CONSTANT_GUARDS = ['option-is', 'option-given']
 
 /** A policy's machine that decides as ever, and notes which states it enters and what each guard answers. */
 export class Coverage {
@@ -56,7 +56,7 @@ export class Coverage {
     const edges = edgesOf(this.#chart.config).filter(({ to }) => to !== '')
     const byOption = new Set(
       edges
-        .filter(({ guard }) => guard.includes(CONSTANT_GUARD))
+        .filter(({ guard }) => CONSTANT_GUARDS.some(name => guard.includes(name)))
         .map(({ from, event }) => `${from} ${event}`),
     )
     const linked = this.#reachable([''], edges)
@@ -114,7 +114,7 @@ export class Coverage {
 
 /** A guard that was never asked lies in a state that is told of, or behind a transition that is always taken. */
 function remarkOn({ name, where, outcomes }: WatchedGuard): readonly string[] {
-  if (name === CONSTANT_GUARD || outcomes.size === 2) return []
+  if (CONSTANT_GUARDS.includes(name) || outcomes.size === 2) return []
   const what = outcomes.size === 0 ? 'asked' : String(!outcomes.has(true))
   return [`the guard ${name} in ${where} was never ${what}`]
 }

@@ -95,7 +95,7 @@ export interface KeyOptions {
  */
 export function keyOf(play: Play, { wavesMax, keepsLabels }: KeyOptions): string {
   const { cohort, counts, stage, activate, paused, committed } = rolloutOf(play)
-  const { wave = 0, offered, verdict, calendar, counts: known } = policyOf(play)
+  const { wave = 0, offered, verdict, calendar, heard, counts: known } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
     .map(({ node, labels, told, ran, isFragile }) => {
@@ -109,7 +109,7 @@ export function keyOf(play: Play, { wavesMax, keepsLabels }: KeyOptions): string
     play.rollout.value,
     nodes,
     [stage, activate, paused, committed, play.ending, isForAll || cohort?.to],
-    [Math.min(wave, wavesMax), offered, verdict, calendar?.open],
+    [Math.min(wave, wavesMax), wave === 1, offered, verdict, calendar?.open, heard],
     // A machine that takes `FACTS` without `observe` decides on old counters.
     isDeepStrictEqual(known, counts) || known,
     Object.entries(play.deadlines)

@@ -16,6 +16,8 @@ function verified(uses: string, options = {}, machine?: StateConfig): Verificati
   }
 }
 
+const JUDGED = { checks: ['healthy'], windows: [{ from: '09:00', to: '17:00' }] }
+
 const OPTIONS: Readonly<Record<string, readonly object[]>> = {
   strong: [{}, { onStageTimeout: 'pause', onApplyFailure: 'hold' }],
   eventual: [{}, { quorum: '100%', onTimeout: 'pause' }, { quorum: 1, floor: 0 }],
@@ -24,6 +26,8 @@ const OPTIONS: Readonly<Record<string, readonly object[]>> = {
     { waves: ['100%'], failureBudget: 0 },
     { waves: [1, 2, 3], promote: 'manual', onTimeout: 'pause', failureBudget: 1 },
     { waves: [{ where: { zone: 'nowhere' } }, '50%'] },
+    { waves: [{ perLabel: 'zone', count: 1 }, '100%'], promote: 'once', silenceTimeout: '10m' },
+    ...(process.env['KONOR_TEST'] === 'full' ? [{ waves: [1, '100%'], ...JUDGED }] : []),
   ],
   canary: [{}, { onInconclusive: 'rollback', failureBudget: '50%', cohort: 2 }],
   constrained: [{}],

@@ -36,14 +36,12 @@ export function waitsFor(
 }
 
 function described(states: readonly StateConfig[], context: PolicyContext): string | undefined {
-  const { group, calendar, wave, checkedWave = wave, verdict, findings = [] } = context
+  const { group, calendar, verdict, findings = [] } = context
   const said = states.find(({ description }) => description !== undefined)?.description
   if (said === undefined) return undefined
-  // A person may have begun a wave while the calendar was closed: that answer explains no later wait.
-  const isForCalendar = wave === undefined || states.some(({ after = {} }) => 'calendar' in after)
-  const why = isForCalendar && calendar?.open === false ? calendar.reason : null
-  const isJudged = verdict !== undefined && verdict !== null && checkedWave === (wave ?? checkedWave)
-  const found = isJudged && findings.length > 0 ? [findings.join('; ')] : []
+  const why = calendar?.open === false ? calendar.reason : null
+  const found =
+    verdict === undefined || verdict === null || findings.length === 0 ? [] : [findings.join('; ')]
   const text = said.replaceAll(/`(konor rollout [a-z]+)`/g, (_, command: string) => `${command} ${group}`)
   return [text, ...(why === null ? [] : [why]), ...found].join(': ')
 }
