@@ -27,7 +27,11 @@ import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-defini
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
 const given = (name: string) => ({ type: 'option-given', params: { name } })
-const promoteIs = (is: string) => ({ type: 'option-is', params: { name: 'promote', is } })
+const optionIs = (name: string, is: string) => ({ type: 'option-is', params: { name, is } })
+/** As `silenceTimeout`: nobody listens for silence, and `progressTimeout` holds. */
+const NO_SILENCE = '0s'
+/** Of the options that came with version 3. */
+const LATER_DEFAULTS = { ...CHECK_DEFAULTS, silenceTimeout: NO_SILENCE }
 const observes = { actions: 'observe' } as const
 const usual = { FACTS: observes, PAUSE, ABORT }
 
@@ -52,7 +56,7 @@ function comparisons(checks: CborValue): readonly OptionProblem[] {
 export const gradual: PolicyDefinition = {
   name: 'gradual',
   version: 3,
-  agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(CHECK_DEFAULTS) },
+  agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(LATER_DEFAULTS) },
   summary: 'goes out in waves, and commits when the last one has lived with the candidate for a while',
   options: {
     type: 'object',
@@ -70,8 +74,8 @@ export const gradual: PolicyDefinition = {
       failureBudget: { ...budget, description: 'nodes, or a share of those that have it, that may fail' },
       progressTimeout: { ...timeout, description: 'how long a wave may take to apply it' },
       silenceTimeout: {
-        ...timeout,
-        description: 'in its place: how long no node may get further, however long the wave takes',
+        anyOf: [timeout, { const: NO_SILENCE }],
+        description: 'in its place, unless `0s`: how long no node may get further, however long the wave takes',
       },
       onTimeout,
       promote: {
@@ -95,7 +99,7 @@ export const gradual: PolicyDefinition = {
   defaults: {
     waves: [1, '10%', '50%', '100%'],
     bake: '5m',
-    ...CHECK_DEFAULTS,
+    ...LATER_DEFAULTS,
     failureBudget: '10%',
     progressTimeout: '15m',
     onTimeout: ON_TIMEOUT,
@@ -115,7 +119,7 @@ export const gradual: PolicyDefinition = {
       // What was found of the wave before, or before a pause, explains no wait of this one.
       offered: {
         entry: 'forget',
-        always: [{ guard: given('silenceTimeout'), target: 'listening' }, { target: 'applying' }],
+        always: [{ guard: optionIs('silenceTimeout', NO_SILENCE), target: 'applying' }, { target: 'listening' }],
       },
       applying: {
         description: 'the nodes of this wave are taking it',
@@ -215,8 +219,8 @@ export const gradual: PolicyDefinition = {
       promoting: {
         always: [
           { guard: lastWave, target: 'settled', actions: 'commit' },
-          { guard: promoteIs('automatic'), target: 'offering' },
-          { guard: promoteIs('manual'), target: 'waiting' },
+          { guard: optionIs('promote', 'automatic'), target: 'offering' },
+          { guard: optionIs('promote', 'manual'), target: 'waiting' },
           { guard: 'first-wave', target: 'waiting' },
           { target: 'offering' },
         ],

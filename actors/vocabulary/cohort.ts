@@ -3,7 +3,7 @@ import { type Counts, denominatorOf } from './counts.ts'
 /** So many nodes, or a share of them (`10%`). */
 export type Amount = number | string
 
-/** How far an offer goes: an amount of all nodes, those that have these labels, or an amount for each value of a label. */
+/** How far an offer goes: an amount of nodes, those with these labels, or an amount for each value of a label. */
 export type Reach =
   | Amount
   | { readonly where: Readonly<Record<string, string>> }

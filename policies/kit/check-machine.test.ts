@@ -32,8 +32,25 @@ test('a state may be called like anything that objects have, but for what a mach
 
 test('an offer names somebody: a slip would reach everybody, or nobody', t => {
   const offer = (to: unknown) => problemsOf({ entry: { type: 'offer', params: { to } } }, { waves: [1] })
-  for (const to of [1, '10%', { where: { zone: 'eu-1' } }, { nextOf: 'waves' }]) t.deepEqual(offer(to), [])
-  for (const to of [0, 1.5, '0%', '700%', 'all', {}, { where: {} }])
+  for (const to of [
+    1,
+    '10%',
+    { where: { zone: 'eu-1' } },
+    { perLabel: 'zone', count: 1 },
+    { nextOf: 'waves' },
+  ])
+    t.deepEqual(offer(to), [])
+  for (const to of [
+    0,
+    1.5,
+    '0%',
+    '700%',
+    'all',
+    {},
+    { where: {} },
+    { perLabel: 'zone' },
+    { perLabel: 'zone', count: 0 },
+  ])
     t.regex(offer(to)[0] ?? '', /params\/to: expected a number of nodes, a share/, JSON.stringify(to))
   t.regex(offer({ nextOf: 'wavs' })[0] ?? '', /params\/to: unknown option wavs; expected one of waves$/)
 })

@@ -10,7 +10,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Kind } from '../../kinds/kind.ts'
 
 /**
- * Refuses to delete what a plain document refers to, or what a policy hands over to or checks by (`KONOR_ENGINE_IN_USE`).
+ * Refuses to delete what a plain document refers to, or a policy or Check that a policy names (`KONOR_ENGINE_IN_USE`).
  * What is deleted refers to nothing.
  */
 export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[]): void {
