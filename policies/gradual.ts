@@ -75,7 +75,8 @@ export const gradual: PolicyDefinition = {
       progressTimeout: { ...timeout, description: 'how long a wave may take to apply it' },
       silenceTimeout: {
         anyOf: [timeout, { const: NO_SILENCE }],
-        description: 'in its place, unless `0s`: how long no node may get further, however long the wave takes',
+        description:
+          'in its place, unless `0s`: how long no node may get further, however long the wave takes',
       },
       onTimeout,
       promote: {
@@ -119,7 +120,10 @@ export const gradual: PolicyDefinition = {
       // What was found of the wave before, or before a pause, explains no wait of this one.
       offered: {
         entry: 'forget',
-        always: [{ guard: optionIs('silenceTimeout', NO_SILENCE), target: 'applying' }, { target: 'listening' }],
+        always: [
+          { guard: optionIs('silenceTimeout', NO_SILENCE), target: 'applying' },
+          { target: 'listening' },
+        ],
       },
       applying: {
         description: 'the nodes of this wave are taking it',
