@@ -34,6 +34,7 @@ import type { PeerStats } from './peers/peer-tally.ts'
 import { startSocketServer } from './socket/socket-server.ts'
 import { type AgentStore, openAgentStore } from './store/agent-store.ts'
 import type { NodeState } from './store/node-state.ts'
+import type { CommittedProof } from './store/group-record.ts'
 
 /** Between two tries to write the first state of a start. */
 const START_RETRY_MS = 1_000
@@ -200,11 +201,7 @@ class Agent implements RunningAgent {
       network: createMembershipNetwork(membership),
       groupKeys: () => store.state.bundleKeys.filter(({ group }) => groups.belongs(group)),
       proofOf: group => groups.proofOf(group),
-      take: async (group, proof) => {
-        const isNew = await groups.peerCommitted(group, proof)
-        if (isNew) this.#central.history.borrowed({ ...proof, group })
-        return isNew
-      },
+      take: (group, proof) => this.#takeFromPeer(group, proof),
       readBundle: digest => store.generations.get(digest),
       clock,
       random,
@@ -223,6 +220,12 @@ class Agent implements RunningAgent {
       onDown: () => this.#linkDown(),
     })
     this.#measurements = new Measurements({ clock, send: message => this.#central.sendMeasured(message) })
+  }
+
+  async #takeFromPeer(group: string, proof: CommittedProof): Promise<boolean> {
+    const isNew = await this.groups.peerCommitted(group, proof)
+    if (isNew) this.#central.history.borrowed({ ...proof, group })
+    return isNew
   }
 
   get node(): string {

@@ -59,11 +59,8 @@ export function prepareApply(
   if (hidden !== undefined)
     return prepareHidden(request, firstChangeOf(hidden.path, {}, hidden.labels).change)
   const declared = sealedDocuments(preparation, given, MODES[request.action])
-  const adopted = adoptedGroups(
-    preparation.view,
-    declared,
-    wishes.some(({ edit }) => edit !== undefined),
-  )
+  const isEdit = wishes.some(({ edit }) => edit !== undefined)
+  const adopted = adoptedGroups(preparation.view, declared, isEdit)
   const changes: SetChange[] = []
   const blobs: Blob[] = []
   // A pipeline that repeats its manifests brings no poison back; a person who names a key again wants it tried.

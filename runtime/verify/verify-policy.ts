@@ -30,7 +30,7 @@ export const POLICY_PROMISES = {
 export type PromiseName = keyof typeof POLICY_PROMISES
 
 const NODES = 4
-export const MOMENTS_MAX = 30_000
+export const MOMENTS_MAX = 50_000
 const NO_GAPS: Gaps = { orphans: [], unplayed: [], remarks: [] }
 
 /**
