@@ -1,5 +1,4 @@
-import { constants } from 'node:fs'
-import { mkdir, rm, copyFile } from 'node:fs/promises'
+import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { type Logger, silentLogger } from '../../ports/logger.ts'
@@ -241,7 +240,11 @@ function lost(what: string, seq: number): KonorError {
 async function spareLog({ writeAheadLog }: JournalPaths): Promise<string | undefined> {
   const copy = `${writeAheadLog}.spare`
   try {
-    await copyFile(writeAheadLog, copy, constants.COPYFILE_FICLONE)
+    // Not by `copyFile`: the log may be that of a central that runs, and a file that shrinks makes it spin for ever.
+    const log = await open(writeAheadLog)
+    await writeFile(copy, log.createReadStream({ autoClose: false, highWaterMark: 1 << 20 }), {
+      mode: 0o600,
+    }).finally(() => log.close())
     return copy
   } catch (error) {
     const isAbsent = error instanceof Error && 'code' in error && error.code === 'ENOENT'
