@@ -242,9 +242,13 @@ async function spareLog({ writeAheadLog }: JournalPaths): Promise<string | undef
   try {
     // Not by `copyFile`: the log may be that of a central that runs, and a file that shrinks makes it spin for ever.
     const log = await open(writeAheadLog)
-    await writeFile(copy, log.createReadStream({ autoClose: false, highWaterMark: 1 << 20 }), {
-      mode: 0o600,
-    }).finally(() => log.close())
+    try {
+      await writeFile(copy, log.createReadStream({ autoClose: false, highWaterMark: 1 << 20 }), {
+        mode: 0o600,
+      })
+    } finally {
+      await log.close()
+    }
     return copy
   } catch (error) {
     const isAbsent = error instanceof Error && 'code' in error && error.code === 'ENOENT'
