@@ -1,9 +1,9 @@
-import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { PASS_MARK } from './end-leftovers.ts'
 import { type ComposeService, modelText, parseModel, servicesToRun } from './compose-model.ts'
-import { composeFileIn } from './git-source.ts'
+import { composeCallOf, withoutFiles } from './compose-call.ts'
 import { ownMounts } from './own-folders.ts'
 import { type CommandResult, reasonOf, runCommand } from './run-command.ts'
 import { containerOf, inspected, type SeenContainer } from './seen-containers.ts'
@@ -27,7 +27,6 @@ const STEADY_MS = 5_000
 const PULL_SILENCE_MS = 5 * 60_000
 /** As Compose says it of services for which others wait. */
 const UNFIT = /^dependency failed to start|^service ".*" didn't complete successfully/
-const OVERRIDE_FILE = /^(docker-)?compose\.override\.ya?ml$/
 
 export interface Up {
   readonly app: string
@@ -89,9 +88,9 @@ export class Compose {
     const { healthTimeoutMs, buildTimeoutMs, removeOrphans } = settings
     const stranger = await this.#stranger(app)
     if (stranger !== undefined) return { problem: stranger, lies: 'before' }
-    const base = await this.#arguments(app, folder)
-    if (base === undefined) return { problem: 'it has no compose file', lies: 'before' }
-    const model = await runCommand('docker', [...base, 'config', '--format', 'json'], { cwd: folder })
+    const call = await composeCallOf(app, folder)
+    if (call === undefined) return { problem: 'it has no compose file', lies: 'before' }
+    const model = await runCommand('docker', [...call.args, 'config', '--format', 'json'], call.options)
     if (model.code !== 0) return { problem: `its compose file is wrong: ${reasonOf(model)}`, lies: 'before' }
     const found = parseModel(model.stdout)
     const services = servicesToRun(found)
@@ -102,9 +101,9 @@ export class Compose {
     const kept = await imagesToKeep(before.images ?? {}, others)
     const override = await this.#override({ app, folder, services, off, images: kept })
     const compose = (args: readonly string[], timeoutMs: number, silenceMs = timeoutMs) =>
-      runCommand('docker', [...base, '-f', override, ...args], {
-        cwd: folder,
-        env: { [PASS_MARK]: this.#instance },
+      runCommand('docker', [...call.args, '-f', override, ...args], {
+        ...call.options,
+        env: { ...call.options.env, [PASS_MARK]: this.#instance },
         timeoutMs,
         silenceMs,
       })
@@ -157,12 +156,11 @@ export class Compose {
       const hasOwn = (await this.containers()).some(one => one.app === app)
       return hasOwn ? stranger : undefined
     }
+    const options = withoutFiles()
     const result = await runCommand(
       'docker',
       ['compose', '--project-name', app, 'down', '--remove-orphans'],
-      {
-        env: { [PASS_MARK]: this.#instance },
-      },
+      { ...options, env: { ...options.env, [PASS_MARK]: this.#instance } },
     )
     return result.code === 0 ? undefined : reasonOf(result)
   }
@@ -175,19 +173,6 @@ export class Compose {
       ({ Config }) => Config.Labels?.['konta.instance'] !== this.#instance,
     )
     return foreign ? `containers of a project ${app} are there that konta did not make` : undefined
-  }
-
-  async #arguments(app: string, folder: string): Promise<readonly string[] | undefined> {
-    const files = await readdir(folder)
-    const file = composeFileIn(files)
-    if (file === undefined) return undefined
-    // Compose looks for this one by itself only while no file is named.
-    const beside = files.find(name => OVERRIDE_FILE.test(name))
-    const named = [file, ...(beside === undefined ? [] : [beside])].flatMap(name => [
-      '-f',
-      join(folder, name),
-    ])
-    return ['compose', '--project-name', app, '--project-directory', folder, ...named]
   }
 
   /** A second compose file, with what konta adds to that of an application. */

@@ -28,10 +28,13 @@ test('what cannot be read is an error, and never an application that is gone', a
   })
 
   const [copy = ''] = readdirSync(join(dataDir, 'repositories'))
-  for (const lost of [tree, git('rev-parse', `${commit}:fleet/vps0/apps`)]) {
-    rmSync(join(dataDir, 'repositories', copy, 'objects', lost.slice(0, 2), lost.slice(2)))
-    await t.throwsAsync(source.look(commit), { code: 'KONOR_APPS_SOURCE', message: /cannot be read/ })
-  }
+  rmSync(join(dataDir, 'repositories', copy, 'objects/pack'), { recursive: true })
+  await t.throwsAsync(source.look(commit), { code: 'KONOR_APPS_SOURCE', message: /cannot be read/ })
+  t.deepEqual(
+    (await source.look(await source.fetch())).apps,
+    [{ name: 'web', tree }],
+    'the next pass mends it',
+  )
 })
 
 test('a repository that cannot be had by SSH is told with the reason of SSH', async t => {

@@ -18,7 +18,7 @@ test('a hook runs by the program that its first line names, and by sh where it n
     async write(_tree: string, folder: string) {
       for (const [name, text] of Object.entries(scripts)) writeFileSync(join(folder, name), text)
     },
-  } as LookedRepository['source']
+  } as unknown as LookedRepository['source']
   for (const name of ['pre', 'success', 'failure', 'post_update'] as const)
     await hooks.run({ name: '', commit: 'c', source, hooks: 'tree' }, { name, why: 'commit', apps: ['web'] })
   t.deepEqual(said, [

@@ -55,7 +55,7 @@ export class Hooks {
     this.#say(`the ${name} hook failed: ${reasonOf(result)}`, 'error')
   }
 
-  async #write(folder: string, write: (draft: string) => Promise<void>): Promise<void> {
+  async #write(folder: string, write: (draft: string) => Promise<unknown>): Promise<void> {
     const draft = `${folder}.draft`
     await mkdir(dirname(folder), { recursive: true })
     await rm(draft, { recursive: true, force: true })

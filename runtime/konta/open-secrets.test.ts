@@ -43,3 +43,17 @@ test('files of SOPS are known by what it writes into them, and others are left a
     await t.throwsAsync(openSecrets(folder, undefined), { message: /^secret.env is encrypted/ })
   }
 })
+
+test('what is encrypted is never left so for its name, nor for its kind', async t => {
+  const mac = 'ENC[AES256_GCM,data:y,type:str]'
+  const files = {
+    'key.pem': `{"data":"ENC[AES256_GCM,data:x]","sops":{"mac":"${mac}"}}`,
+    '.env.production': `A=ENC[AES256_GCM,data:x]\nsops_lastmodified=2026\nsops_mac=${mac}\n`,
+    'db.txt': '\0GITCRYPT\0…',
+  }
+  for (const [name, text] of Object.entries(files)) {
+    const folder = tempDir(t)
+    writeFileSync(join(folder, name), text)
+    await t.throwsAsync(openSecrets(folder, undefined), { message: new RegExp(`^${name} is encrypted`) })
+  }
+})

@@ -1,36 +1,80 @@
-import { readdir, readFile, rm, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { open, rm } from 'node:fs/promises'
+import { basename } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { walk } from './folder-files.ts'
 import { reasonOf, runCommand } from './run-command.ts'
 
-const SOPS_FORMATS = /\.(env|ya?ml|json|ini)$/i
-/** What SOPS leaves in each format beside the values: the code by which it knows that nobody changed them. */
-const SOPS_MARK = /(^|\n)(sops_mac=|\s*"?mac"?\s*[:=]\s*"?ENC\[AES256_GCM)/
-const FILE_BYTES_MAX = 4 * 1024 * 1024
+/** Names by which SOPS knows the format itself. */
+const SOPS_NAMES = /\.(env|ya?ml|json|ini)$/
+/** Such a file may show what a file of SOPS looks like. */
+const PROSE = /\.(md|rst|adoc|html?)$/i
+/** What SOPS leaves in each format after the values: the code by which it knows that nobody changed them. */
+const SOPS_MARKS = [
+  ['dotenv', /^sops_mac=ENC\[AES256_GCM/m],
+  ['json', /[{,]\s*"mac"\s*:\s*"ENC\[AES256_GCM/],
+  ['yaml', /^\s*mac:\s*"?ENC\[AES256_GCM/m],
+  ['ini', /^mac\s*=\s*"?ENC\[AES256_GCM/m],
+] as const
+/** SOPS keeps a file of any other format as this one value. */
+const SOPS_BINARY = /^\{\s*"data":\s*"ENC\[/
+const GIT_CRYPT = '\0GITCRYPT\0'
+const HEAD_BYTES = 64
+/** Room for the keys of many recipients after the mark. */
+const TAIL_BYTES = 256 * 1024
 
 /**
- * Opens what is encrypted in a folder, in place: `NAME.age` becomes `NAME`, and a file of SOPS keeps its name. It
- * happens on the server alone, below a folder that only its owner may enter.
+ * Opens what is encrypted in a folder, or one file, in place: `NAME.age` becomes `NAME`, and a file of SOPS keeps its
+ * name. It happens on the server alone, below a folder that only its owner may enter.
  */
-export async function openSecrets(folder: string, keyFile: string | undefined): Promise<void> {
-  for (const entry of await readdir(folder, { withFileTypes: true, recursive: true })) {
-    const path = join(entry.parentPath, entry.name)
-    if (!entry.isFile()) continue
-    const isAge = entry.name.endsWith('.age')
-    if (!isAge && !(SOPS_FORMATS.test(entry.name) && (await isOfSops(path)))) continue
+export async function openSecrets(place: string, keyFile: string | undefined): Promise<void> {
+  const files: (readonly [string, number])[] = []
+  for await (const [path, stats] of walk(place)) if (stats.isFile()) files.push([path, stats.size])
+  for (const [path, sizeBytes] of files) {
+    const name = basename(path)
+    const { head, tail } = await endsOf(path, sizeBytes)
+    if (head.startsWith(GIT_CRYPT))
+      throw failed(`${name} is encrypted with git-crypt, which konta cannot open: use age or SOPS`)
+    const format = name.endsWith('.age') ? 'age' : sopsFormatOf(name, head, tail)
+    if (format === undefined) continue
     if (keyFile === undefined)
-      throw failed(`${entry.name} is encrypted: name the key that opens it in secrets.age_key_file`)
-    const target = isAge ? path.slice(0, -'.age'.length) : path
-    const result = isAge
-      ? await runCommand('age', ['--decrypt', '--identity', keyFile, '--output', target, path])
-      : await runCommand('sops', ['decrypt', '--in-place', path], { env: { SOPS_AGE_KEY_FILE: keyFile } })
-    if (result.code !== 0) throw failed(`${entry.name} cannot be opened: ${reasonOf(result)}`)
-    if (isAge) await rm(path)
+      throw failed(`${name} is encrypted: name the key that opens it in secrets.age_key_file`)
+    const result = format === 'age' ? await openAge(path, keyFile) : await openSops(path, format, keyFile)
+    if (result.code !== 0) throw failed(`${name} cannot be opened: ${reasonOf(result)}`)
+    if (format === 'age') await rm(path)
   }
 }
 
-async function isOfSops(path: string): Promise<boolean> {
-  return (await stat(path)).size <= FILE_BYTES_MAX && SOPS_MARK.test(await readFile(path, 'utf8'))
+async function openAge(path: string, keyFile: string) {
+  const target = path.slice(0, -'.age'.length)
+  // A link of that name would be written through.
+  await rm(target, { force: true })
+  return runCommand('age', ['--decrypt', '--identity', keyFile, '--output', target, path])
+}
+
+/** With flags that every version has: `sops decrypt` came with 3.9. */
+function openSops(path: string, format: string, keyFile: string) {
+  const args = ['--decrypt', '--in-place', '--input-type', format, '--output-type', format, path]
+  return runCommand('sops', args, { env: { SOPS_AGE_KEY_FILE: keyFile } })
+}
+
+/** By what is in the file, since people encrypt `key.pem` and `.env.production` too. */
+function sopsFormatOf(name: string, head: string, tail: string): string | undefined {
+  const [format] = SOPS_MARKS.find(([, mark]) => mark.test(tail)) ?? []
+  if (format === undefined || SOPS_NAMES.test(name)) return format
+  if (SOPS_BINARY.test(head)) return 'binary'
+  return tail.includes('lastmodified') && !PROSE.test(name) ? format : undefined
+}
+
+async function endsOf(path: string, sizeBytes: number) {
+  const file = await open(path)
+  try {
+    const read = async (position: number, length: number) =>
+      (await file.read(Buffer.alloc(length), 0, length, position)).buffer.toString('latin1')
+    const tailBytes = Math.min(sizeBytes, TAIL_BYTES)
+    return { head: await read(0, HEAD_BYTES), tail: await read(sizeBytes - tailBytes, tailBytes) }
+  } finally {
+    await file.close()
+  }
 }
 
 function failed(message: string): KonorError {

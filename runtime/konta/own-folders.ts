@@ -1,17 +1,17 @@
-import { mkdir, open, readdir, rmdir, stat } from 'node:fs/promises'
+import { chmod, lstat, mkdir, open, readdir, readlink, realpath, rmdir, stat } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ComposeVolume } from './compose-model.ts'
 
 /** Files by which people keep an otherwise empty folder in Git. */
-const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore']
+export const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore']
 
 const FILE_NAME = /\.(json|ya?ml|toml|ini|conf|cfg|txt|log|env|xml|db|sqlite3?|pem|key|crt)$/i
 
 export interface AppFolders {
   /** Konta's own: what is in there comes and goes with its releases. */
   readonly data: string
-  /** Of the release. */
+  /** Of the application in its release. */
   readonly release: string
   /** What the application has on this server, whatever its release. */
   readonly shared: string
@@ -26,17 +26,32 @@ export async function ownMounts(
   { data, release, shared }: AppFolders,
 ): Promise<readonly ComposeVolume[]> {
   const own: ComposeVolume[] = []
+  // A release may hold more of the repository than the folder of its application.
+  const root = join(data, ...relative(data, release).split('/').slice(0, 3))
   for (const volume of volumes) {
     const { type, source = '', read_only: isRead = false } = volume
     const path = relative(release, source)
     // The own .env of this server is in every release already.
     if (type !== 'bind' || path === '' || path === '.env') continue
+    const isInRelease = !isOutside(relative(root, source))
+    const linked = isInRelease ? await linkedTo(root, source, path) : undefined
+    if (linked !== undefined) {
+      if (!isOutside(relative(data, linked)))
+        throw failed(`./${path} leads by a link into ${data}, which is konta's own`)
+      if (!isOutside(path) && (await hasFiles(join(shared, path))))
+        throw failed(
+          `./${path} leads by a link to ${linked}, but the application wrote to ${join(shared, path)} until now: move that away, then konta retry`,
+        )
+      own.push({ ...volume, source: linked })
+      continue
+    }
     if (isOutside(path)) {
       // A backup may have all of the data directory, and any application what outlives its releases.
       const isLasting = source === data || !isOutside(relative(join(data, 'shared'), source))
       // What is only read can lose nothing; what is not there would be an empty folder.
       const isSeen = isRead && (await isThere(source))
-      if (isLasting || isSeen || isOutside(relative(data, source))) continue
+      const isOfGit = isInRelease && (await hasFiles(source))
+      if (isLasting || isSeen || isOfGit || isOutside(relative(data, source))) continue
       throw failed(
         `${path} is outside of its folder, in ${data}, which is konta's own: mount a named volume, or an absolute path elsewhere`,
       )
@@ -54,6 +69,20 @@ export async function ownMounts(
   return own
 }
 
+/** Where on the server a link in the release takes a mount, as to a large disk; undefined where it stays within. */
+async function linkedTo(root: string, source: string, path: string): Promise<string | undefined> {
+  let there = source
+  while (there !== root && (await lstat(there).catch(() => undefined)) === undefined) there = dirname(there)
+  const real = await realpath(there).catch(() => undefined)
+  if (real === undefined) {
+    const target = await readlink(there)
+    // As with a disk that is not mounted: Docker would make an empty folder.
+    if (target.startsWith('/')) throw failed(`./${path} leads by a link to ${target}, which is not there`)
+    return undefined
+  }
+  return isOutside(relative(await realpath(root), real)) ? join(real, relative(there, source)) : undefined
+}
+
 /** Docker would make a folder of each name, as of the `acme.json` that a proxy keeps its certificates in. */
 async function make(kept: string, target: string): Promise<void> {
   const isFile = FILE_NAME.test(kept) && FILE_NAME.test(target)
@@ -63,6 +92,7 @@ async function make(kept: string, target: string): Promise<void> {
   await mkdir(isFile ? dirname(kept) : kept, { recursive: true })
   // It may come to hold keys.
   if (isFile) await (await open(kept, 'a', 0o600)).close()
+  await chmod(kept, isFile ? 0o600 : 0o755)
 }
 
 async function isThere(path: string): Promise<boolean> {

@@ -1,10 +1,9 @@
 import {
-  copyFile,
-  lstat,
   mkdir,
   readdir,
   readFile,
   readlink,
+  realpath,
   rename,
   rm,
   stat,
@@ -14,12 +13,16 @@ import {
 import { join, relative } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { folderNameOf, treeOf } from './content.ts'
+import { layeredEnv } from './env-file.ts'
+import { setModes, walk, writeOwnFile } from './folder-files.ts'
 import type { GitSource } from './git-source.ts'
 import { openSecrets } from './open-secrets.ts'
 import type { KontaState } from './state.ts'
 
 /** Ends the name of the list, beside a release, of the files that konta put there. */
 const LIST = '.files.json'
+/** Ends the name of the file, beside a release, that has its `Origin`. */
+const ORIGIN = '.origin.json'
 /** As a release is named while it is written, and the index that Git has for it. */
 const DRAFT = /^[0-9a-f]{16}(-[0-9a-f]{12})?\.draft(\.index)?$/
 
@@ -30,6 +33,14 @@ export interface Wanted {
   readonly content: string
   /** What its group gave it; only needed for content that is new. */
   readonly files?: Readonly<Record<string, string>> | undefined
+}
+
+/** What has to be known of a release after it is written. */
+interface Origin {
+  /** The folder of the application in it. */
+  readonly app: string
+  /** The `.env` that Git has, opened. An older konta kept none: the server's takes its place in such a release. */
+  readonly env?: string
 }
 
 /**
@@ -45,31 +56,53 @@ export class Releases {
     this.#ageKeyFile = ageKeyFile
   }
 
-  /** The folder of a release. It appears whole, with its secrets open, or not at all. */
-  async folderOf({ source, app, content, files }: Wanted): Promise<string> {
-    const folder = join(this.#dataDir, 'releases', app, folderNameOf(content))
-    if (!(await exists(folder))) {
-      if (source === undefined || (files === undefined && treeOf(content) !== content))
-        throw new KonorError('KONOR_APPS_FAILED', `${folder} is gone, and cannot be written again`)
-      const draft = `${folder}.draft`
-      await rm(draft, { recursive: true, force: true })
-      // Nobody else may come in; within, a container reads its files whatever user it runs as.
-      await mkdir(join(this.#dataDir, 'releases'), { recursive: true, mode: 0o700 })
-      await mkdir(draft, { recursive: true })
-      await source.write(treeOf(content), draft)
-      await openSecrets(draft, this.#ageKeyFile)
-      for (const [name, text] of Object.entries(files ?? {})) await writeFile(join(draft, name), text)
-      await writeFile(`${folder}${LIST}`, JSON.stringify(await filesIn(draft)))
-      await rename(draft, folder)
-    }
-    const own = this.#ownFileOf(app)
-    if (await exists(own)) await copyFile(own, join(folder, '.env'))
+  /** The folder of an application in a release. That appears whole, with its secrets open, or not at all. */
+  async folderOf(wanted: Wanted): Promise<string> {
+    const { app, content } = wanted
+    const release = this.#releaseOf(app, content)
+    if (!(await exists(release))) await this.#write(release, wanted)
+    const { folder, env } = await this.#envOf(app, release)
+    if (env !== undefined) await writeOwnFile(join(folder, '.env'), env.text, env.mode)
     return folder
   }
 
-  /** What people keep on the server alone, such as passwords: it outlives every release. */
-  #ownFileOf(app: string): string {
-    return join(this.#dataDir, 'shared', app, '.env')
+  #releaseOf(app: string, content: string): string {
+    return join(this.#dataDir, 'releases', app, folderNameOf(content))
+  }
+
+  async #write(release: string, { source, content, files }: Wanted): Promise<void> {
+    if (source === undefined || (files === undefined && treeOf(content) !== content))
+      throw new KonorError('KONOR_APPS_FAILED', `${release} is gone, and cannot be written again`)
+    const draft = `${release}.draft`
+    await rm(draft, { recursive: true, force: true })
+    // Nobody else may come in; within, a container reads its files whatever user it runs as.
+    await mkdir(join(this.#dataDir, 'releases'), { recursive: true, mode: 0o700 })
+    await mkdir(draft, { recursive: true })
+    const { app, open } = await source.write(treeOf(content), draft)
+    for (const path of open)
+      if (await exists(join(draft, path))) await openSecrets(join(draft, path), this.#ageKeyFile)
+    for (const [name, text] of Object.entries(files ?? {})) await writeOwnFile(join(draft, app, name), text)
+    await setModes(draft)
+    const origin: Origin = { app, env: (await textWithin(draft, join(app, '.env'))) ?? '' }
+    await writeOwnFile(`${release}${ORIGIN}`, JSON.stringify(origin), 0o600)
+    await writeFile(`${release}${LIST}`, JSON.stringify(await filesIn(draft)))
+    await rename(draft, release)
+  }
+
+  /**
+   * The `.env` that a release should have, unless it has it: that of Git, below the one that people keep on the server
+   * alone, which outlives every release.
+   */
+  async #envOf(app: string, release: string) {
+    const origin = await originOf(release)
+    const folder = join(release, origin.app)
+    const file = join(this.#dataDir, 'shared', app, '.env')
+    const own = (await exists(file)) ? await readFile(file, 'utf8') : undefined
+    if (own === undefined && origin.env === undefined) return { folder }
+    const text = layeredEnv(origin.env ?? '', own ?? '')
+    const used = await textWithin(release, join(origin.app, '.env'))
+    if (text === (used ?? (own === undefined ? '' : undefined))) return { folder }
+    return { folder, env: { text, mode: own === undefined ? 0o644 : (await stat(file)).mode & 0o777 } }
   }
 
   /** Applications whose own file is not the one that their release was brought up with. */
@@ -77,10 +110,8 @@ export class Releases {
     const found: string[] = []
     for (const [app, { good, pin }] of Object.entries(apps)) {
       const release = pin ?? good
-      const own = this.#ownFileOf(app)
-      if (release === null || !(await exists(own))) continue
-      const used = join(this.#dataDir, 'releases', app, folderNameOf(release.content), '.env')
-      if (!(await exists(used)) || !(await readFile(own)).equals(await readFile(used))) found.push(app)
+      if (release === null) continue
+      if ((await this.#envOf(app, this.#releaseOf(app, release.content))).env !== undefined) found.push(app)
     }
     return found
   }
@@ -88,12 +119,13 @@ export class Releases {
   /** `current` has every application in its last good release; it changes by a rename, so it is never missing. */
   async switchCurrent({ apps }: KontaState): Promise<void> {
     const views = join(this.#dataDir, 'views')
-    const links = Object.entries(apps).flatMap(([app, { good, pin }]) => {
-      const release = pin ?? good
-      return release === null
-        ? []
-        : [[app, join('..', '..', 'releases', app, folderNameOf(release.content))] as const]
-    })
+    const links: (readonly [string, string])[] = []
+    for (const [app, { good, pin }] of Object.entries(apps)) {
+      const content = (pin ?? good)?.content
+      if (content === undefined) continue
+      const origin = await originOf(this.#releaseOf(app, content))
+      links.push([app, join('..', '..', 'releases', app, folderNameOf(content), origin.app)])
+    }
     if (await hasLinks(join(this.#dataDir, 'current'), links)) return
     const name = String(Date.now())
     const view = join(views, name)
@@ -111,7 +143,9 @@ export class Releases {
   async collect({ apps }: KontaState, mounts: readonly string[]): Promise<void> {
     const root = join(this.#dataDir, 'releases')
     if (!(await exists(root))) return
-    for (const app of await readdir(root)) {
+    for (const entry of await readdir(root, { withFileTypes: true })) {
+      if (!entry.isDirectory()) continue
+      const app = entry.name
       const { good = null, pin = null, history = [] } = apps[app] ?? {}
       const named = [good, pin, ...history.map(({ release }) => release)].map(one =>
         one ? folderNameOf(one.content) : undefined,
@@ -124,10 +158,23 @@ export class Releases {
         const isUsed =
           named.includes(release) || mounts.some(path => path === folder || path.startsWith(`${folder}/`))
         if (isUsed || (await isWrittenTo(folder))) continue
-        for (const path of [folder, `${folder}${LIST}`]) await rm(path, { recursive: true, force: true })
+        for (const path of [folder, `${folder}${ORIGIN}`, `${folder}${LIST}`])
+          await rm(path, { recursive: true, force: true })
       }
     }
   }
+}
+
+async function originOf(release: string): Promise<Origin> {
+  const file = `${release}${ORIGIN}`
+  return (await exists(file)) ? (JSON.parse(await readFile(file, 'utf8')) as Origin) : { app: '' }
+}
+
+/** The text of a file in a release; undefined where there is none, or a link leads out of the release. */
+async function textWithin(release: string, path: string): Promise<string | undefined> {
+  const real = await realpath(join(release, path)).catch(() => undefined)
+  if (real?.startsWith(`${await realpath(release)}/`) !== true) return undefined
+  return (await stat(real)).isFile() ? readFile(real, 'utf8') : undefined
 }
 
 async function hasLinks(view: string, links: readonly (readonly [string, string])[]): Promise<boolean> {
@@ -145,20 +192,15 @@ async function isWrittenTo(folder: string): Promise<boolean> {
   // A draft that was never finished has no list, and was never mounted.
   if (!(await exists(`${folder}${LIST}`))) return false
   const before = JSON.parse(await readFile(`${folder}${LIST}`, 'utf8')) as Awaited<ReturnType<typeof filesIn>>
-  return Object.entries(await filesIn(folder)).some(
-    ([path, mark]) => path !== '.env' && before[path] !== mark,
-  )
+  const env = join((await originOf(folder)).app, '.env')
+  return Object.entries(await filesIn(folder)).some(([path, mark]) => path !== env && before[path] !== mark)
 }
 
 /** Each file with its size and when it was written. */
 async function filesIn(folder: string): Promise<Readonly<Record<string, string>>> {
   const marks: Record<string, string> = {}
-  for (const entry of await readdir(folder, { withFileTypes: true, recursive: true })) {
-    if (entry.isDirectory()) continue
-    const path = join(entry.parentPath, entry.name)
-    const { size, mtimeMs } = await lstat(path)
-    marks[relative(folder, path)] = `${size} ${mtimeMs}`
-  }
+  for await (const [path, stats] of walk(folder))
+    if (!stats.isDirectory()) marks[relative(folder, path)] = `${stats.size} ${stats.mtimeMs}`
   return marks
 }
 

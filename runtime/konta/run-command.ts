@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { userInfo } from 'node:os'
 import process from 'node:process'
 import { StringDecoder } from 'node:string_decoder'
 
@@ -21,6 +22,11 @@ export interface CommandResult {
 export interface CommandOptions {
   readonly cwd?: string
   readonly env?: Readonly<Record<string, string>>
+  /** Which variables of this process it gets; left out: all but our secrets. */
+  readonly inherits?: (name: string) => boolean
+  readonly input?: string
+  /** How many characters of its output are kept. */
+  readonly outputMax?: number
   readonly timeoutMs?: number
   /** How long it may print nothing: for programs that tell of their progress. */
   readonly silenceMs?: number
@@ -30,25 +36,31 @@ export interface CommandOptions {
 export function runCommand(
   file: string,
   args: readonly string[],
-  { cwd, env = {}, timeoutMs = TIMEOUT_MS, silenceMs = timeoutMs }: CommandOptions = {},
+  options: CommandOptions = {},
 ): Promise<CommandResult> {
+  const { cwd, env = {}, inherits = () => true, input, outputMax = OUTPUT_CHARACTERS_MAX } = options
+  const { timeoutMs = TIMEOUT_MS, silenceMs = timeoutMs } = options
+  // systemd gives a service of root no HOME, and Git would not find its settings.
+  const variables = Object.entries({ HOME: accountHome(), ...process.env })
+  const inherited = Object.fromEntries(
+    variables.filter(([name]) => !PRIVATE.includes(name) && inherits(name)),
+  )
   return new Promise(resolve => {
-    const inherited = Object.fromEntries(
-      Object.entries(process.env).filter(([name]) => !PRIVATE.includes(name)),
-    )
     // A group of its own: what it started ends with it.
     const child = spawn(file, args, {
       ...(cwd === undefined ? {} : { cwd }),
       env: { ...inherited, ...env },
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: 'pipe',
       detached: true,
     })
+    // A program that ends before it has read all says why by itself.
+    child.stdin.on('error', () => undefined).end(input)
     const said = { stdout: '', stderr: '' }
     for (const name of ['stdout', 'stderr'] as const) {
       const decoder = new StringDecoder('utf8')
       child[name].on('data', (bytes: Buffer) => {
         silence.refresh()
-        said[name] = (said[name] + decoder.write(bytes)).slice(-OUTPUT_CHARACTERS_MAX)
+        said[name] = (said[name] + decoder.write(bytes)).slice(-outputMax)
       })
     }
     const signal = (name: NodeJS.Signals): void => {
@@ -80,8 +92,18 @@ export function runCommand(
   })
 }
 
+/** The home of the user that konta runs as, whatever `HOME` says. */
+export function accountHome(): string {
+  try {
+    return userInfo().homedir
+  } catch {
+    // In a container, a user may be a number alone.
+    return process.env['HOME'] ?? '/'
+  }
+}
+
 /** The last line that says something: most programs give their reason there. */
 export function reasonOf({ stderr, stdout }: CommandResult): string {
-  const lines = `${stdout}\n${stderr}`.split('\n').map(line => line.trim())
+  const lines = `${stdout}\n${stderr}`.split(/[\r\n]/).map(line => line.trim())
   return lines.findLast(line => line !== '') ?? 'it gave no reason'
 }

@@ -25,6 +25,8 @@ export interface RepositorySettings {
   /** The folder of this server in the repository; empty: its root. */
   readonly path: string
   readonly token?: string
+  /** Where the token was read: people renew it there while konta runs. */
+  readonly tokenFile?: string
   /** Who the token belongs to, where the address named somebody. */
   readonly user?: string
   /** The entry of a group that says which commit may run here; left out: the newest of the branch. */

@@ -19,6 +19,7 @@ const PROGRAMS = {
     elsewhere: 'https://www.chromium.org/getting-involved/download-chromium',
   },
   etcd: { debianPackage: 'etcd-server', elsewhere: 'https://etcd.io/docs/latest/install' },
+  'git-lfs': { debianPackage: 'git-lfs', elsewhere: 'https://git-lfs.com' },
   ip: { debianPackage: 'iproute2', elsewhere: 'your distribution; it exists on Linux alone' },
   iptables: { debianPackage: 'iptables', elsewhere: 'your distribution; it exists on Linux alone' },
   'nats-server': {

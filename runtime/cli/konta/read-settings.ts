@@ -70,7 +70,10 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
   }
 }
 
-/** The settings as they were at the start, or at the last reload that found them good. New ones call `onChanged`. */
+/**
+ * The settings as they were at the start, or at the last reload that found them good. New ones call `onChanged`.
+ * Tokens are as their files have them now.
+ */
 export async function reloadedSettings(
   file: string,
   env: Environment,
@@ -85,7 +88,20 @@ export async function reloadedSettings(
     onChanged()
     return true
   })
-  return () => settings
+  return () => {
+    settings = { ...settings, repositories: settings.repositories.map(withRenewedToken) }
+    return settings
+  }
+}
+
+/** A file that is missing or empty is being written, perhaps: the token of until now stays. */
+function withRenewedToken(repository: RepositorySettings): RepositorySettings {
+  try {
+    const token = secretIn({ token_file: repository.tokenFile }, 'token_file') ?? ''
+    return token === '' ? repository : { ...repository, token }
+  } catch {
+    return repository
+  }
 }
 
 function repositoriesIn(root: Fields, reading: Reading): readonly (readonly [Fields, string])[] {
@@ -129,6 +145,7 @@ function repositoryIn(fields: Fields, place: string, reading: Reading, env: Envi
     given ??
     (problems.length > 0 ? undefined : secretIn(fields, 'token_file')) ??
     reading.text(fields, place, 'token')
+  const tokenFile = fields['token_file']
   return {
     name: reading.text(fields, place, 'name', place === 'repository' ? '' : `${url} ${path}`.trim()),
     url,
@@ -136,6 +153,7 @@ function repositoryIn(fields: Fields, place: string, reading: Reading, env: Envi
     path,
     ...own,
     ...(token === '' ? {} : { token }),
+    ...(given === undefined && typeof tokenFile === 'string' ? { tokenFile } : {}),
     ...(from === undefined ? {} : { commitFrom }),
   }
 }

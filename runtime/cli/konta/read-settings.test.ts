@@ -1,0 +1,17 @@
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import type { Reloads } from '../../ports/reloads.ts'
+import { reloadedSettings } from './read-settings.ts'
+
+test('a token that is renewed in its file is taken without a reload, and stays while the file is away', async t => {
+  const [file, token] = [join(tempDir(t), 'konta.yaml'), join(tempDir(t), 'token')]
+  writeFileSync(file, `repository: { url: /repository, token_file: ${token} }\n`)
+  writeFileSync(token, 'first\n')
+  const settings = await reloadedSettings(file, {}, { add: () => undefined } as unknown as Reloads, () => {})
+  writeFileSync(token, 'second\n')
+  t.is(settings().repositories[0]?.token, 'second')
+  rmSync(token)
+  t.is(settings().repositories[0]?.token, 'second')
+})

@@ -1,0 +1,52 @@
+import { realpathSync } from 'node:fs'
+import { userInfo } from 'node:os'
+import { join } from 'node:path'
+import { writeFiles } from './repository.test.kit.ts'
+import { runCommand } from './run-command.ts'
+import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
+
+testWithDocker('an application runs as in a clone, whatever the shell of konta has', async t => {
+  const { app, commit, command, konta, containers, repository, data } = kontaServer(t)
+  const name = app('web')
+  const environment = { SEEN: '${A:-none} ${B:-none} ${C:-none} ${HOME}' }
+  const base = { network_mode: 'none', stop_grace_period: '1s', environment, volumes: ['./site:/site:ro'] }
+  const main = {
+    extends: { file: '../../../common/base.yaml', service: 'base' },
+    build: { context: '../../..', dockerfile: 'common/Dockerfile' },
+    profiles: ['web'],
+  }
+  writeFiles(repository, {
+    'common/base.yaml': JSON.stringify({ services: { base } }),
+    'common/site/index': 'shared',
+    'common/Dockerfile': `FROM ${IMAGE}\nCOPY lib /lib\n`,
+    'lib/x': 'built',
+    [`apps/${name}/.env`]: 'COMPOSE_FILE=docker/a.yaml:docker/b.yaml\nCOMPOSE_PROFILES=web\nA=git\nB=git\n',
+    [`apps/${name}/docker/a.yaml`]: JSON.stringify({ services: { main } }),
+    [`apps/${name}/docker/b.yaml`]: 'services: { main: { volumes: ["../data:/data"] } }',
+  })
+  writeFiles(data, { [`shared/${name}/.env`]: 'B=server\n' })
+  commit()
+  t.teardown(() => {
+    docker('rm', '-f', containers(name))
+    docker('rmi', `${name}-main`)
+  })
+  const env = { A: 'shell', B: 'shell', C: 'shell', COMPOSE_PROFILES: 'other', COMPOSE_FILE: 'other' }
+  const { code, stdout, stderr } = await runCommand(...command('run'), { env })
+  t.is(code, 0, stdout + stderr)
+  const first = containers(name)
+  t.is(
+    docker(
+      'exec',
+      first,
+      '/bin/busybox',
+      'sh',
+      '-c',
+      'echo $SEEN >/data/x; /bin/busybox cat /data/x /site/index /lib/x',
+    ),
+    `git server none ${userInfo().homedir}\nsharedbuilt`,
+  )
+  t.truthy(realpathSync(join(data, 'shared', name, 'data/x')))
+  t.truthy(realpathSync(join(data, 'current', name, 'docker/a.yaml')))
+  t.is((await konta('run')).code, 0)
+  t.is(containers(name), first)
+})

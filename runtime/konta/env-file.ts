@@ -1,0 +1,53 @@
+/** One variable as Compose reads it; a value in quotes may have several lines. */
+const ENTRY =
+  /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*("(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*'|(?![ \t"']).*).*\r?\n?/gm
+const VARIABLE = /\$(?:\$|(\w+)|\{(\w+)(?:(:?[-?+])([^}]*))?\})/g
+
+export type Variables = ReadonlyMap<string, string>
+
+/**
+ * The `.env` of Git and that of the server as one file, in which the server wins key by key. A value is made of the
+ * lines above it, so the server's lines come first, and Git's `URL=db://${PASSWORD}` gets the server's password. Only
+ * those that are themselves made of Git's values come last.
+ */
+export function layeredEnv(ofGit: string, ofServer: string): string {
+  if (ofGit === '' || ofServer === '') return ofGit + ofServer
+  const [git = '', server = ''] = [ofGit, ofServer].map(text =>
+    text.replace(/^\uFEFF/, '').replace(/\n?$/, '\n'),
+  )
+  const later = new Set([...git.matchAll(ENTRY)].map(([, key]) => key))
+  const first = new Map<string, string>()
+  const last = server.replace(ENTRY, (line, key: string, value: string) => {
+    const used = value.startsWith("'") ? [] : [...value.matchAll(VARIABLE)].map(([, a, b]) => a ?? b)
+    if (used.some(name => later.has(name))) {
+      later.add(key)
+      return line
+    }
+    later.delete(key)
+    first.set(key, `${first.get(key) ?? ''}${line}`)
+    return ''
+  })
+  const kept = git.replace(ENTRY, (line, key: string) => (first.has(key) ? '' : line))
+  return [...first.values(), kept, last].join('')
+}
+
+/** The values of a `.env`, as far as names of files need them: escapes stay as they are written. */
+export function variablesIn(text: string): Variables {
+  const variables = new Map<string, string>()
+  for (const [, key = '', value = ''] of text.replace(/^\uFEFF/, '').matchAll(ENTRY)) {
+    const bare = /^["']/.test(value) ? value.slice(1, -1) : value.replace(/ #.*/, '').trim()
+    variables.set(key, value.startsWith("'") ? bare : withVariables(bare, variables))
+  }
+  return variables
+}
+
+/** Fills in `$NAME`, `${NAME}` and `${NAME:-default}`. */
+export function withVariables(text: string, variables: Variables): string {
+  return text.replace(VARIABLE, (all, bare?: string, braced?: string, sign = '', other = '') => {
+    if (all === '$$') return '$'
+    const value = variables.get(bare ?? braced ?? '')
+    const isSet = value !== undefined && (value !== '' || !sign.startsWith(':'))
+    if (sign.endsWith('+')) return isSet ? other : ''
+    return isSet ? value : sign.endsWith('-') ? other : ''
+  })
+}

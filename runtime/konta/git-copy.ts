@@ -1,0 +1,188 @@
+import { randomUUID } from 'node:crypto'
+import { mkdir, readdir, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type CommandOptions, type CommandResult, reasonOf, runCommand } from './run-command.ts'
+import type { RepositorySettings } from './settings.ts'
+
+/** A download may be slow, but Git tells every second how far it has come. */
+const FETCH_SILENCE_MS = 5 * 60_000
+const FETCH_TIMEOUT_MS = 24 * 3_600_000
+/** Room for the list of a repository with two million files. */
+const OUTPUT_CHARACTERS_MAX = 256 * 1024 * 1024
+/** As git says it of a commit or a branch. */
+const NOT_THERE = /not our ref|unadvertised object|find remote ref/
+/** What git adds, with advice, to the reason that SSH gave before. */
+const ADVICE = /^fatal: Could not read from remote repository\.[^]*/m
+/** Git sets these for its hooks, and a hook may call konta: they would point to another repository. */
+const OF_ANOTHER_REPOSITORY =
+  /^GIT_(DIR|WORK_TREE|INDEX_FILE|COMMON_DIR|NAMESPACE|QUARANTINE_PATH|\w*OBJECT_DIRECTOR\w+)$/
+/** Settings of the user, such as filters and line ends, must not change what a release holds. */
+const NO_SETTINGS = {
+  HOME: '/dev/null',
+  GIT_CONFIG_NOSYSTEM: '1',
+  GIT_ATTR_NOSYSTEM: '1',
+  LC_ALL: 'C',
+}
+
+type LocalOptions = Pick<CommandOptions, 'cwd' | 'env' | 'input'>
+
+/** The bare repository on this server that holds what was fetched of one repository and of its submodules. */
+export class GitCopy {
+  readonly folder: string
+  readonly #settings: RepositorySettings
+
+  constructor(folder: string, settings: RepositorySettings) {
+    this.folder = folder
+    this.#settings = settings
+  }
+
+  /** Makes the copy if it is missing. It holds one kind of names, SHA-1 or SHA-256: that of `commit`. */
+  async prepare(commit?: string): Promise<void> {
+    const { code, stdout } = await this.run(['hash-object', '-t', 'tree', '/dev/null'])
+    const isThere = code === 0 && (await this.run(['rev-parse', '--git-dir'])).code === 0
+    if (!isThere || (commit !== undefined && stdout.trim().length !== commit.length)) await this.renew(commit)
+  }
+
+  /** Begins with an empty copy. */
+  async renew(commit = ''): Promise<void> {
+    await mkdir(dirname(this.folder), { recursive: true })
+    await rm(this.folder, { recursive: true, force: true })
+    const env = { GIT_DEFAULT_HASH: commit.length === 64 ? 'sha256' : 'sha1' }
+    const result = await this.run(['init', '--quiet', '--bare'], { env })
+    if (result.code !== 0) throw sourceError(`the copy of the repository cannot be made: ${reasonOf(result)}`)
+  }
+
+  /** Whether every file of a commit is here: a fetch that broke off may have left the commit alone. */
+  async hasWhole(commit: string): Promise<boolean> {
+    return (await this.run(['rev-list', '--quiet', '--objects', `${commit}^{tree}`])).code === 0
+  }
+
+  /** Fetches one commit without its history, for as long as the download makes progress. */
+  async fetch(url: string, from: string, ref: string): Promise<void> {
+    await this.#sweep()
+    // A pack appears whole or not at all, and Git tells of its progress; neither is so of single objects.
+    const fetch = ['-c', 'fetch.unpackLimit=1', 'fetch', '--progress', '--depth=1', '--no-tags']
+    try {
+      await this.remote(url, [...fetch, ...this.#uploadPack(url), '--', url, `+${from}:${ref}`])
+    } catch (thrown) {
+      await this.#sweep()
+      throw thrown
+    }
+  }
+
+  /** The newest commit of the branch, as its host tells. */
+  async newest(): Promise<string> {
+    const { url, branch } = this.#settings
+    const ask = ['ls-remote', ...this.#uploadPack(url), '--', url, `refs/heads/${branch}`]
+    const commit = /^([0-9a-f]{40,64})\t/.exec(await this.remote(url, ask))?.[1]
+    if (commit === undefined) throw sourceError(`${masked(url)} has no branch ${branch}`)
+    return commit
+  }
+
+  /** Git distrusts a folder of another user; the settings say that this one is to be trusted with far more. */
+  #uploadPack(url: string): readonly string[] {
+    const isTrusted = url === this.#settings.url && isFolder(url)
+    return isTrusted ? ["--upload-pack=git -c 'safe.directory=*' upload-pack"] : []
+  }
+
+  /** Removes the half downloads and the locks that a fetch leaves when it is cut off. */
+  async #sweep(): Promise<void> {
+    for (const place of ['', 'objects/pack', 'refs']) {
+      const names = await readdir(join(this.folder, place), { recursive: place === 'refs' }).catch(() => [])
+      for (const name of names.filter(one => /^tmp_|\.(lock|keep)$/.test(one)))
+        await rm(join(this.folder, place, name), { force: true })
+    }
+  }
+
+  /** Gives `work` the variables of an index that nobody else uses. */
+  async withIndex<T>(work: (env: Readonly<Record<string, string>>) => Promise<T>): Promise<T> {
+    const index = join(this.folder, `index-${randomUUID()}`)
+    try {
+      return await work({ GIT_INDEX_FILE: index })
+    } finally {
+      await rm(index, { force: true })
+    }
+  }
+
+  /** A tree of these files, by their paths. Where a file and a folder have one name, the later one stays. */
+  treeOf(
+    files: Iterable<readonly [string, { readonly mode: string; readonly id: string }]>,
+  ): Promise<string> {
+    const input = [...files].map(([path, { mode, id }]) => `${mode} ${id}\t${path}\0`).join('')
+    return this.withIndex(async env => {
+      await this.read(['update-index', '-z', '--index-info'], { env, input })
+      return (await this.read(['write-tree'], { env })).trim()
+    })
+  }
+
+  /** What cannot be read must not look like what is not there: an application that is gone is removed. */
+  async read(args: readonly string[], options?: LocalOptions): Promise<string> {
+    const result = await this.run(args, options)
+    if (result.code === 0) return result.stdout
+    throw sourceError(
+      `the copy of the repository cannot be read: ${reasonOf({ ...result, stdout: '' })}; if that lasts, remove ${this.folder}, and it is made anew`,
+    )
+  }
+
+  run(args: readonly string[], { env, ...options }: LocalOptions = {}): Promise<CommandResult> {
+    return runCommand('git', ['--git-dir', this.folder, ...args], {
+      ...options,
+      env: { ...NO_SETTINGS, ...env },
+      inherits: name => name === 'PATH',
+      outputMax: OUTPUT_CHARACTERS_MAX,
+    })
+  }
+
+  /**
+   * A command that talks to `url`. The token goes by the environment, so a process list and the configuration of the
+   * copy never have it, and only to the host of the repository itself.
+   */
+  async remote(url: string, args: readonly string[]): Promise<string> {
+    const { token = '', user = 'x-access-token', url: own } = this.#settings
+    const origin = URL.canParse(own) ? new URL(own).origin : 'null'
+    const basic = Buffer.from(`${user}:${token}`).toString('base64')
+    // An address from a commit may name a folder of this server only where the repository is such a folder.
+    const protocols = `http:https:ssh:git${isFolder(own) ? ':file' : ''}`
+    const result = await runCommand('git', ['--git-dir', this.folder, ...args], {
+      timeoutMs: FETCH_TIMEOUT_MS,
+      silenceMs: FETCH_SILENCE_MS,
+      inherits: name => !OF_ANOTHER_REPOSITORY.test(name),
+      env: {
+        GIT_TERMINAL_PROMPT: '0',
+        GIT_LFS_FORCE_PROGRESS: '1',
+        // What it says is read here, and it speaks the language of the server.
+        LC_ALL: 'C',
+        ...(url === own ? {} : { GIT_ALLOW_PROTOCOL: protocols }),
+        // SSH and folders have no use for a token, nor an origin that could get it.
+        ...(token === '' || origin === 'null'
+          ? {}
+          : {
+              GIT_CONFIG_COUNT: '1',
+              GIT_CONFIG_KEY_0: `http.${origin}/.extraHeader`,
+              GIT_CONFIG_VALUE_0: `Authorization: Basic ${basic}`,
+            }),
+      },
+    })
+    if (result.code === 0) return result.stdout
+    const said = result.stderr.replace(ADVICE, '')
+    const reason = masked(reasonOf(said.trim() === '' ? result : { ...result, stderr: said }))
+    if (NOT_THERE.test(result.stderr))
+      throw sourceError(`${masked(url)} does not have it: ${reason}; was it pushed?`)
+    throw sourceError(`${masked(url)} does not answer: ${reason}`, { mayPass: true })
+  }
+}
+
+/** As Git tells a folder from `host:path` and `https://…`. */
+function isFolder(url: string): boolean {
+  return url.startsWith('file://') || !/^[^/]*:/.test(url)
+}
+
+/** An address may hold a password. */
+function masked(text: string): string {
+  return text.replaceAll(/\/\/[^/@\s]+@/g, '//…@')
+}
+
+export function sourceError(message: string, details: { readonly mayPass?: boolean } = {}): KonorError {
+  return new KonorError('KONOR_APPS_SOURCE', message, { details })
+}

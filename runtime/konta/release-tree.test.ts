@@ -1,0 +1,212 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import test from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { testWith } from '../../simulations/kit/test-with.ts'
+import { ownMounts } from './own-folders.ts'
+import { gitRepository, writeFiles } from './repository.test.kit.ts'
+
+const [testWithLfs, testWithAge] = [await testWith('git-lfs'), await testWith('age')]
+const EMPTY = 'services: {}\n'
+const service = (main: object): string => JSON.stringify({ services: { main } })
+
+test('links within the repository give what they lead to, and a change behind them is a change', async t => {
+  const { look, release, git } = gitRepository(t)
+  const before = await look({
+    'common/site/index': 'one',
+    'common/site/more': '-> ../more',
+    'common/more': 'more',
+    'apps/web/compose.yaml': EMPTY,
+    'apps/web/site': '-> ../../common/site',
+    'apps/own/compose.yaml': EMPTY,
+    'apps/own/inner': '-> compose.yaml',
+    'apps/own/log': '-> /dev/stdout',
+    'apps/twin': '-> own',
+    'apps/README.md': '-> ../common/more',
+  })
+  const { read } = await release(before.get('web'))
+  t.deepEqual([read('site/index'), read('site/more')], ['one', 'more'])
+  for (const name of ['own', 'twin']) t.is(before.get(name)?.tree, git('rev-parse', 'HEAD:apps/own'))
+  t.true(before.get('README.md')?.isPlain)
+  const after = await look({ 'common/more': 'changed' })
+  t.is((await release(after.get('web'))).read('site/more'), 'changed')
+  t.deepEqual(after.get('own'), before.get('own'))
+})
+
+test('a link that cannot be followed blocks its application alone, which is not gone', async t => {
+  const cases = {
+    above: ['x', '../../../x', /outside of the repository/],
+    around: ['x', '..', /holds the link itself/],
+    circle: ['x', 'x', /in a circle/],
+    lost: ['x', '../../lost', /Git does not have/],
+    server: ['.env', join(tempDir(t), 'env'), /on the server/],
+    stepwise: ['x', 'here/../../../x', /outside of the repository/],
+  } as const
+  const files = Object.entries(cases).flatMap(([app, [name, target]]) => [
+    [`apps/${app}/compose.yaml`, EMPTY],
+    [`apps/${app}/here`, '-> .'],
+    [`apps/${app}/${name}`, `-> ${target}`],
+  ])
+  const others = { 'apps/well/compose.yaml': EMPTY, 'apps/moved': '-> ../nowhere' }
+  const apps = await gitRepository(t).look({ ...Object.fromEntries(files), ...others })
+  for (const [app, [, , reason]] of Object.entries(cases)) t.regex(apps.get(app)?.problem ?? '', reason)
+  t.regex(apps.get('moved')?.problem ?? '', /link to \.\.\/nowhere/)
+  t.is(apps.get('well')?.problem, undefined)
+})
+
+test('a mount by a link to a disk of the server is that disk, and never an empty folder', async t => {
+  const { look, release, data } = gitRepository(t)
+  const disk = tempDir(t)
+  const apps = await look({
+    'apps/db/compose.yaml': service({ volumes: ['./data:/data'] }),
+    'apps/db/data': `-> ${disk}`,
+    'apps/db/away': `-> ${disk}/away`,
+    'apps/db/others': `-> ${data}/releases`,
+  })
+  const { folder } = await release(apps.get('db'))
+  const mounted = (name: string) =>
+    ownMounts([{ type: 'bind', source: join(folder, name), target: '/data' }], {
+      data,
+      release: folder,
+      shared: join(data, 'shared/db'),
+    })
+  t.like(await mounted('data/db'), [{ source: join(disk, 'db') }])
+  await t.throwsAsync(mounted('away'), { message: /which is not there/ })
+  await t.throwsAsync(mounted('others'), { message: /konta's own/ })
+})
+
+test("applications that share a .env by a link never get each other's passwords", async t => {
+  const { look, release, data } = gitRepository(t)
+  const apps = await look({
+    'common.env': 'LEVEL=prod\n',
+    ...Object.fromEntries(['a', 'b'].map(app => [`apps/${app}/compose.yaml`, EMPTY])),
+    ...Object.fromEntries(['a', 'b'].map(app => [`apps/${app}/.env`, '-> ../../common.env'])),
+  })
+  writeFiles(data, { 'shared/a/.env': 'PASSWORD=of-a\n' })
+  t.is((await release(apps.get('a'))).read('.env'), 'PASSWORD=of-a\nLEVEL=prod\n')
+  t.is((await release(apps.get('b'))).read('.env'), 'LEVEL=prod\n')
+  rmSync(join(data, 'shared/a/.env'))
+  t.is((await release(apps.get('a'))).read('.env'), 'LEVEL=prod\n')
+})
+
+test('submodules are fetched, also as a whole application; one that cannot be had blocks', async t => {
+  const [theme, main] = [gitRepository(t), gitRepository(t)]
+  theme.commit({ 'compose.yaml': EMPTY, index: 'theme' })
+  main.commit({ 'apps/web/compose.yaml': EMPTY, 'apps/well/compose.yaml': EMPTY })
+  main.git('submodule', 'add', `../${basename(theme.url)}`, 'apps/web/theme')
+  main.git('submodule', 'add', theme.url, 'apps/whole')
+  const apps = await main.look()
+  t.is((await main.release(apps.get('web'))).read('theme/index'), 'theme')
+  t.is((await main.release(apps.get('whole'))).read('index'), 'theme')
+  main.git('-C', 'apps/whole', 'commit', '--allow-empty', '-m', 'never pushed')
+  const later = await main.look()
+  t.regex(later.get('whole')?.problem ?? '', /the submodule apps\/whole cannot be fetched/)
+  t.is(later.get('well')?.problem, undefined)
+})
+
+testWithLfs('files of Git LFS are fetched; a pointer to nothing blocks', async t => {
+  const { look, release, git } = gitRepository(t)
+  git('lfs', 'install', '--local')
+  const first = await look({
+    '.gitattributes': '*.bin filter=lfs -text\n',
+    'apps/web/compose.yaml': EMPTY,
+    'apps/web/model.bin': 'the model',
+  })
+  t.regex(git('show', 'HEAD:apps/web/model.bin'), /^version /)
+  t.is((await release(first.get('web'))).read('model.bin'), 'the model')
+  const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'1'.repeat(64)}\nsize 5\n`
+  const second = await look({ 'apps/web/lost.bin': pointer })
+  t.regex(second.get('web')?.problem ?? '', /lost\.bin is in Git LFS, and cannot be fetched/)
+})
+
+test('attributes of the folders above count, as in a clone', async t => {
+  const { look, release, git } = gitRepository(t)
+  const apps = await look({
+    '.gitattributes': '*.bat text eol=crlf\n',
+    'apps/web/compose.yaml': EMPTY,
+    'apps/web/run.bat': 'a\n',
+    'apps/other/compose.yaml': EMPTY,
+  })
+  t.is((await release(apps.get('web'))).read('run.bat'), 'a\r\n')
+  t.is(apps.get('other')?.tree, git('rev-parse', 'HEAD:apps/other'))
+})
+
+test('what compose files name elsewhere in the repository is in the release, and nothing else', async t => {
+  const { look, release } = gitRepository(t)
+  const named = ['base.env', 'part/site/index', 'part/.env', 'stages/prod.env', 'pw', 'lib/x', 'prod.env']
+  const before = await look({
+    ...Object.fromEntries([...named, 'unused'].map(name => [`common/${name}`, 'A=1'])),
+    'common/base.yaml':
+      'x: &x { env_file: base.env }\nservices: { base: { <<: *x }, b: { env_file: unused } }',
+    'common/part/compose.yaml': service({ volumes: ['./site:/site:ro'], build: '../lib' }),
+    'apps/web/.env': 'COMPOSE_FILE=main.yaml:prod.yaml',
+    'apps/web/prod.yaml': 'services: { main: { env_file: !override [{ path: ../../common/prod.env }] } }',
+    'apps/web/main.yaml': JSON.stringify({
+      include: ['../../common/part/compose.yaml'],
+      secrets: { pw: { file: '${PWD}/../../common/pw' } },
+      services: {
+        main: {
+          extends: { file: '../../common/base.yaml', service: 'base' },
+          env_file: '../../common/stages/${STAGE}.env',
+        },
+      },
+    }),
+  })
+  const { folder, read } = await release(before.get('web'))
+  for (const name of named) t.is(read(`../../common/${name}`), 'A=1', name)
+  t.false(existsSync(join(folder, '../../common/unused')))
+  t.deepEqual(await look({ 'common/unused': 'A=2' }), before)
+  t.notDeepEqual(await look({ 'common/lib/x': 'A=2' }), before)
+})
+
+testWithAge('a build context around an application opens no secret of another one', async (t, age) => {
+  const { look, release, url } = gitRepository(t)
+  const keyFile = join(tempDir(t), 'age.key')
+  execFileSync(`${age}-keygen`, ['-o', keyFile], { stdio: 'ignore' })
+  const main = { build: { context: '../..' }, env_file: '../../common.env' }
+  writeFiles(url, { 'apps/web/compose.yaml': service(main), 'apps/db/pw': '-> ../../elsewhere' })
+  for (const name of ['common.env', 'apps/db/pw'])
+    execFileSync(age, ['-e', '-i', keyFile, '-o', join(url, `${name}.age`)], { input: 'A=secret' })
+  const { folder, read } = await release((await look()).get('web'), keyFile)
+  t.is(read('../../common.env'), 'A=secret')
+  t.deepEqual(readdirSync(join(folder, '../db')), ['pw', 'pw.age'])
+  t.is(readlinkSync(join(folder, '../db/pw')), '../../elsewhere')
+})
+
+test('a repository with SHA-256 names is fetched, written and compared', async t => {
+  const { look, release, source } = gitRepository(t, 'sha256')
+  const web = (await look({ 'apps/web/compose.yaml': EMPTY })).get('web')
+  t.is((await release(web)).read('compose.yaml'), EMPTY)
+  t.regex(await source.difference(undefined, web?.tree ?? ''), /^\+services/m)
+})
+
+test('what a fetch left when it was cut off is removed, and stops no later one', async t => {
+  const { look, data } = gitRepository(t)
+  await look({ 'apps/web/compose.yaml': EMPTY })
+  const copy = join(data, 'repositories', readdirSync(join(data, 'repositories'))[0] ?? '')
+  const left = ['shallow.lock', 'refs/konta/main.lock', 'objects/pack/tmp_pack_1']
+  writeFiles(copy, Object.fromEntries(left.map(name => [name, ''])))
+  t.true((await look({ 'apps/api/compose.yaml': EMPTY })).has('api'))
+  for (const name of left) t.false(existsSync(join(copy, name)), name)
+})
+
+test('neither umask nor the settings of Git of the user change a release', async t => {
+  const { look, url, data } = gitRepository(t)
+  const { tree } =
+    (await look({ 'apps/web/compose.yaml': EMPTY, 'apps/web/site/index': 'a\n' })).get('web') ?? {}
+  const [home, folder] = [tempDir(t), tempDir(t)]
+  writeFiles(home, { '.config/git/attributes': '* text eol=crlf\n' })
+  const script = `process.umask(0o077)
+    const { GitSource } = await import(${JSON.stringify(new URL('git-source.js', import.meta.url).href)})
+    const [url, data, tree, folder] = process.argv.slice(1)
+    await new GitSource({ url }, data).write(tree, folder)`
+  execFileSync(process.execPath, ['--input-type=module', '-e', script, url, data, tree ?? '', folder], {
+    env: { ...process.env, HOME: home, GIT_OBJECT_DIRECTORY: home },
+  })
+  t.is(readFileSync(join(folder, 'site/index'), 'utf8'), 'a\n')
+  t.deepEqual(
+    ['site', 'site/index'].map(name => statSync(join(folder, name)).mode & 0o777),
+    [0o755, 0o644],
+  )
+})
