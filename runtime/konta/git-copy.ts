@@ -8,10 +8,18 @@ import type { RepositorySettings } from './settings.ts'
 /** A download may be slow, but Git tells every second how far it has come. */
 const FETCH_SILENCE_MS = 5 * 60_000
 const FETCH_TIMEOUT_MS = 24 * 3_600_000
+const FETCH_SETTINGS = [
+  // A pack appears whole or not at all, and Git tells of its progress; neither is so of single objects.
+  'fetch.unpackLimit=1',
+  // Tidying up forgets older commits, which `konta diff` compares with. In the background it would meet the next fetch.
+  'gc.autoPackLimit=500',
+  'gc.autoDetach=false',
+]
 /** Room for the list of a repository with two million files. */
 const OUTPUT_CHARACTERS_MAX = 256 * 1024 * 1024
 /** As git says it of a commit or a branch. */
 const NOT_THERE = /not our ref|unadvertised object|find remote ref/
+const NOT_LET_IN = /could not read (Username|Password)|Authentication failed|returned error: 40[13]/
 /** What git adds, with advice, to the reason that SSH gave before. */
 const ADVICE = /^fatal: Could not read from remote repository\.[^]*/m
 /** Git sets these for its hooks, and a hook may call konta: they would point to another repository. */
@@ -39,9 +47,11 @@ export class GitCopy {
 
   /** Makes the copy if it is missing. It holds one kind of names, SHA-1 or SHA-256: that of `commit`. */
   async prepare(commit?: string): Promise<void> {
-    const { code, stdout } = await this.run(['hash-object', '-t', 'tree', '/dev/null'])
-    const isThere = code === 0 && (await this.run(['rev-parse', '--git-dir'])).code === 0
-    if (!isThere || (commit !== undefined && stdout.trim().length !== commit.length)) await this.renew(commit)
+    const result = await this.run(['rev-parse', '--show-object-format'])
+    // Without a Git that starts, nothing is known of the copy.
+    if (result.code === 127) throw sourceError(reasonOf(result))
+    const isOther = commit !== undefined && result.stdout.startsWith('sha256') !== (commit.length === 64)
+    if (result.code !== 0 || isOther) await this.renew(commit)
   }
 
   /** Begins with an empty copy. */
@@ -61,8 +71,13 @@ export class GitCopy {
   /** Fetches one commit without its history, for as long as the download makes progress. */
   async fetch(url: string, from: string, ref: string): Promise<void> {
     await this.#sweep()
-    // A pack appears whole or not at all, and Git tells of its progress; neither is so of single objects.
-    const fetch = ['-c', 'fetch.unpackLimit=1', 'fetch', '--progress', '--depth=1', '--no-tags']
+    const fetch = [
+      ...FETCH_SETTINGS.flatMap(one => ['-c', one]),
+      'fetch',
+      '--progress',
+      '--depth=1',
+      '--no-tags',
+    ]
     try {
       await this.remote(url, [...fetch, ...this.#uploadPack(url), '--', url, `+${from}:${ref}`])
     } catch (thrown) {
@@ -169,7 +184,8 @@ export class GitCopy {
     const reason = masked(reasonOf(said.trim() === '' ? result : { ...result, stderr: said }))
     if (NOT_THERE.test(result.stderr))
       throw sourceError(`${masked(url)} does not have it: ${reason}; was it pushed?`)
-    throw sourceError(`${masked(url)} does not answer: ${reason}`, { mayPass: true })
+    const hint = NOT_LET_IN.test(result.stderr) ? '; it wants a valid token, see token_file' : ''
+    throw sourceError(`${masked(url)} does not answer: ${reason}${hint}`, { mayPass: true })
   }
 }
 

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs'
+import { rm, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Entry, type Module, unfit } from './commit-files.ts'
+import { walk } from './folder-files.ts'
 import type { GitCopy } from './git-copy.ts'
 
 /** The sizes that a pointer of Git LFS can have. */
@@ -8,6 +10,8 @@ const POINTER_BYTES = { min: 120, max: 1_023 }
 /** A pointer in the output of `git cat-file --batch`. */
 const POINTER =
   /^(\w+) blob \d+\nversion https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n(?:ext-.*\n)*oid sha256:([0-9a-f]{64})\r?\n/gm
+/** An object that no commit has needed for so long is removed when others are fetched; releases have copies. */
+const UNUSED_MS = 7 * 24 * 3_600_000
 /** Git LFS fetches the files of commits alone, and a commit needs an author. */
 const AUTHOR = ['-c', 'user.name=konta', '-c', 'user.email=konta@localhost']
 
@@ -29,6 +33,9 @@ export async function fetchLargeFiles(
     return object === undefined ? [] : [{ path, entry, object }]
   })
   const missing = () => large.filter(({ object }) => !existsSync(largeFileIn(copy, object)))
+  const now = new Date()
+  for (const { object } of large) await utimes(largeFileIn(copy, object), now, now).catch(() => undefined)
+  if (missing().length > 0) await removeUnused(copy, now.getTime() - UNUSED_MS)
   for (const module of new Set(missing().map(({ entry }) => entry.module))) {
     const own = () => missing().flatMap(({ entry }) => (entry.module === module ? [entry] : []))
     const reason = await fetchOf(copy, module, own())
@@ -36,6 +43,12 @@ export async function fetchLargeFiles(
     if (left !== undefined) throw unfit(`${left.path} is in Git LFS, and cannot be fetched: ${reason}`)
   }
   return Object.fromEntries(large.map(({ path, object }) => [path, object]))
+}
+
+async function removeUnused({ folder }: GitCopy, sinceMs: number): Promise<void> {
+  const store = join(folder, 'lfs')
+  if (!existsSync(store)) return
+  for await (const [path, stats] of walk(store)) if (stats.isFile() && stats.mtimeMs < sinceMs) await rm(path)
 }
 
 /** Gives the reason to tell if a file is missing afterwards. */

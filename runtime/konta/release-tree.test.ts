@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
@@ -106,7 +106,7 @@ test('submodules are fetched, also as a whole application; one that cannot be ha
 })
 
 testWithLfs('files of Git LFS are fetched; a pointer to nothing blocks', async t => {
-  const { look, release, git } = gitRepository(t)
+  const { look, release, git, data } = gitRepository(t)
   git('lfs', 'install', '--local')
   const first = await look({
     '.gitattributes': '*.bin filter=lfs -text\n',
@@ -115,9 +115,13 @@ testWithLfs('files of Git LFS are fetched; a pointer to nothing blocks', async t
   })
   t.regex(git('show', 'HEAD:apps/web/model.bin'), /^version /)
   t.is((await release(first.get('web'))).read('model.bin'), 'the model')
+  const copy = join(data, 'repositories', readdirSync(join(data, 'repositories'))[0] ?? '')
+  writeFiles(copy, { 'lfs/objects/unused': '' })
+  utimesSync(join(copy, 'lfs/objects/unused'), 0, 0)
   const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'1'.repeat(64)}\nsize 5\n`
   const second = await look({ 'apps/web/lost.bin': pointer })
   t.regex(second.get('web')?.problem ?? '', /lost\.bin is in Git LFS, and cannot be fetched/)
+  t.false(existsSync(join(copy, 'lfs/objects/unused')))
 })
 
 test('attributes of the folders above count, as in a clone', async t => {
