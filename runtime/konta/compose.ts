@@ -2,11 +2,25 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { PASS_MARK } from './end-leftovers.ts'
-import { type ComposeService, modelText, parseModel, servicesToRun } from './compose-model.ts'
+import {
+  type ComposeModel,
+  type ComposeService,
+  modelText,
+  parseModel,
+  servicesToRun,
+  traitsOf,
+} from './compose-model.ts'
+import { givenDigests, variablesOf } from './given-files.ts'
 import { composeCallOf, withoutFiles } from './compose-call.ts'
 import { ownMounts } from './own-folders.ts'
-import { type CommandResult, reasonOf, runCommand } from './run-command.ts'
-import { containerOf, inspected, type SeenContainer } from './seen-containers.ts'
+import { type CommandOptions, type CommandResult, reasonOf, runCommand } from './run-command.ts'
+import {
+  isOurService,
+  projectContainers,
+  type SeenContainer,
+  strangerIn,
+  withEnds,
+} from './seen-containers.ts'
 import {
   askingForOthers,
   type Brought,
@@ -14,19 +28,16 @@ import {
   imageOf,
   imagesToKeep,
   namesIn,
+  PULL_SILENCE_MS,
+  WORK_TIMEOUT_MS,
 } from './service-images.ts'
 import type { KontaSettings } from './settings.ts'
-import type { Release } from './state.ts'
+import type { Release, Traits } from './state.ts'
+import { untilWell, type Waiting, whenStalled } from './until-well.ts'
 
-const POLL_MS = 500
-/** Compose takes at least so long to stop and start containers, and longer when one waits for others to be healthy. */
-const UP_TIMEOUT_MS = 600_000
-/** How long a service without a healthcheck has to run: many that cannot start end within seconds, again and again. */
-const STEADY_MS = 5_000
-/** A download is as long as it is, but Docker tells how far it has come: one that stalls holds up all others. */
-const PULL_SILENCE_MS = 5 * 60_000
-/** As Compose says it of services for which others wait. */
-const UNFIT = /^dependency failed to start|^service ".*" didn't complete successfully/
+/** As Compose says it of services for which others wait, and of hooks. */
+const UNFIT =
+  /^dependency failed to start|^service ".*" didn't complete successfully|retained for inspection\)/m
 
 export interface Up {
   readonly app: string
@@ -35,7 +46,12 @@ export interface Up {
   readonly before?: Partial<Pick<Release, 'images' | 'names'>>
   /** It gets the same images even then. */
   readonly isExact?: boolean
-  readonly settings: Pick<KontaSettings, 'healthTimeoutMs' | 'buildTimeoutMs' | 'removeOrphans'>
+  /** Another release can run in its place: it is given up as soon as Docker calls it unhealthy. */
+  readonly hasWayBack?: boolean
+  readonly settings: Pick<
+    KontaSettings,
+    'healthTimeoutMs' | 'buildTimeoutMs' | 'jobTimeoutMs' | 'removeOrphans'
+  >
   /** Told of images that were pulled or built, before anything runs with them. */
   readonly onImages: (brought: Pick<Brought, 'images' | 'names'>) => Promise<void>
 }
@@ -45,9 +61,16 @@ type Added = Pick<Up, 'app' | 'folder'> & {
   readonly services: Readonly<Record<string, ComposeService>>
   /** Services that shall have no containers. */
   readonly off: readonly string[]
+  /** Digests of the configs and secrets of services. */
+  readonly given: Readonly<Record<string, string>>
 }
 
-export type Outcome = Required<Pick<Release, 'images' | 'names' | 'done'>> | Problem
+/** Calls Compose with the files of a release. */
+type Call = (args: readonly string[], options?: CommandOptions) => Promise<CommandResult>
+
+export type Outcome =
+  | (Required<Pick<Release, 'images' | 'names' | 'done'>> & Pick<Release, 'traits'>)
+  | Problem
 
 interface Problem {
   readonly problem: string
@@ -60,7 +83,7 @@ interface Problem {
   readonly hasOthers?: boolean
 }
 
-/** Docker Compose, called as people call it. Every container has our labels, and no other is ever touched. */
+/** Docker Compose, called as people call it. Only containers that were made from our folders are ever touched. */
 export class Compose {
   readonly #instance: string
   readonly #dataDir: string
@@ -70,92 +93,84 @@ export class Compose {
     this.#dataDir = dataDir
   }
 
-  /** All containers of ours, the ended ones included. */
+  /** The containers of all services of ours, the ended ones included. */
   async containers(): Promise<readonly SeenContainer[]> {
-    const label = `label=konta.instance=${this.#instance}`
-    const listed = await docker(['ps', '--all', '--quiet', '--no-trunc', '--filter', label])
-    return (await inspected(listed.stdout.split('\n'))).map(containerOf)
+    return withEnds((await this.#seen()).filter(isOurService))
   }
 
-  /** What all containers of this machine have mounted: people start some by hand that need files of a release. */
-  async mounts(): Promise<readonly string[]> {
-    const listed = await docker(['ps', '--all', '--quiet', '--no-trunc'])
-    return (await inspected(listed.stdout.split('\n'))).flatMap(one => containerOf(one).mounts)
+  /** Of a release that an older konta brought up; undefined where its compose file cannot be read. */
+  async traits(app: string, folder: string): Promise<Traits | undefined> {
+    const read = await this.#read(app, folder)
+    return 'problem' in read ? undefined : traitsOf(servicesToRun(read.model))
   }
 
   /** Brings an application to a release, and waits until all of it is well. */
-  async up({ app, folder, before = {}, isExact = false, settings, onImages }: Up): Promise<Outcome> {
-    const { healthTimeoutMs, buildTimeoutMs, removeOrphans } = settings
-    const stranger = await this.#stranger(app)
+  async up(asked: Up): Promise<Outcome> {
+    const { app, folder, before = {}, isExact = false, hasWayBack = false, settings } = asked
+    const stranger = strangerIn(await this.#seen(app))
     if (stranger !== undefined) return { problem: stranger, lies: 'before' }
-    const call = await composeCallOf(app, folder)
-    if (call === undefined) return { problem: 'it has no compose file', lies: 'before' }
-    const model = await runCommand('docker', [...call.args, 'config', '--format', 'json'], call.options)
-    if (model.code !== 0) return { problem: `its compose file is wrong: ${reasonOf(model)}`, lies: 'before' }
-    const found = parseModel(model.stdout)
-    const services = servicesToRun(found)
-    const off = Object.keys(found.services ?? {}).filter(name => services[name] === undefined)
+    const read = await this.#read(app, folder)
+    if ('problem' in read) return read
+    const { call, model } = read
+    const services = servicesToRun(model)
+    const off = Object.entries(model.services ?? {}).flatMap(([name, { provider }]) =>
+      services[name] === undefined && provider === undefined ? [name] : [],
+    )
     const names = namesIn(app, services)
     const others = isExact ? [] : askingForOthers(before, names)
     const hasOthers = others.length > 0
     const kept = await imagesToKeep(before.images ?? {}, others)
-    const override = await this.#override({ app, folder, services, off, images: kept })
-    const compose = (args: readonly string[], timeoutMs: number, silenceMs = timeoutMs) =>
-      runCommand('docker', [...call.args, '-f', override, ...args], {
-        ...call.options,
-        env: { ...call.options.env, [PASS_MARK]: this.#instance },
-        timeoutMs,
-        silenceMs,
-      })
-    const brought = await bringImages({
-      app,
-      services: Object.fromEntries(Object.entries(services).filter(([name]) => kept[name] === undefined)),
-      build: names => compose(['build', '--quiet', ...names], buildTimeoutMs),
-      pull: names => compose(['pull', ...names], buildTimeoutMs, PULL_SILENCE_MS),
-    })
-    if (Object.keys(brought.names).length > 0) await onImages(brought)
-    if (brought.failure !== undefined) {
-      const reason = reasonOf(brought.failure)
-      const isLate = reason.startsWith('it took longer')
-      const hint = isLate ? ' to pull or build its images, see deploy.build_timeout' : ''
-      return { problem: `${reason}${hint}`, lies: 'before' }
-    }
-    const orphans = removeOrphans ? ['--remove-orphans'] : []
-    const begun = await compose(
-      ['up', '--detach', '--quiet-pull', '--no-build', ...orphans],
-      Math.max(UP_TIMEOUT_MS, healthTimeoutMs),
-    )
-    if (begun.code !== 0) {
-      const problem = reasonOf(begun)
-      return { problem, lies: UNFIT.test(problem) ? 'content' : 'moment', hasOthers }
-    }
+    const values = await this.#valuesOf(app, variablesOf(model), call)
+    const given = await givenDigests(model, { folder, values, salt: this.#instance })
+    const override = await this.#override({ app, folder, services, off, given, images: kept })
+    const compose: Call = (args, options) => call(['-f', override, ...args], options)
+    const needing = Object.entries(services).filter(([name]) => kept[name] === undefined)
+    const noImages = await bring(asked, Object.fromEntries(needing), compose)
+    if (noImages !== undefined) return noImages
     try {
-      const outcome = await this.#untilWell(app, Object.keys(services), healthTimeoutMs)
-      if ('problem' in outcome) return { ...outcome, hasOthers }
+      const found = await this.#seen(app)
+      const running = found.filter(one => hasWayBack && isOurService(one) && one.status === 'running')
+      const traits = traitsOf(
+        services,
+        running.map(({ service }) => service),
+      )
+      // Compose keeps the containers of a profile that was switched off.
+      const isOff = (one: SeenContainer) => settings.removeOrphans && services[one.service] === undefined
+      await remove(found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one))))
+      const waiting = { look: () => this.#seen(app), traits, timeoutMs: settings.healthTimeoutMs }
+      const failure = await start(compose, waiting, settings)
+      if (failure !== undefined) return { ...failure, hasOthers }
+      // One that was not touched may be unhealthy only because it misses another one for a moment.
+      const isStarted = (one: SeenContainer) =>
+        found.every(({ id, startedAt }) => id !== one.id || startedAt !== one.startedAt)
+      const outcome = await untilWell(waiting, one => (hasWayBack || hasOthers) && isStarted(one))
+      if ('problem' in outcome) return { ...outcome, lies: 'content', hasOthers }
       // An older konta remembered ids alone: such an image may be one that had another name.
       const certain = Object.entries(names).flatMap(([service, name]) => {
         const known = kept[service] === undefined ? name : before.names?.[service]
         return known === undefined ? [] : [[service, known]]
       })
-      return { ...outcome, names: Object.fromEntries(certain) }
+      return { ...outcome, names: Object.fromEntries(certain), traits: traitsOf(services) }
     } catch (thrown) {
       return { problem: (thrown as Error).message, lies: 'moment', hasOthers }
     }
   }
 
-  /** Restarts what runs and is unhealthy: Compose leaves that alone. */
+  /** Restarts what runs and is unhealthy, and lets go on what was frozen: Compose leaves both alone. */
   async restartIll(app: string): Promise<void> {
-    const ill = (await this.containers()).filter(one => one.app === app && one.health === 'unhealthy')
-    if (ill.length > 0) await runCommand('docker', ['restart', ...ill.map(({ id }) => id)])
+    const own = (await this.#seen(app)).filter(isOurService)
+    for (const [verb, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
+      const ids = own.filter(one => one.health === health).map(({ id }) => id)
+      if (ids.length > 0) await runCommand('docker', [verb, ...ids])
+    }
   }
 
   /** Ends an application; named volumes stay. Nothing is to be done where all containers of its name are not ours. */
   async down(app: string): Promise<string | undefined> {
-    const stranger = await this.#stranger(app)
-    if (stranger !== undefined) {
-      const hasOwn = (await this.containers()).some(one => one.app === app)
-      return hasOwn ? stranger : undefined
-    }
+    const found = await this.#seen(app)
+    const stranger = strangerIn(found)
+    if (stranger !== undefined) return found.some(isOurService) ? stranger : undefined
+    await remove(found.filter(isEndedHook))
     const options = withoutFiles()
     const result = await runCommand(
       'docker',
@@ -165,18 +180,35 @@ export class Compose {
     return result.code === 0 ? undefined : reasonOf(result)
   }
 
-  /** Why a project of this name is not ours to touch. */
-  async #stranger(app: string): Promise<string | undefined> {
-    const label = `label=com.docker.compose.project=${app}`
-    const listed = await docker(['ps', '--all', '--quiet', '--no-trunc', '--filter', label])
-    const foreign = (await inspected(listed.stdout.split('\n'))).some(
-      ({ Config }) => Config.Labels?.['konta.instance'] !== this.#instance,
-    )
-    return foreign ? `containers of a project ${app} are there that konta did not make` : undefined
+  #seen(app?: string): Promise<readonly SeenContainer[]> {
+    return projectContainers({ instance: this.#instance, dataDir: this.#dataDir }, app)
+  }
+
+  async #read(app: string, folder: string): Promise<{ call: Call; model: ComposeModel } | Problem> {
+    const base = await composeCallOf(app, folder)
+    if (base === undefined) return { problem: 'it has no compose file', lies: 'before' }
+    const call: Call = (args, options) =>
+      runCommand('docker', [...base.args, ...args], {
+        ...options,
+        ...base.options,
+        env: { ...base.options.env, [PASS_MARK]: this.#instance },
+      })
+    const said = await call(['config', '--format', 'json'])
+    if (said.code !== 0) return { problem: `its compose file is wrong: ${reasonOf(said)}`, lies: 'before' }
+    return { call, model: parseModel(said.stdout) }
+  }
+
+  /** What Compose takes these variables to be: it fills them into a file that names them. */
+  async #valuesOf(app: string, names: readonly string[], call: Call): Promise<Record<string, string>> {
+    if (names.length === 0) return {}
+    const asked = Object.fromEntries(names.map(name => [name, `\${${name}-}`]))
+    const file = await this.#write(`${app}.variables`, JSON.stringify({ 'x-konta': asked }))
+    const { code, stdout } = await call(['-f', file, 'config', '--format', 'json'])
+    return (code === 0 && (JSON.parse(stdout) as { 'x-konta'?: Record<string, string> })['x-konta']) || {}
   }
 
   /** A second compose file, with what konta adds to that of an application. */
-  async #override({ app, folder, services, off, images }: Added): Promise<string> {
+  async #override({ app, folder, services, off, given, images }: Added): Promise<string> {
     const labels = { 'konta.managed': 'true', 'konta.instance': this.#instance, 'konta.app': app }
     const data = this.#dataDir
     const folders = { data, release: folder, shared: join(data, 'shared', app) }
@@ -191,55 +223,82 @@ export class Compose {
       // Naming it by its id would make the container anew: only where the tag means another image by now.
       const isMoved = image !== undefined && (await imageOf(service.image ?? `${app}-${name}`)) !== image
       added[name] = {
-        labels,
+        labels: given[name] === undefined ? labels : { ...labels, 'konta.given': given[name] },
         ...pulled,
         ...(isMoved ? { image } : {}),
         ...(volumes.length === 0 ? {} : { volumes }),
       }
     }
-    const overrides = join(this.#dataDir, 'overrides')
-    await mkdir(overrides, { recursive: true })
-    const file = join(overrides, `${app}.json`)
-    await writeFile(file, modelText({ services: added }))
-    return file
+    return this.#write(app, modelText({ services: added }))
   }
 
-  async #untilWell(
-    app: string,
-    services: readonly string[],
-    timeoutMs: number,
-  ): Promise<Required<Pick<Release, 'images' | 'done'>> | Problem> {
-    const deadlineMs = performance.now() + timeoutMs
-    const steadyMs = Math.min(STEADY_MS, timeoutMs / 2)
-    const isSteady = ({ runsMs = steadyMs }: SeenContainer): boolean => runsMs >= steadyMs
-    for (;;) {
-      const own = (await this.containers()).filter(one => one.app === app && services.includes(one.service))
-      const waiting = services.filter(
-        name => !own.some(one => one.service === name && one.isWell && isSteady(one)),
-      )
-      const ended = own.find(({ health }) => health.startsWith('exited') && !health.endsWith(' 0'))
-      if (waiting.length === 0 && ended === undefined) {
-        const isSettled = own.every(({ health }) => health !== 'starting')
-        if (isSettled)
-          return {
-            images: Object.fromEntries(own.map(({ service, image }) => [service, image])),
-            done: own.filter(({ health }) => health.startsWith('exited')).map(({ service }) => service),
-          }
-      }
-      if (performance.now() > deadlineMs) {
-        const [name] = waiting
-        const ill = own.find(({ service }) => service === name) ?? ended
-        const how = ill === undefined ? 'not there' : ill.isWell ? 'starting again and again' : ill.health
-        const problem = `${ill?.service ?? name} is ${how} after ${Math.round(timeoutMs / 1_000)} s`
-        return { problem, lies: 'content' }
-      }
-      await new Promise(resolve => setTimeout(resolve, POLL_MS))
-    }
+  async #write(name: string, text: string): Promise<string> {
+    const overrides = join(this.#dataDir, 'overrides')
+    await mkdir(overrides, { recursive: true })
+    const file = join(overrides, `${name}.json`)
+    await writeFile(file, text)
+    return file
   }
 }
 
-async function docker(args: readonly string[]): Promise<CommandResult> {
-  const result = await runCommand('docker', args)
-  if (result.code === 0) return result
-  throw new KonorError('KONOR_APPS_ENGINE', `docker does not answer: ${reasonOf(result)}`)
+/** Builds and pulls for as long as it makes progress. */
+async function bring(
+  { app, settings: { buildTimeoutMs }, onImages }: Up,
+  services: Added['services'],
+  compose: Call,
+): Promise<Problem | undefined> {
+  const timeoutMs = WORK_TIMEOUT_MS
+  const brought = await bringImages({
+    app,
+    services,
+    build: names => compose(['build', ...names], { timeoutMs, silenceMs: buildTimeoutMs }),
+    pull: names =>
+      compose(['pull', ...names], { timeoutMs, silenceMs: Math.min(buildTimeoutMs, PULL_SILENCE_MS) }),
+  })
+  if (Object.keys(brought.names).length > 0) await onImages(brought)
+  if (brought.failure === undefined) return undefined
+  const reason = reasonOf(brought.failure)
+  const isLate = reason === `it made no progress for ${buildTimeoutMs / 1_000} s`
+  return { problem: isLate ? `${reason} with its images, see deploy.build_timeout` : reason, lies: 'before' }
+}
+
+/** `docker compose up`, and then anew for the services that it leaves without a network. */
+async function start(
+  compose: Call,
+  waiting: Waiting,
+  settings: Up['settings'],
+): Promise<Problem | undefined> {
+  const { buildTimeoutMs, jobTimeoutMs = buildTimeoutMs, removeOrphans } = settings
+  const up = async (...args: readonly string[]): Promise<Problem | undefined> => {
+    const ended = new AbortController()
+    const stalled = whenStalled(waiting, jobTimeoutMs, ended.signal)
+    const result = await compose(['up', '--detach', '--quiet-pull', '--no-build', ...args], {
+      timeoutMs: WORK_TIMEOUT_MS,
+      stalled,
+    })
+    ended.abort()
+    if (result.code === 0) return undefined
+    const problem = reasonOf(result)
+    const isUnfit = UNFIT.test(result.stderr) || problem.endsWith('deploy.job_timeout')
+    return { problem, lies: isUnfit ? 'content' : 'moment' }
+  }
+  const failure = await up(...(removeOrphans ? ['--remove-orphans'] : []))
+  if (failure !== undefined) return failure
+  const cut = (await waiting.look()).filter(
+    one => isOurService(one) && one.isCutOff && one.service in waiting.traits,
+  )
+  return cut.length === 0 ? undefined : up('--force-recreate', '--no-deps', ...cut.map(one => one.service))
+}
+
+/** Compose keeps the container of a hook that failed, and forgets it when the hook is gone from the file. */
+function isEndedHook({ kind, status }: SeenContainer): boolean {
+  return kind === 'hook' && status !== 'running'
+}
+
+async function remove(containers: readonly SeenContainer[]): Promise<void> {
+  if (containers.length === 0) return
+  const ids = containers.map(({ id }) => id)
+  await runCommand('docker', ['stop', ...ids])
+  const result = await runCommand('docker', ['rm', '--force', ...ids])
+  if (result.code !== 0) throw new KonorError('KONOR_APPS_ENGINE', reasonOf(result))
 }

@@ -60,7 +60,7 @@ testWithDocker('what does not become healthy goes back, once, and waits until it
   t.is(served(bad), 'ok')
   t.is(served(broken), 'ok')
   t.is((await status(bad)).state, 'failed')
-  t.regex((await status(bad)).reason, /main is unhealthy after 8 s; [0-9a-f]{12} runs again/)
+  t.regex((await status(bad)).reason, /main is unhealthy; [0-9a-f]{12} runs again/)
   t.is((await konta('run')).code, FAILED)
   t.is(hooked('failure').length, 1)
 

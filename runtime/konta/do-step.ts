@@ -5,6 +5,7 @@ import type { Container, Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
 import { doneOf } from './seen-containers.ts'
 import type { Say } from './settings.ts'
+import type { Brought } from './service-images.ts'
 import { type AppState, type Release, withEntry } from './state.ts'
 import type { StateKeeper } from './state-keeper.ts'
 
@@ -85,7 +86,7 @@ export async function doStep(tools: StepTools, step: Step): Promise<StepEnd> {
 
 /** What failed before keeps its own reason: this one only says that it is not tried now. */
 function blocked(before: AppState, reason: string): AppState {
-  if (before.again || before.healing) return before
+  if ((before.again || before.healing) && before.state !== 'healthy') return before
   if (before.failed === null && !before.envProblem) return { ...before, state: 'blocked', reason }
   return { ...before, state: 'failed', reason: before.reason || reason }
 }
@@ -93,7 +94,7 @@ function blocked(before: AppState, reason: string): AppState {
 /** The release that runs, with what is known of it since: its images, and services that have done their work. */
 function standingWith(
   { pin, good }: AppState,
-  { done, ...images }: Pick<Release, 'done'> & Partial<Pick<Release, 'images' | 'names'>>,
+  { done, ...images }: Pick<Release, 'done'> & Partial<Pick<Release, 'images' | 'names' | 'traits'>>,
 ): Partial<AppState> {
   const standing = pin ?? good
   if (standing === null) return {}
@@ -106,10 +107,10 @@ function well({ pin }: AppState) {
 }
 
 async function deploy(tools: StepTools, before: AppState, step: Deploying): Promise<StepEnd> {
-  const { app, release, why } = step
+  const { app, release, why, attempt = release.content } = step
   const { state, signal } = tools
   await state.note(app, { ...before, state: 'deploying', reason: step.reason, applied: null })
-  const outcome = await bringUp(tools, app, release)
+  const outcome = await bringUp(tools, app, release, { hasWayBack: before.good !== null })
   const entry = { at: new Date().toISOString(), commit: release.commit, why }
   if ('images' in outcome) {
     const good = { ...release, ...outcome }
@@ -124,26 +125,27 @@ async function deploy(tools: StepTools, before: AppState, step: Deploying): Prom
       healing: null,
       envProblem: null,
     } as const
-    await state.note(app, withEntry(after, { ...entry, outcome: 'healthy', detail: '', release: good }))
+    const detail = step.attempt === undefined ? '' : step.reason
+    await state.note(app, withEntry(after, { ...entry, outcome: 'healthy', detail, release: good }))
     return 'well'
   }
   // The state says that it was cut off: the next pass begins anew.
   if (signal?.aborted === true && outcome.lies !== 'content') return 'cut off'
   if (outcome.lies === 'moment') tools.hindered.add(app)
-  const again = againAfter(before.again, release.content)
+  const again = againAfter(before.again, attempt)
   const isWorthIt = outcome.lies === 'before' || (outcome.lies === 'moment' && again.times < TRIES_MAX)
   const back =
     outcome.lies === 'before'
       ? { applied: before.applied, told: `tried again at ${again.at}` }
       : await goBack(tools, app, before)
-  const reason = `${outcome.problem}; ${back.told}`
+  const reason = `${step.attempt === undefined ? '' : 'with a newer image, '}${outcome.problem}; ${back.told}`
   tools.say(`${app}: failed, ${reason}`, 'error')
   const after = {
     ...before,
     state: 'failed',
     reason,
     applied: back.applied,
-    ...(isWorthIt ? { again } : { failed: release.content, again: null }),
+    ...(isWorthIt ? { again } : { failed: attempt, again: null }),
   } as const
   const failure = { ...entry, outcome: 'failed', detail: reason, release: null } as const
   // Only the first of several tries: the history is also how far one can go back.
@@ -154,7 +156,7 @@ async function deploy(tools: StepTools, before: AppState, step: Deploying): Prom
 /** The release before, with the very images that it ran. */
 async function goBack(tools: StepTools, app: string, { good }: AppState) {
   if (good === null) return { applied: null, told: 'there is no release before it' }
-  const outcome = await bringUp(tools, app, good, true)
+  const outcome = await bringUp(tools, app, good, { isExact: true })
   const commit = good.commit.slice(0, 12)
   return 'images' in outcome
     ? { applied: good.content, told: `${commit} runs again` }
@@ -168,10 +170,16 @@ async function heal(tools: StepTools, before: AppState, step: Healing): Promise<
   // Its files are written before its containers have them: cut off in between, only this tells that they do not.
   await state.note(app, { ...before, applied: null })
   await compose.restartIll(app)
-  const outcome = await bringUp(tools, app, standing, isExact)
+  const outcome = await bringUp(tools, app, standing, { isExact })
   if ('images' in outcome) {
     const healed = standingWith(before, outcome)
-    const after = { ...before, ...well(before), ...healed, applied: release.content, healing: null }
+    const after = {
+      ...before,
+      ...afterHealing(before, step),
+      ...healed,
+      applied: release.content,
+      healing: null,
+    }
     await state.note(app, withWayBack(isExact ? after : { ...after, envProblem: null }))
     return 'well'
   }
@@ -184,6 +192,14 @@ async function heal(tools: StepTools, before: AppState, step: Healing): Promise<
   return healing.times === 1 ? 'failed' : 'failed again'
 }
 
+/** That the release before runs again does not make an application healthy whose newest one does not run. */
+function afterHealing(before: AppState, { held }: Healing): Pick<AppState, 'state' | 'reason'> {
+  if (held === undefined) return well(before)
+  const { state, reason, applied, failed, again, envProblem } = before
+  if (state === 'failed' && applied !== null) return { state, reason }
+  return { state: failed !== null || again || envProblem ? 'failed' : 'blocked', reason: held }
+}
+
 /** The .env on this server asks for images that do not run here: those of until then do again, if they can. */
 async function keepImages(
   tools: StepTools,
@@ -191,7 +207,7 @@ async function keepImages(
   { app, release, why }: Healing,
   problem: string,
 ): Promise<boolean> {
-  const back = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, true)
+  const back = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, { isExact: true })
   if ('problem' in back) return false
   const reason = `${problem}, with what its .env on this server asks for; the images of before run again`
   tools.say(`${app}: ${reason}`, 'error')
@@ -229,24 +245,31 @@ async function bringUp(
   { apps, releases, compose, settings, state }: StepTools,
   app: string,
   release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>,
-  isExact = false,
+  how: Pick<Up, 'isExact' | 'hasWayBack'>,
 ): Promise<Outcome> {
   const { content } = release
   const wanted = apps.get(app)
   try {
     const files = wanted?.content === content ? wanted.files : undefined
     const folder = await releases.folderOf({ source: wanted?.source, app, content, files })
-    const onImages: Up['onImages'] = async ({ images, names }) => {
-      const imageNames = { ...state.now.imageNames }
-      for (const [name, id] of Object.entries(names))
-        imageNames[id] = [...new Set([...(imageNames[id] ?? []), name])]
-      const own = Object.fromEntries(images.map(id => [id, app]))
-      await state.save({ images: { ...state.now.images, ...own }, imageNames })
-    }
-    return await compose.up({ app, folder, settings, before: release, isExact, onImages })
+    const onImages: Up['onImages'] = brought => noteImages(state, app, brought)
+    return await compose.up({ app, folder, settings, before: release, ...how, onImages })
   } catch (thrown) {
     return { problem: (thrown as Error).message, lies: 'before' }
   }
+}
+
+/** Remembers images that konta brought here, so that it can remove them some day. */
+export function noteImages(
+  state: StateKeeper,
+  app: string,
+  { images, names }: Pick<Brought, 'images' | 'names'>,
+): Promise<void> {
+  const imageNames = { ...state.now.imageNames }
+  for (const [name, id] of Object.entries(names))
+    imageNames[id] = [...new Set([...(imageNames[id] ?? []), name])]
+  const own = Object.fromEntries(images.map(id => [id, app]))
+  return state.save({ images: { ...state.now.images, ...own }, imageNames })
 }
 
 /** Its state stays: whether it can be forgotten shows when the other steps are done. */

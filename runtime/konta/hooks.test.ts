@@ -19,8 +19,10 @@ test('a hook runs by the program that its first line names, and by sh where it n
       for (const [name, text] of Object.entries(scripts)) writeFileSync(join(folder, name), text)
     },
   } as unknown as LookedRepository['source']
+  const repository = { name: '', commit: 'c', source, hooks: 'tree' }
+  await hooks.keep(repository)
   for (const name of ['pre', 'success', 'failure', 'post_update'] as const)
-    await hooks.run({ name: '', commit: 'c', source, hooks: 'tree' }, { name, why: 'commit', apps: ['web'] })
+    await hooks.run(repository, { name, why: 'commit', apps: ['web'] })
   t.deepEqual(said, [
     'pre: web by sh',
     'success: web by node',

@@ -7,11 +7,15 @@ import type { HookName, KontaSettings, Say } from './settings.ts'
 import type { Reason } from './state.ts'
 
 const HOOK_TIMEOUT_MS = 300_000
+/** The system starts no program whose environment has a very long value. */
+const MESSAGE_LENGTH_MAX = 16_000
 
 export interface HookRun {
   readonly name: HookName
   readonly why: Reason
   readonly apps: readonly string[]
+  /** What happened, a line for each. */
+  readonly message?: string
 }
 
 /** Runs the scripts of a repository's folder `hooks`. */
@@ -26,18 +30,32 @@ export class Hooks {
     this.#say = say
   }
 
-  /** Only `pre` can stop what comes after it. */
-  async run({ commit, source, hooks }: LookedRepository, { name, why, apps }: HookRun): Promise<void> {
+  /** Puts the hooks of a repository on the disk: they run from there, also when it cannot be read. */
+  async keep({ source, hooks }: LookedRepository): Promise<void> {
     if (hooks === undefined) return
-    const folder = join(this.#dataDir, 'hooks', hooks.slice(0, 16))
+    const folder = this.#folderOf(hooks)
     if (!(await isThere(folder))) await this.#write(folder, draft => source.write(hooks, draft))
+  }
+
+  /** Runs one of those that were kept. Only `pre` can stop what comes after it. */
+  async run(
+    { commit, hooks }: Pick<LookedRepository, 'commit' | 'hooks'>,
+    { name, why, apps, message = '' }: HookRun,
+  ): Promise<void> {
+    if (hooks === undefined) return
+    const folder = this.#folderOf(hooks)
     const named = this.#named[name]
     const file = join(folder, named ?? `${name}.sh`)
     if (!(await isThere(file))) {
       if (named === undefined) return
       throw new KonorError('KONOR_APPS_FAILED', `hooks.${name}: there is no hooks/${named}`)
     }
-    const env = { KONTA_REASON: why, KONTA_COMMIT: commit, KONTA_APPS: apps.join(' ') }
+    const env = {
+      KONTA_REASON: why,
+      KONTA_COMMIT: commit,
+      KONTA_APPS: apps.join(' '),
+      KONTA_MESSAGE: message.slice(0, MESSAGE_LENGTH_MAX),
+    }
     const [program = '', ...args] = await interpreterOf(file)
     const result = await runCommand(program, [...args, file], {
       cwd: folder,
@@ -53,6 +71,10 @@ export class Hooks {
         `the pre hook said no, and nothing was changed: ${reasonOf(result)}`,
       )
     this.#say(`the ${name} hook failed: ${reasonOf(result)}`, 'error')
+  }
+
+  #folderOf(tree: string): string {
+    return join(this.#dataDir, 'hooks', tree.slice(0, 16))
   }
 
   async #write(folder: string, write: (draft: string) => Promise<unknown>): Promise<void> {

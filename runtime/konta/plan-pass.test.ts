@@ -160,3 +160,19 @@ test('a service that was stopped is missed, and one that had done its work is no
   const ended = { ...seen, containers: seen.containers.map(one => ({ ...one, isStopped: true })) }
   t.deepEqual([told(state([]), ended), told(state(['web']), ended)], [['web: heal'], ['web: keep']])
 })
+
+test('an end that nobody saw counts as done only for a job', t => {
+  const seen = observed([want('web', '1')])
+  const containers = seen.containers.map(one => ({ ...one, health: 'exited with 0', isEndUnknown: true }))
+  const plan = (role: { readonly role?: 'job' }) => {
+    const good = { ...release('1'), traits: { web: { count: 1, ...role } } }
+    return told(stateOf({ web: { ...running('1'), good } }), { ...seen, containers })
+  }
+  t.deepEqual([plan({}), plan({ role: 'job' })], [['web: heal'], ['web: keep']])
+})
+
+test('what failed is not called healthy because its repository cannot be read', t => {
+  const web: AppState = { ...running('1'), state: 'failed', reason: 'web is unhealthy', failed: '2' }
+  const seen = { ...observed([want('web', '2')]), wanted: [], read: [], unread: [''] }
+  t.deepEqual(told(stateOf({ web }), seen), ['web: block'])
+})

@@ -17,20 +17,30 @@ export interface Container {
   readonly service: string
   /** It runs and is not unhealthy, or it has done its work and ended well. */
   readonly isWell: boolean
-  /** It ended well, but by its settings it is there to stay. */
+  /** It ended well, but somebody stopped it, or by its settings it is there to stay. */
   readonly isStopped?: boolean
+  /** It ended well, and Docker no longer knows whether somebody stopped it. */
+  readonly isEndUnknown?: boolean
   readonly health: string
   readonly image: string
 }
 
 export type Step = { readonly app: string; readonly reason: string } & (
-  | { readonly do: 'deploy'; readonly release: Omit<Release, 'images'>; readonly why: Reason }
+  | {
+      readonly do: 'deploy'
+      readonly release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>
+      readonly why: Reason
+      /** By what it is remembered when it fails; left out: by its content. */
+      readonly attempt?: string
+    }
   | {
       readonly do: 'heal'
       readonly release: Omit<Release, 'images'>
       readonly why: Reason
       /** With the images that it had, whatever its .env on this server asks for. */
       readonly isExact?: boolean
+      /** Why something newer does not run: the application is not healthy when this one is back. */
+      readonly held?: string
     }
   | {
       readonly do: 'remove'
@@ -51,6 +61,8 @@ export interface Observed {
   readonly containers: readonly Container[]
   /** Applications whose file on this server alone has changed since it was last used. */
   readonly renewed?: readonly string[]
+  /** By application, the services whose tag means another image by now, and its id. */
+  readonly newer?: Readonly<Record<string, Release['images']>>
 }
 
 export interface PassOptions {
@@ -77,7 +89,7 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
   const stepForOther = ([app, before]: (typeof others)[number]): Step => {
     const { pin, good, repository = '' } = before
     if (pin !== null || unread.includes(repository))
-      return standing({ app, before, held: '' }, observed, options)
+      return standing({ app, before, held: heldBefore(before) }, observed, options)
     const isMoved = moved.includes(repository) && !options.prune
     const reason = read.includes(repository)
       ? isMoved
@@ -94,6 +106,11 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
   }
   const steps = [...own, ...others.map(stepForOther)]
   return steps.map(step => pausedStep(step.app, state.apps[step.app]) ?? step)
+}
+
+/** A commit that did not run does not run either when its repository cannot be read. */
+function heldBefore({ pin, state, reason, envProblem }: AppState): string {
+  return pin === null && !envProblem && (state === 'failed' || state === 'blocked') ? reason : ''
 }
 
 function pausedStep(app: string, before: AppState | undefined): Step | undefined {
@@ -131,7 +148,10 @@ function stepFor(
 ): Step {
   const good = before?.good ?? null
   const isNew = (before?.pin ?? null) === null && good?.content !== content
-  if (!isNew) return standing({ app, before, held: problem ?? '' }, observed, options)
+  if (!isNew) {
+    const newer = problem === undefined ? imageStep(app, before, observed, options) : problem
+    return typeof newer === 'string' ? standing({ app, before, held: newer }, observed, options) : newer
+  }
   const wait = waitOf(before, content, options)
   const hasFailed = before?.failed === content
   if (problem === undefined && wait === undefined && !hasFailed)
@@ -148,6 +168,30 @@ function stepFor(
       ? 'this content did not become healthy: konta retry tries it again'
       : `this content is tried again at ${wait}`)
   return standing({ app, before, held }, observed, options)
+}
+
+/** Newer images are rolled out like a commit. Otherwise why they are not; empty when there are none. */
+function imageStep(
+  app: string,
+  before: AppState | undefined,
+  { newer = {} }: Observed,
+  options: PassOptions,
+): Step | string {
+  const images = newer[app]
+  if (images === undefined || !before?.good) return ''
+  const { good, failed, isRetried } = before
+  const attempt = [good.content, ...Object.values(images)].join(' ')
+  if (failed === attempt) return 'a newer image did not become healthy: konta retry tries it again'
+  const wait = waitOf(before, attempt, options)
+  if (wait !== undefined) return `a newer image is tried again at ${wait}`
+  return {
+    do: 'deploy',
+    app,
+    release: { ...good, images: { ...good.images, ...images } },
+    attempt,
+    why: isRetried === true ? 'manual' : 'image',
+    reason: `there is a newer image for ${Object.keys(images).join(', ')}`,
+  }
 }
 
 interface Standing {
@@ -180,7 +224,8 @@ function standing(
   const why = before?.isRetried === true ? 'manual' : isDrift ? 'drift' : 'rollback'
   // Images that a new .env asks for may not have been tried yet when konta was cut off.
   const isExact = isBroughtUp ? renewal === undefined : why === 'rollback'
-  return { do: 'heal', app, release, why, isExact, reason: drift }
+  const still = isExact ? hold : held
+  return { do: 'heal', app, release, why, isExact, reason: drift, ...(still === '' ? {} : { held: still }) }
 }
 
 /** Until when this content waits for another try. */
@@ -196,7 +241,7 @@ function waitOf(
 /** What is not as it was when the release was healthy. */
 export function driftOf(
   app: string,
-  { images, done = [] }: Release,
+  { images, done = [], traits = {} }: Release,
   containers: readonly Container[],
 ): string | undefined {
   const services = Object.keys(images)
@@ -205,6 +250,16 @@ export function driftOf(
   if (missing !== undefined) return `${missing} is not there`
   const ill = own.find(({ isWell }) => !isWell)
   if (ill !== undefined) return `${ill.service} is ${ill.health}`
-  const stopped = own.find(({ isStopped, service }) => isStopped === true && !done.includes(service))
-  return stopped === undefined ? undefined : `${stopped.service} was stopped`
+  for (const [name, { count }] of Object.entries(traits)) {
+    const { length } = own.filter(({ service }) => service === name)
+    if (length < count) return `${name} has ${length} of ${count} containers`
+  }
+  for (const { service, health, isStopped, isEndUnknown } of own) {
+    if (done.includes(service)) continue
+    if (isStopped === true) return `${service} was stopped`
+    const role = traits[service]?.role
+    if (health === 'exited with 0' && (role === 'lasting' || (role === undefined && isEndUnknown === true)))
+      return `${service} has ended, though it should go on (a job says restart: "no")`
+  }
+  return undefined
 }

@@ -30,6 +30,8 @@ export interface CommandOptions {
   readonly timeoutMs?: number
   /** How long it may print nothing: for programs that tell of their progress. */
   readonly silenceMs?: number
+  /** It is ended when this resolves with a reason. */
+  readonly stalled?: Promise<string | undefined>
 }
 
 /** Runs a program to its end, without a shell. One that cannot be started has the code 127, as a shell says. */
@@ -39,7 +41,7 @@ export function runCommand(
   options: CommandOptions = {},
 ): Promise<CommandResult> {
   const { cwd, env = {}, inherits = () => true, input, outputMax = OUTPUT_CHARACTERS_MAX } = options
-  const { timeoutMs = TIMEOUT_MS, silenceMs = timeoutMs } = options
+  const { timeoutMs = TIMEOUT_MS, silenceMs = timeoutMs, stalled } = options
   // systemd gives a service of root no HOME, and Git would not find its settings.
   const variables = Object.entries({ HOME: accountHome(), ...process.env })
   const inherited = Object.fromEntries(
@@ -80,7 +82,10 @@ export function runCommand(
     }
     const late = setTimeout(() => end(`it took longer than ${timeoutMs / 1_000} s`), timeoutMs)
     const silence = setTimeout(() => end(`it made no progress for ${silenceMs / 1_000} s`), silenceMs)
+    let isOver = false
+    void stalled?.then(reason => (reason === undefined || isOver ? undefined : end(reason)))
     const settle = (code: number): void => {
+      isOver = true
       for (const timer of [late, silence, kill]) clearTimeout(timer)
       resolve({ code, stdout: said.stdout, stderr: why === '' ? said.stderr : `${said.stderr}\n${why}` })
     }

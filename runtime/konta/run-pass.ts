@@ -3,21 +3,25 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { withAsked } from './asked.ts'
 import { withClaim } from './claim.ts'
 import { Compose } from './compose.ts'
-import { doSteps, isMoving } from './do-steps.ts'
+import { noteImages } from './do-step.ts'
+import { doSteps, isMoving, type StepsDone } from './do-steps.ts'
 import { endLeftovers } from './end-leftovers.ts'
 import { problemsOf } from './group-problems.ts'
 import type { GroupValues } from './group-values.ts'
 import { type HookRun, Hooks } from './hooks.ts'
 import { type Looked, lookAtRepositories } from './look.ts'
+import { newerImages } from './newer-images.ts'
+import { chiefReason, whyOf } from './news.ts'
 import { movedFrom, placesOf } from './places.ts'
 import { planPass, type Step } from './plan-pass.ts'
 import { Releases } from './releases.ts'
 import { removeImages } from './remove-images.ts'
-import type { SeenContainer } from './seen-containers.ts'
+import { allMounts, type SeenContainer } from './seen-containers.ts'
 import type { KontaSettings, Say } from './settings.ts'
-import type { KontaState, Reason } from './state.ts'
+import type { KontaState, Release } from './state.ts'
 import { keepInstance, readState } from './state-file.ts'
 import { StateKeeper } from './state-keeper.ts'
+import { tellNews } from './tell-news.ts'
 import { type Troubles, troublesWith } from './troubles.ts'
 
 export interface PassRequest {
@@ -82,20 +86,25 @@ async function pass(request: PassRequest): Promise<PassReport> {
   if (!dryRun) await state.save({ troubles: { ...state.now.troubles, ...troublesOf(looked, state.now) } })
   const [notRead] = looked.repositories.length > 0 ? [] : looked.unread.values()
   if (notRead !== undefined && Object.keys(state.now.apps).length === 0) {
-    if (!dryRun) settle(request, looked, state.now)
+    if (dryRun) throw notRead
+    settle(request, looked, state.now)
+    await tell(request, { state, looked }, state.now, { steps: [], news: [], done: [] })
     throw notRead
   }
   if (notRead === undefined)
     for (const [name, { message }] of looked.unread) say(`${name}: ${message}`, 'error')
   const compose = new Compose(state.now.instance, dataDir)
   const releases = new Releases(dataDir, settings.ageKeyFile)
+  const renewed = await releases.renewed(state.now)
   const observed = {
+    // Before the containers are looked at: a pull may take long.
+    newer: dryRun ? {} : await followTags(request, { state, looked, compose, releases }, renewed),
     wanted: looked.apps,
     read: looked.repositories.map(({ name }) => name),
     unread,
     moved: movedFrom(state.now, settings),
     containers: await compose.containers(),
-    renewed: await releases.renewed(state.now),
+    renewed,
   }
   const nowMs = request.isPatient === true ? { nowMs: Date.now() } : {}
   const planned = planPass(state.now, observed, { heal: settings.heal, prune, ...nowMs })
@@ -105,6 +114,11 @@ async function pass(request: PassRequest): Promise<PassReport> {
   const commit = looked.repositories[0]?.commit ?? ''
   const report = { commit, ...(notRead === undefined ? {} : { notRead }) }
   if (dryRun) return { ...report, steps: wanted, failed: [] }
+  for (const step of planned) {
+    const left = state.of(step.app)
+    if (step.do !== 'deploy' || wanted.includes(step) || left.state !== 'healthy') continue
+    await state.note(step.app, { ...left, state: 'drifted', reason: `${step.reason}, and waits for a pass` })
+  }
   const { containers } = observed
   const isUpdated = checkedAt !== null && versionBefore !== version
   return {
@@ -124,6 +138,43 @@ interface Planned {
   readonly isUpdated: boolean
 }
 
+/** Newer images of the applications that are as the repository says, and that nobody holds. */
+async function followTags(
+  { settings, only, say }: PassRequest,
+  { state, looked, compose, releases }: Pick<Planned, 'state' | 'looked' | 'compose' | 'releases'>,
+  renewed: readonly string[],
+) {
+  const following = new Map<string, Release>()
+  for (const { name: app, content, source, files, problem } of looked.apps) {
+    const before = state.of(app)
+    const { good, pin, pausedAt, envProblem } = before
+    if (good?.content !== content || pin !== null || pausedAt || envProblem || problem !== undefined) continue
+    if (renewed.includes(app) || (only.length > 0 && !only.includes(app))) continue
+    const read = async () => compose.traits(app, await releases.folderOf({ source, app, content, files }))
+    // What is wrong with a release is told when it has to be brought up.
+    const traits = good.traits ?? (await read().catch(() => undefined))
+    if (traits === undefined) continue
+    if (good.traits === undefined) await state.note(app, { ...before, good: { ...good, traits } })
+    following.set(app, { ...good, traits })
+  }
+  return newerImages(following, {
+    followTags: settings.followTags === true,
+    say,
+    onImages: (app, brought) => noteImages(state, app, brought),
+  })
+}
+
+function tell(
+  { settings, dataDir, say }: PassRequest,
+  { state, looked: { unread, repositories } }: Pick<Planned, 'state' | 'looked'>,
+  before: KontaState,
+  done: Pick<StepsDone, 'steps' | 'news' | 'done'>,
+): Promise<void> {
+  const hooks = new Hooks(dataDir, settings.hooks, say)
+  const read = repositories.map(({ name }) => name)
+  return tellNews({ state, hooks, receivers: settings.notify ?? [], say }, { before, done, unread, read })
+}
+
 async function carryOut(
   request: PassRequest,
   planned: Planned,
@@ -131,6 +182,9 @@ async function carryOut(
   const { settings, dataDir, signal, say } = request
   const { state, looked, compose, releases, containers, wanted, isUpdated } = planned
   const hooks = new Hooks(dataDir, settings.hooks, say)
+  const before = state.now
+  for (const one of looked.repositories) await hooks.keep(one)
+  await state.save({ hooks: hooksOf(looked, before) })
   const run = async (hook: HookRun): Promise<void> => {
     for (const one of concernedBy(looked, hook.apps)) await hooks.run(one, hook)
   }
@@ -138,7 +192,7 @@ async function carryOut(
   const apps = new Map(looked.apps.map(app => [app.name, app]))
   const tools = { state, compose, releases, apps, settings, containers, say, signal }
   const moving = wanted.filter(isMoving)
-  const why = whyOf(moving)
+  const why = chiefReason(moving.map(step => whyOf(step)))
   // Before any container changes: a hook that says no leaves everything as it is.
   if (moving.length > 0 && signal?.aborted !== true) {
     const pre = { name: 'pre', why, apps: moving.map(({ app }) => app) } as const
@@ -157,13 +211,12 @@ async function carryOut(
   await releases.switchCurrent(state.now)
   if (names.length > 0) {
     await state.save({ last_deploy_time: now })
-    await releases.collect(state.now, await compose.mounts())
+    await releases.collect(state.now, await allMounts())
     // A try that failed may be followed by one that needs what was here.
     if (failed.length === 0) await state.save(await removeImages(state.now))
-    if (news.length > 0) await run({ name: 'failure', why, apps: news })
-    else if (done.length > 0) await run({ name: 'success', why, apps: done })
   }
-  const blocked = steps.filter(step => step.do === 'block').map(({ app }) => app)
+  await tell(request, planned, before, { steps, news, done })
+  const blocked = steps.filter(step => step.do === 'block' || 'held' in step).map(({ app }) => app)
   if (isWhole) settle(request, looked, state.now)
   return { steps, failed: [...new Set([...looked.unread.keys(), ...failed, ...blocked])] }
 }
@@ -200,6 +253,11 @@ function commitsOf({ repositories }: Looked, { commits }: KontaState) {
   return { last_commit: repositories[0]?.commit ?? '', commits: { ...commits, ...found } }
 }
 
+function hooksOf({ repositories, unread }: Looked, { hooks = {} }: KontaState): Record<string, string> {
+  const found = repositories.flatMap(({ name, hooks: tree }) => (tree === undefined ? [] : [[name, tree]]))
+  return Object.fromEntries([...Object.entries(hooks).filter(([name]) => unread.has(name)), ...found])
+}
+
 function troublesOf({ unread }: Looked, { troubles = {} }: KontaState): Troubles {
   const reasons = [...unread].map(([name, { message }]) => [name, message] as const)
   return troublesWith(troubles, reasons, new Date().toISOString())
@@ -224,12 +282,6 @@ function settle(
     group => problems.get(group) ?? (asked.has(group) ? undefined : unasked),
     looked.unread.size === 0,
   )
-}
-
-/** Several at once: what the repository wants counts for more than what drifted. */
-function whyOf(moving: readonly Step[]): Reason {
-  const reasons = moving.map((step): Reason => ('why' in step ? step.why : 'commit'))
-  return reasons.find(one => one !== 'drift') ?? 'drift'
 }
 
 /** Repositories whose hooks have to do with these applications; one that is gone concerns all of them. */

@@ -1,10 +1,15 @@
+import { realpath } from 'node:fs/promises'
 import { uptime } from 'node:os'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Container } from './plan-pass.ts'
-import { runCommand } from './run-command.ts'
+import { reasonOf, runCommand } from './run-command.ts'
+
+const PROJECT = 'com.docker.compose.project'
 
 interface Inspected {
   readonly Image: string
   readonly Id: string
+  readonly RestartCount?: number
   readonly State: {
     readonly Status: string
     readonly ExitCode: number
@@ -12,8 +17,13 @@ interface Inspected {
     readonly FinishedAt: string
     readonly Health?: { readonly Status: string }
   }
-  readonly Config: { readonly Labels: Readonly<Record<string, string>> | null }
+  readonly Config: {
+    readonly Labels: Readonly<Record<string, string>> | null
+    /** In nanoseconds. */
+    readonly Healthcheck?: { readonly StartPeriod?: number } | null
+  }
   readonly HostConfig: {
+    readonly NetworkMode?: string
     readonly RestartPolicy?: { readonly Name: string }
     readonly PortBindings?: Readonly<Record<string, unknown>> | null
   }
@@ -22,9 +32,103 @@ interface Inspected {
 
 export interface SeenContainer extends Container {
   readonly id: string
-  readonly mounts: readonly string[]
+  /** `hook`: Compose made it for a `pre_start`. `run`: somebody did with `docker compose run`. */
+  readonly kind: 'service' | 'hook' | 'run'
+  /** `hand`: somebody called Compose in a folder of this konta. `other`: another konta. */
+  readonly maker: 'konta' | 'hand' | 'other' | 'unknown'
+  /** Where Compose was called. */
+  readonly folder: string | undefined
+  readonly status: string
+  readonly startedAt: string
   /** For how long it has run; undefined when it does not, or when its healthcheck says more. */
   readonly runsMs: number | undefined
+  /** The `start_period` of its healthcheck while it starts for the first time, otherwise 0. */
+  readonly startMs: number
+  /** It uses the network of a container that was started anew or removed since: it reaches nothing. */
+  readonly isCutOff: boolean
+}
+
+/** Tells the containers of this konta from others. */
+export interface Owner {
+  readonly instance: string
+  readonly dataDir: string
+}
+
+/** Containers of Compose, whoever made them, the ended ones included; without a name those of all projects. */
+export async function projectContainers(owner: Owner, app?: string): Promise<readonly SeenContainer[]> {
+  const all = await listed('--filter', `label=${PROJECT}${app === undefined ? '' : `=${app}`}`)
+  return Promise.all(
+    all.map(async one => containerOf(one, await makerOf(one, owner), await isCutOff(one, all))),
+  )
+}
+
+export function isOurService({ kind, maker }: SeenContainer): boolean {
+  return kind === 'service' && (maker === 'konta' || maker === 'hand')
+}
+
+/** Why a project is not ours to touch, and what helps. Containers of hooks do not say who made them. */
+export function strangerIn(containers: readonly SeenContainer[]): string | undefined {
+  const foreign = containers.filter(
+    ({ kind, maker }) => maker === 'other' || (maker === 'unknown' && kind !== 'hook'),
+  )
+  const [first] = foreign
+  if (first === undefined) return undefined
+  const { app, maker, folder } = first
+  const found = `containers of a project ${app} are there that konta did not make`
+  if (maker === 'other') return `${found}: another konta keeps them, so give one application another name`
+  const command = foreign.every(one => one.kind === 'service' && one.folder !== undefined)
+    ? `docker compose -p ${app} down`
+    : `docker rm -f ${foreign.map(({ id }) => id.slice(0, 12)).join(' ')}`
+  const from = folder === undefined ? '' : `, from ${folder}`
+  return `${found}${from}: \`${command}\` ends them and keeps named volumes, then \`konta retry ${app}\``
+}
+
+/** What all containers of this machine have mounted. */
+export async function allMounts(): Promise<readonly string[]> {
+  return (await listed()).flatMap(({ Mounts }) =>
+    Mounts.flatMap(({ Source = '' }) => (Source === '' ? [] : [Source])),
+  )
+}
+
+/**
+ * Says of containers that ended with 0 whether somebody stopped them: a database that is told to end has the code of a
+ * job that is done. Only the events of Docker tell, and it keeps the last few hundred.
+ */
+export async function withEnds(containers: readonly SeenContainer[]): Promise<readonly SeenContainer[]> {
+  const open = containers.filter(one => hasEndedWell(one) && one.isStopped !== true)
+  if (open.length === 0) return containers
+  const filters = [
+    'event=start',
+    'event=kill',
+    'event=stop',
+    'event=die',
+    ...open.map(({ id }) => `container=${id}`),
+  ]
+  const { stdout } = await runCommand('docker', [
+    'events',
+    '--since=1',
+    `--until=${new Date().toISOString()}`,
+    '--format={{.Actor.ID}} {{.Action}}',
+    ...filters.map(filter => `--filter=${filter}`),
+  ])
+  const events = stdout.split('\n')
+  return containers.map(one => {
+    if (!open.includes(one)) return one
+    const since = events.slice(events.lastIndexOf(`${one.id} start`) + 1)
+    const has = (action: string): boolean => since.includes(`${one.id} ${action}`)
+    return { ...one, isStopped: has('kill') || has('stop'), isEndUnknown: !has('die') }
+  })
+}
+
+export function hasEndedWell({ health }: Container): boolean {
+  return health === 'exited with 0'
+}
+
+/** Services of an application that have done their work and ended well. */
+export function doneOf(containers: readonly Container[], app: string): readonly string[] {
+  return containers
+    .filter(one => one.app === app && hasEndedWell(one) && one.isStopped !== true)
+    .map(({ service }) => service)
 }
 
 /** It was ended by somebody, or with the machine: nobody restarts it, though it serves. */
@@ -37,36 +141,65 @@ function isStopped({ State, HostConfig }: Inspected): boolean {
   )
 }
 
-export function containerOf(seen: Inspected): SeenContainer {
-  const { Id: id, Image, State, Config, Mounts } = seen
+async function makerOf({ Config }: Inspected, { instance, dataDir }: Owner): Promise<SeenContainer['maker']> {
+  const { 'konta.instance': made, [`${PROJECT}.working_dir`]: folder } = Config.Labels ?? {}
+  if (made !== undefined) return made === instance ? 'konta' : 'other'
+  if (folder === undefined) return 'unknown'
+  const [real, own] = await Promise.all([folder, dataDir].map(path => realpath(path).catch(() => path)))
+  const isInside = ['releases', 'current'].some(name => real?.startsWith(`${own}/${name}/`))
+  return isInside ? 'hand' : 'unknown'
+}
+
+async function isCutOff({ State, HostConfig }: Inspected, known: readonly Inspected[]): Promise<boolean> {
+  const [, name] = /^container:(.+)$/.exec(HostConfig.NetworkMode ?? '') ?? []
+  if (name === undefined || State.Status !== 'running') return false
+  const holder = known.find(({ Id }) => Id === name) ?? (await inspected([name]))[0]
+  return holder === undefined || Date.parse(holder.State.StartedAt) > Date.parse(State.StartedAt)
+}
+
+function containerOf(seen: Inspected, maker: SeenContainer['maker'], isCut: boolean): SeenContainer {
+  const { Id: id, Image, State, Config, RestartCount = 0 } = seen
   const labels = Config.Labels ?? {}
-  const health = State.Health?.Status ?? State.Status
-  const isPlain = State.Status === 'running' && State.Health === undefined
-  const hasDone = State.Status === 'exited' && State.ExitCode === 0
+  const health = healthOf(seen, maker, isCut)
+  const isRun = labels['com.docker.compose.oneoff'] === 'True'
+  const isStarting = health === 'starting' && RestartCount === 0
   return {
     id,
-    app: labels['konta.app'] ?? '',
+    app: labels[PROJECT] ?? '',
     service: labels['com.docker.compose.service'] ?? '',
-    isWell: hasDone || (State.Status === 'running' && health !== 'unhealthy' && health !== 'starting'),
-    isStopped: hasDone && isStopped(seen),
-    health: State.Status === 'exited' ? `exited with ${State.ExitCode}` : health,
+    kind: labels['com.docker.compose.hook'] === undefined ? (isRun ? 'run' : 'service') : 'hook',
+    maker,
+    folder: labels[`${PROJECT}.working_dir`],
+    status: State.Status,
+    isWell: ['running', 'healthy', 'exited with 0'].includes(health),
+    isStopped: health === 'exited with 0' && isStopped(seen),
+    isCutOff: isCut,
+    health,
     image: Image,
-    runsMs: isPlain ? Date.now() - Date.parse(State.StartedAt) : undefined,
-    mounts: Mounts.flatMap(({ Source = '' }) => (Source === '' ? [] : [Source])),
+    startedAt: State.StartedAt,
+    runsMs: health === 'running' ? Date.now() - Date.parse(State.StartedAt) : undefined,
+    startMs: isStarting ? (Config.Healthcheck?.StartPeriod ?? 0) / 1e6 : 0,
   }
 }
 
-export async function inspected(ids: readonly string[]): Promise<readonly Inspected[]> {
-  const given = ids.filter(id => id !== '')
-  if (given.length === 0) return []
-  const result = await runCommand('docker', ['inspect', '--type', 'container', ...given])
-  // One that was removed in between is left out by docker, which says so and gives the others.
-  return JSON.parse(result.stdout === '' ? '[]' : result.stdout) as readonly Inspected[]
+function healthOf({ State }: Inspected, maker: SeenContainer['maker'], isCut: boolean): string {
+  // It lacks what konta adds, such as the folders that outlive a release.
+  if (maker === 'hand') return 'made by hand'
+  if (State.Status === 'exited') return `exited with ${State.ExitCode}`
+  if (State.Status !== 'running') return State.Status
+  return isCut ? 'cut off from its network' : (State.Health?.Status ?? 'running')
 }
 
-/** Services of an application that have done their work and ended well. */
-export function doneOf(containers: readonly Container[], app: string): readonly string[] {
-  return containers
-    .filter(one => one.app === app && one.isWell && one.health.startsWith('exited') && one.isStopped !== true)
-    .map(({ service }) => service)
+async function listed(...filter: readonly string[]): Promise<readonly Inspected[]> {
+  const result = await runCommand('docker', ['ps', '--all', '--quiet', '--no-trunc', ...filter])
+  if (result.code !== 0)
+    throw new KonorError('KONOR_APPS_ENGINE', `docker does not answer: ${reasonOf(result)}`)
+  return inspected(result.stdout.split('\n').filter(id => id !== ''))
+}
+
+async function inspected(ids: readonly string[]): Promise<readonly Inspected[]> {
+  if (ids.length === 0) return []
+  const result = await runCommand('docker', ['inspect', '--type', 'container', ...ids])
+  // One that was removed in between is left out by docker, which says so and gives the others.
+  return JSON.parse(result.stdout === '' ? '[]' : result.stdout) as readonly Inspected[]
 }

@@ -3,6 +3,11 @@ import type { ComposeService } from './compose-model.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
 import type { Release } from './state.ts'
 
+/** A download is as long as it is, but Docker tells how far it has come: one that stalls holds up all others. */
+export const PULL_SILENCE_MS = 5 * 60_000
+/** A pull, a build or a job ends after a day, even while it makes progress. */
+export const WORK_TIMEOUT_MS = 24 * 3_600_000
+
 type Services = Readonly<Record<string, ComposeService>>
 
 /** The image that each service asks for, by its name; for one that is built, with a digest of its arguments. */

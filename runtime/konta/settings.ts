@@ -1,11 +1,18 @@
+import type { NoticeForm } from '../webhooks/notice-body.ts'
+
 /** `konta.yaml`, read and checked. */
 export interface KontaSettings {
   readonly repositories: readonly RepositorySettings[]
   readonly intervalMs: number
   /** How long an application may take to become healthy. */
   readonly healthTimeoutMs: number
-  /** How long its images may take to be pulled, and to be built. */
+  /** How long a build or a pull may print nothing. */
   readonly buildTimeoutMs: number
+  /** The same for a job that other services wait for; left out: as long as a build. */
+  readonly jobTimeoutMs?: number
+  /** Whether every service gets a newer image under its tag, not only those with `pull_policy: always`. */
+  readonly followTags?: boolean
+  readonly notify?: readonly Receiver[]
   /** Whether what drifted is put right, or only told. */
   readonly heal: boolean
   /** Whether services end that a compose file has no more. */
@@ -31,6 +38,16 @@ export interface RepositorySettings {
   readonly user?: string
   /** The entry of a group that says which commit may run here; left out: the newest of the branch. */
   readonly commitFrom?: { readonly group: string; readonly key: string }
+}
+
+/** A webhook that hears what becomes of applications. */
+export interface Receiver {
+  /** Opaque, of the address. */
+  readonly id: string
+  readonly url: string
+  readonly form: NoticeForm
+  /** Each of them signs. */
+  readonly secrets: readonly string[]
 }
 
 export interface LogSettings {

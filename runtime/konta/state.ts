@@ -19,7 +19,26 @@ export interface KontaState {
   readonly imageNames?: Readonly<Record<string, readonly string[]>>
   /** Of repositories that are not followed now, by their names. */
   readonly troubles?: Troubles
+  /** The hooks that each repository had when it was read last, by its name: they tell when it cannot be read. */
+  readonly hooks?: Readonly<Record<string, string>>
+  readonly told?: Told
+  readonly letters?: readonly Letter[]
   readonly apps: Readonly<Record<string, AppState>>
+}
+
+/** What people last heard to be wrong: applications, and repositories that could not be read. */
+export interface Told {
+  readonly ill: readonly string[]
+  readonly unread: readonly string[]
+}
+
+/** What a webhook has not taken yet. */
+export interface Letter {
+  readonly id: string
+  /** The id of its receiver: an address may be a secret. */
+  readonly to: string
+  readonly at: string
+  readonly body: string
 }
 
 /** Content of an application: the same content is the same release, whatever commit it is in. */
@@ -32,6 +51,20 @@ export interface Release {
   readonly names?: Readonly<Record<string, string>>
   /** Services that had done their work and ended well by then: they are not missed. */
   readonly done?: readonly string[]
+  /** An older konta noted none. */
+  readonly traits?: Traits
+}
+
+/** What the compose file of a release says of each service that has containers. */
+export type Traits = Readonly<Record<string, ServiceTraits>>
+
+export interface ServiceTraits {
+  /** Of its containers. */
+  readonly count: number
+  /** `awaited`: others start when it has ended. `job`: it may end. `lasting`: it may not. Left out: nothing says. */
+  readonly role?: 'awaited' | 'job' | 'lasting'
+  /** Where a registry may have a newer image under the same name. */
+  readonly tag?: { readonly name: string; readonly isAlways: boolean; readonly platform?: string }
 }
 
 export interface AppState {
@@ -43,7 +76,7 @@ export interface AppState {
   readonly good: Release | null
   /** Content that was brought up last; null while that is under way, or was cut off. */
   readonly applied: string | null
-  /** Content that did not become healthy: it is not tried again by itself. */
+  /** Content, or content with newer images, that did not become healthy: it is not tried again by itself. */
   readonly failed: string | null
   /** Newer content that could not be brought up, perhaps for a reason that passes, is tried again later and later. */
   readonly again?: Again | null
@@ -77,7 +110,7 @@ export interface HistoryEntry {
   readonly release: Release | null
 }
 
-export type Reason = 'commit' | 'drift' | 'manual' | 'rollback'
+export type Reason = 'commit' | 'drift' | 'manual' | 'rollback' | 'image' | 'repository'
 
 /** Entries that an application keeps: as far as one can go back. */
 export const HISTORY_MAX = 20

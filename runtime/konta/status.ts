@@ -74,14 +74,17 @@ async function seenBy(
 /** What happened since the last pass shows at once. */
 function standingOf(
   name: string,
-  { state, reason, good, pin, pausedAt }: AppState,
+  { state, reason, good, pin, applied, pausedAt }: AppState,
   { containers, problem }: Seen,
   trouble: Trouble | undefined,
 ): Pick<AppReport, 'state' | 'reason'> {
   if (pausedAt) return { state: 'blocked', reason: `paused since ${pausedAt}: konta resume ${name}` }
-  if (state !== 'healthy' && state !== 'pinned') return { state, reason }
   const standing = pin ?? good
   const drift = problem ?? (standing === null ? undefined : driftOf(name, standing, containers))
+  // Its reason says that the release before runs again, which may be so no longer.
+  if (state === 'failed' && applied !== null && drift !== undefined)
+    return { state, reason: `${reason}; now ${drift}` }
+  if (state !== 'healthy' && state !== 'pinned') return { state, reason }
   if (drift !== undefined) return { state: 'drifted', reason: drift }
   if (trouble === undefined || state === 'pinned') return { state, reason }
   const isLasting = Date.now() - Date.parse(trouble.since) > PASSING_MS

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { keepAsked, withAsked } from './asked.ts'
 import { withClaim } from './claim.ts'
@@ -72,13 +73,22 @@ function pinned(app: string, before: AppState, to: string | undefined): Partial<
       : releases.find(one => to !== '' && one.commit.startsWith(to))
   if (found === undefined)
     throw new KonorError('KONOR_APPS_UNKNOWN', `${app} has no healthy release ${to ?? 'before this one'}`)
-  return { pin: found, envProblem: null, state: 'pinned', reason: `pinned to ${found.commit.slice(0, 12)}` }
+  const pin = { pin: found, envProblem: null, reason: `pinned to ${found.commit.slice(0, 12)}` }
+  // The same content with other images has to be brought up too.
+  const { images } = before.pin ?? before.good ?? found
+  const isOther = before.applied === found.content && !isDeepStrictEqual(images, found.images)
+  return { ...pin, state: 'pinned', ...(isOther ? { applied: null } : {}) }
 }
 
 function releaseBefore({ state, pin, good }: AppState, releases: readonly Release[]): Release | undefined {
   // What people see is the newer one that is being deployed: they want back what was healthy until then.
   if (state === 'deploying' && pin === null) return good ?? undefined
   const standing = pin ?? good
-  const at = releases.findIndex(one => one.content === standing?.content && one.commit === standing.commit)
-  return releases.slice(at + 1).find(one => one.content !== standing?.content)
+  const same = releases.filter(one => one.content === standing?.content && one.commit === standing.commit)
+  const own = same.find(({ images }) => isDeepStrictEqual(images, standing?.images)) ?? same[0]
+  const older = releases.slice(own === undefined ? 0 : releases.indexOf(own) + 1)
+  return older.find(
+    ({ content, images }) =>
+      content !== standing?.content || !isDeepStrictEqual(images, (own ?? standing).images),
+  )
 }

@@ -69,26 +69,26 @@ testWithDocker('an image of several names goes, unless somebody else has named i
   t.is(docker('image', 'inspect', '--format', '{{join .RepoTags " "}}', other), `${named}:mine`)
 })
 
-testWithDocker('images may take as long as the settings say, and what runs is not touched', async t => {
-  const { app, write, commit, konta, config, repository, containers, status } = kontaServer(t)
-  const name = app('slow')
-  write(name)
-  commit()
-  t.is((await konta('run')).code, FINE)
-  const before = containers(name)
-  const { image: _, ...service } = SERVICE
-  const compose = JSON.stringify({ services: { main: { ...service, build: '.' } } })
-  const dockerfile = `FROM ${IMAGE}\nRUN ["/bin/busybox", "sleep", "60"]\n`
-  write(name, { files: { 'compose.yaml': compose, Dockerfile: dockerfile } })
-  commit()
-  writeFileSync(config, `repository: { url: ${repository} }\ndeploy: { build_timeout: 2 }\n`)
-  t.is((await konta('run')).code, FAILED)
-  t.regex(
-    (await status(name)).reason,
-    /longer than 2 s to pull or build its images, see deploy.build_timeout/,
-  )
-  t.is(containers(name), before)
-})
+testWithDocker(
+  'a build may be silent for as long as the settings say, and what runs is not touched',
+  async t => {
+    const { app, write, commit, konta, config, repository, containers, status } = kontaServer(t)
+    const name = app('slow')
+    write(name)
+    commit()
+    t.is((await konta('run')).code, FINE)
+    const before = containers(name)
+    const { image: _, ...service } = SERVICE
+    const compose = JSON.stringify({ services: { main: { ...service, build: '.' } } })
+    const dockerfile = `FROM ${IMAGE}\nRUN ["/bin/busybox", "sleep", "60"]\n`
+    write(name, { files: { 'compose.yaml': compose, Dockerfile: dockerfile } })
+    commit()
+    writeFileSync(config, `repository: { url: ${repository} }\ndeploy: { build_timeout: 2 }\n`)
+    t.is((await konta('run')).code, FAILED)
+    t.regex((await status(name)).reason, /no progress for 2 s with its images, see deploy.build_timeout/)
+    t.is(containers(name), before)
+  },
+)
 
 testWithDocker('an application that cannot be removed is told once, and removed when it can be', async t => {
   const { app, write, remove, commit, konta, containers, hook, hooked, data } = kontaServer(t)

@@ -2,15 +2,18 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { standardSigner } from '../webhooks/sign-delivery.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
 import type { KontaSettings } from './settings.ts'
 
-const BODY_BYTES_MAX = 1024 * 1024
+/** As much as GitHub sends. */
+const BODY_BYTES_MAX = 25 * 1024 * 1024
+/** A longer body is checked as it comes and not kept: it wakes konta whatever branch it is about. */
+const KEPT_BYTES_MAX = 1024 * 1024
 /** How much longer the wait becomes after each look that failed. */
 const BACKOFF_MAX = 8
 /** How soon it looks again after somebody else was at work: what rang is perhaps newer than what they looked at. */
 const BUSY_PAUSE_MS = 500
-const DELIVERIES_KEPT_MAX = 1_000
 /** How long a step may go on that is under way at the end. What is cut off then, the next pass brings to its end. */
 export const LEAVE_MS = 10_000
 
@@ -92,28 +95,21 @@ async function serve(
   bell: Bell,
   told: { readonly passes: number; readonly failures: number; readonly lastGoodMs: number },
 ) {
-  const seen = new Set<string>()
   const server = createServer((request, response) => {
     if (request.method === 'GET' && request.url === '/metrics') return answer(response, 200, metrics(told))
     if (request.method !== 'POST' || request.url !== '/hooks/git') return answer(response, 404, 'not found\n')
-    const take = (body: Buffer | undefined): void => {
-      if (body === undefined) return answer(response, 413, 'too large\n')
-      if (!isSigned(request, body, settings().webhookSecret))
-        return answer(response, 401, 'the signature is not right\n')
-      const delivery = String(
-        request.headers['x-github-delivery'] ?? request.headers['x-gitea-delivery'] ?? '',
-      )
-      const ref = refIn(body)
+    const take = (delivery: Delivery | undefined): void => {
+      if (delivery === undefined) return answer(response, 413, 'too large\n')
+      const { isSigned, ref } = delivery
+      if (!isSigned) return answer(response, 401, 'the signature is not right\n')
       const isOurs =
         ref === undefined || settings().repositories.some(one => ref === `refs/heads/${one.branch}`)
-      if (!isOurs || seen.has(delivery)) return answer(response, 200, 'nothing to do\n')
-      if (delivery !== '') seen.add(delivery)
-      for (const oldest of seen) if (seen.size > DELIVERIES_KEPT_MAX) seen.delete(oldest)
+      if (!isOurs) return answer(response, 200, 'nothing to do\n')
       bell.ring()
       return answer(response, 202, 'looking\n')
     }
     // A client that breaks off has nobody left to answer.
-    bodyOf(request).then(take, () => response.destroy())
+    deliveryOf(request, settings().webhookSecret).then(take, () => response.destroy())
     return undefined
   })
   server.listen(listen?.port, listen?.host)
@@ -127,29 +123,38 @@ function answer(response: ServerResponse, status: number, text: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(text)
 }
 
-async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
+interface Delivery {
+  readonly isSigned: boolean
+  readonly ref: string | undefined
+}
+
+/**
+ * Signed as GitHub, Gitea and Forgejo do, or as Standard Webhooks, which GitLab does; or with the secret itself, as GitLab
+ * did. Without a secret of ours nobody is believed. Undefined: it is too large.
+ */
+async function deliveryOf(request: IncomingMessage, secret = ''): Promise<Delivery | undefined> {
+  const header = (name: string): string => String(request.headers[name] ?? '')
+  const plain = createHmac('sha256', secret)
+  const standard = standardSigner(secret, header('webhook-id'), header('webhook-timestamp'))
   const parts: Buffer[] = []
   let size = 0
   for await (const part of request as AsyncIterable<Buffer>) {
     size += part.length
     if (size > BODY_BYTES_MAX) return undefined
-    parts.push(part)
+    for (const signer of [plain, standard]) signer.update(part)
+    if (size <= KEPT_BYTES_MAX) parts.push(part)
   }
-  return Buffer.concat(parts)
-}
-
-/** As GitHub, Gitea and Forgejo sign, or GitLab shows the secret. Without a secret of ours nobody is believed. */
-function isSigned({ headers }: IncomingMessage, body: Buffer, secret: string | undefined): boolean {
-  if (secret === undefined || secret === '') return false
-  const digest = createHmac('sha256', secret).update(body).digest('hex')
-  const given = headers['x-hub-signature-256'] ?? headers['x-gitea-signature']
-  const isEqual = (a: string, b: string): boolean => {
-    const [one, other] = [a, b].map(text => createHmac('sha256', secret).update(text).digest())
-    return one !== undefined && other !== undefined && timingSafeEqual(one, other)
-  }
-  if (typeof given === 'string') return isEqual(given.replace(/^sha256=/, ''), digest)
-  const token = headers['x-gitlab-token']
-  return typeof token === 'string' && isEqual(token, secret)
+  const [hex, signature] = [plain.digest('hex'), `v1,${standard.digest('base64')}`]
+  const hidden = (text: string): Buffer => createHmac('sha256', secret).update(text).digest()
+  const isEqual = (given: string, wanted: string): boolean => timingSafeEqual(hidden(given), hidden(wanted))
+  const isSigned =
+    isEqual(header('x-hub-signature-256').replace(/^sha256=/, ''), hex) ||
+    isEqual(header('x-gitea-signature'), hex) ||
+    isEqual(header('x-gitlab-token'), secret) ||
+    header('webhook-signature')
+      .split(' ')
+      .some(given => isEqual(given, signature))
+  return { isSigned: secret !== '' && isSigned, ref: refIn(Buffer.concat(parts)) }
 }
 
 function refIn(body: Buffer): string | undefined {

@@ -16,9 +16,15 @@ const TEXT_LENGTH_MAX = 2_900
 /** What a webhook is told, in the form that its receiver reads. What users wrote is text there, and nothing else. */
 export function noticeBody(notice: Notice, form: NoticeForm, options: NoticeBodyOptions): string {
   const link = options.publicUrl && `${options.publicUrl}/requests/${encodeURIComponent(notice.request)}`
-  if (form === 'slack') return JSON.stringify(slackForm(notice, link))
-  if (form === 'teams') return JSON.stringify(teamsForm(notice, link))
-  return JSON.stringify(ownForm(notice, options, link))
+  if (form === 'json') return JSON.stringify(ownForm(notice, options, link))
+  return chatBody(linesOf(notice, link), form, link)
+}
+
+/** Lines of text as a message of Slack or Teams, with a button where there is the link of a request. */
+export function chatBody(lines: readonly string[], form: 'slack' | 'teams', link?: string): string {
+  const text = lines.map(line => line.replaceAll(/\p{C}+/gu, ' ')).join('\n')
+  const said = text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX).toWellFormed()}…` : text
+  return JSON.stringify(form === 'slack' ? slackForm(said, link) : teamsForm(said, link))
 }
 
 function ownForm(notice: Notice, { deliveryId, cluster }: NoticeBodyOptions, link: string | undefined) {
@@ -44,8 +50,7 @@ function ownForm(notice: Notice, { deliveryId, cluster }: NoticeBodyOptions, lin
 }
 
 /** `plain_text` is shown as it is: no links, no mentions, no markup. Only the fallback has to be escaped. */
-function slackForm(notice: Notice, link: string | undefined) {
-  const said = wordsOf(notice, link)
+function slackForm(said: string, link: string | undefined) {
   const button = { type: 'button', text: plain('Open the request'), url: link }
   return {
     text: said.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
@@ -62,10 +67,8 @@ function plain(text: string) {
 }
 
 /** An adaptive card. A `TextRun` knows no markup; only `{{DATE(…)}}` and its like are still looked for. */
-function teamsForm(notice: Notice, link: string | undefined) {
-  const runs = wordsOf(notice, link)
-    .split('\n')
-    .map(line => ({ type: 'TextRun', text: line.replaceAll('{{', '{\u200b{') }))
+function teamsForm(said: string, link: string | undefined) {
+  const runs = said.split('\n').map(line => ({ type: 'TextRun', text: line.replaceAll('{{', '{\u200b{') }))
   return {
     type: 'message',
     attachments: [
@@ -93,13 +96,11 @@ const DONE: Readonly<Record<Notice['event'], (by: string, notice: Notice) => str
   published: by => `${by} published it`,
 }
 
-function wordsOf(notice: Notice, link: string | undefined): string {
+function linesOf(notice: Notice, link: string | undefined): readonly string[] {
   const { event, request, title, by, reason, changes } = notice
-  const lines = [
+  return [
     title === '' ? `A change of ${changes.join(', ')}` : `${title} (${changes.join(', ')})`,
     `${DONE[event](by, notice)}${reason === null ? '' : `: ${reason}`}`,
     ...(link === undefined ? [`konor request show ${request}`] : []),
   ]
-  const text = lines.map(line => line.replaceAll(/\p{C}+/gu, ' ')).join('\n')
-  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX).toWellFormed()}…` : text
 }

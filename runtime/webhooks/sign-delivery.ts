@@ -19,7 +19,7 @@ export function signedHeaders(
 ): Readonly<Record<string, string>> {
   const seconds = Math.floor(wallMs / 1_000)
   const standard = secrets.map(
-    secret => `v1,${hmac(keyOf(secret), `${id}.${seconds}.${body}`).toString('base64')}`,
+    secret => `v1,${standardSigner(secret, id, String(seconds)).update(body).digest('base64')}`,
   )
   const own = hmac(secrets[0] ?? '', `${seconds}.${body}`).toString('hex')
   return {
@@ -29,6 +29,11 @@ export function signedHeaders(
     [DELIVERY_HEADER]: id,
     [SIGNATURE_HEADER]: `t=${seconds},v1=${own}`,
   }
+}
+
+/** The signature of Standard Webhooks, once the body is added. */
+export function standardSigner(secret: string, id: string, seconds: string): ReturnType<typeof createHmac> {
+  return createHmac('sha256', keyOf(secret)).update(`${id}.${seconds}.`)
 }
 
 /** `whsec_` says that the key follows in base64; any other secret is the key as it stands. */

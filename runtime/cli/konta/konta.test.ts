@@ -12,6 +12,7 @@ import { freePort } from '../../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
 import { type CommandResult, runCommand } from '../../konta/run-command.ts'
+import { signedHeaders } from '../../webhooks/sign-delivery.ts'
 
 /** What needs containers is in `runtime/konta/containers.long.test.ts`: here Docker never answers. */
 const NO_DOCKER = { DOCKER_HOST: 'unix:///nowhere/docker.sock' }
@@ -68,7 +69,14 @@ test('a webhook wakes it when it is signed, for its branch, and new; SIGHUP read
   t.is(await passes(), '1')
   t.is(await post('main', 'c'), 202)
   await pollUntil('it looked again', async () => (await passes()) === '2')
-  t.is(await post('main', 'c'), 200)
+  t.is(await post('main', 'c'), 202, 'somebody had it delivered again')
+  // As GitLab signs, and longer than what is kept of a body.
+  const body = JSON.stringify({ ref: 'refs/heads/main', commits: 'x'.repeat(3_000_000) })
+  const postSigned = async (key: string): Promise<number> => {
+    const headers = signedHeaders([key], 'id', body, Date.now())
+    return (await fetch(`${url}/hooks/git`, { method: 'POST', body, headers })).status
+  }
+  t.deepEqual([await postSigned('another'), await postSigned('hush')], [401, 202])
 
   rmSync(secret)
   watching.signal('SIGHUP')

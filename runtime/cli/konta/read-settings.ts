@@ -7,16 +7,36 @@ import {
   type KontaSettings,
   LOG_FORMATS,
   LOG_LEVELS,
+  type Receiver,
   type RepositorySettings,
 } from '../../konta/settings.ts'
 import type { Reloads } from '../../ports/reloads.ts'
+import { WEBHOOK_SECRET_LENGTH_MIN, webhookOf, WEBHOOKS_MAX, webhookUrl } from '../../webhooks/webhook.ts'
 import { readText } from '../text-file.ts'
 import { type Fields, Reading } from './read-fields.ts'
 
 const REPOSITORY = ['name', 'url', 'branch', 'path', 'interval', 'token', 'token_file', 'commit_from']
 const KNOWN = {
-  root: ['version', 'repository', 'repositories', 'deploy', 'hooks', 'logging', 'webhook', 'secrets'],
-  deploy: ['atomic', 'remove_orphans', 'health_timeout', 'build_timeout', 'heal'],
+  root: [
+    'version',
+    'repository',
+    'repositories',
+    'deploy',
+    'hooks',
+    'logging',
+    'webhook',
+    'secrets',
+    'notify',
+  ],
+  deploy: [
+    'atomic',
+    'remove_orphans',
+    'health_timeout',
+    'build_timeout',
+    'job_timeout',
+    'heal',
+    'follow_tags',
+  ],
   logging: ['level', 'format'],
 }
 
@@ -51,6 +71,9 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
     intervalMs: Math.min(...several.map(([fields, place]) => reading.time(fields, place, 'interval', '2m'))),
     healthTimeoutMs: reading.time(deploy, 'deploy', 'health_timeout', '2m'),
     buildTimeoutMs: reading.time(deploy, 'deploy', 'build_timeout', '1h'),
+    jobTimeoutMs: reading.time(deploy, 'deploy', 'job_timeout', '1h'),
+    followTags: reading.flag({ follow_tags: deploy['follow_tags'] ?? false }, 'deploy', 'follow_tags'),
+    notify: receiversIn(root['notify'] ?? [], reading),
     heal: reading.flag(deploy, 'deploy', 'heal'),
     removeOrphans: reading.flag(deploy, 'deploy', 'remove_orphans'),
     logging: {
@@ -193,6 +216,26 @@ function hooksIn(hooks: Fields, { problems }: Reading): KontaSettings['hooks'] {
     else problems.push(`hooks.${name}: expected the name of a file in the folder hooks`)
   }
   return named
+}
+
+function receiversIn(list: unknown, reading: Reading): readonly Receiver[] {
+  const { problems } = reading
+  if (!Array.isArray(list) || list.length > WEBHOOKS_MAX) {
+    problems.push(`notify: expected a list of at most ${WEBHOOKS_MAX} webhooks`)
+    return []
+  }
+  return list.flatMap((one: unknown, index) => {
+    const place = `notify[${index}]`
+    const fields = reading.map(one, place, ['url', 'url_file', 'form', 'secret_file'])
+    const form = reading.choice(fields, place, 'form', ['json', 'slack', 'teams'] as const)
+    const secrets = secretIn(fields, 'secret_file')?.split(/\s*\n\s*/) ?? []
+    if (secrets.some(({ length }) => length < WEBHOOK_SECRET_LENGTH_MIN))
+      problems.push(`${place}.secret_file: expected ${WEBHOOK_SECRET_LENGTH_MIN} characters or more`)
+    const url = webhookUrl(secretIn(fields, 'url_file') ?? reading.text(fields, place, 'url'))
+    if (typeof url !== 'string') return [{ id: webhookOf(url.href).id, url: url.href, form, secrets }]
+    problems.push(`${place}.url: ${url}`)
+    return []
+  })
 }
 
 function secretIn(fields: Fields, name: string): string | undefined {
