@@ -12,8 +12,8 @@ export interface Following {
 }
 
 /**
- * Pulls the tags that these releases follow, each once. Resolves with the services, by application, whose tag means another
- * image than they run, and its id. A registry that does not answer changes nothing.
+ * Pulls the tags that these releases follow, each once. Resolves with the services, by application, whose tag means
+ * another image than they run, and its id. A registry that does not answer changes nothing.
  */
 export async function newerImages(
   releases: ReadonlyMap<string, Release>,

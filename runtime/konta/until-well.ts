@@ -58,8 +58,9 @@ export async function untilWell(
 }
 
 /**
- * Resolves with the reason when `docker compose up` has stood still for too long, and with nothing when `ended` is aborted.
- * It waits for jobs such as migrations, and one that is cut off may leave half a database: a job has as long as it prints.
+ * Resolves with the reason when `docker compose up` has stood still for too long, and with nothing when `ended` is
+ * aborted. Compose waits for jobs such as migrations, and one that is cut off may leave half a database: a job may
+ * go on as long as it prints.
  */
 export async function whenStalled(
   { look, traits, timeoutMs }: Waiting,

@@ -129,8 +129,8 @@ interface Delivery {
 }
 
 /**
- * Signed as GitHub, Gitea and Forgejo do, or as Standard Webhooks, which GitLab does; or with the secret itself, as GitLab
- * did. Without a secret of ours nobody is believed. Undefined: it is too large.
+ * Signed as GitHub, Gitea and Forgejo do, or as Standard Webhooks, which GitLab does; or with the secret itself, as
+ * GitLab did. Without a secret of ours nobody is believed. Undefined: it is too large.
  */
 async function deliveryOf(request: IncomingMessage, secret = ''): Promise<Delivery | undefined> {
   const header = (name: string): string => String(request.headers[name] ?? '')

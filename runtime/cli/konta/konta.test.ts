@@ -171,3 +171,20 @@ logging: { level: loud }
   ])
     t.true(stderr.includes(part), `${part} in ${stderr}`)
 })
+
+test('a webhook of the settings hears once that the repository cannot be read', async t => {
+  const heard: string[] = []
+  const server = createServer((request, response) => {
+    request.on('data', (body: Buffer) => heard.push(body.toString())).on('end', () => response.end())
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.teardown(() => server.close())
+  const { port } = server.address() as AddressInfo
+  const repository = `repository: { url: ${tempDir(t)} }\n`
+  const { run } = konta(t, `${repository}notify: [{ url: "http://127.0.0.1:${port}/", form: slack }]\n`)
+  for (let time = 0; time < 2; time++) t.is((await run('run')).code, 6)
+  t.is(heard.length, 1)
+  t.regex(heard[0] ?? '', /"text":".*does not answer/)
+  const { stderr } = await konta(t, `${repository}notify: [{ url: nowhere }]\n`).run('run')
+  t.regex(stderr, /notify\[0\]\.url: expected https/)
+})
