@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GitCopy } from './git-copy.ts'
 
 export const LINK = '120000'
@@ -103,7 +103,7 @@ export class CommitFiles {
         await this.#copy.fetch(url, commit, `refs/submodules/${name.trim()}`)
       }
     } catch (thrown) {
-      throw unfit(`the submodule ${path} cannot be fetched: ${(thrown as Error).message}`)
+      throw unfit(`the submodule ${path} cannot be fetched: ${(thrown as Error).message}`, thrown)
     }
     const folder = await list(this.#copy, { url, commit, path })
     this.#submodules.set(path, folder)
@@ -154,7 +154,8 @@ export function partsOf(path: string): string[] {
   return path.split('/').filter(part => part !== '' && part !== '.')
 }
 
-/** Why one application cannot be made of a commit; the others go on. */
-export function unfit(message: string): KonorError {
-  return new KonorError('KONOR_APPS_FAILED', message)
+/** Why one application cannot be made of a commit; the others go on. It may pass if its `cause` may. */
+export function unfit(message: string, cause?: unknown): KonorError {
+  const details = isKonorError(cause) ? cause.details : {}
+  return new KonorError('KONOR_APPS_FAILED', message, { details })
 }

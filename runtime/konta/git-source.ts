@@ -31,6 +31,8 @@ export interface FoundApp {
   readonly isPlain?: boolean
   /** Why it cannot be run as it is written. */
   readonly problem?: string
+  /** The problem is a host that does not answer. */
+  readonly mayPass?: boolean
 }
 
 /** Where a commit has its applications and its hooks. */
@@ -112,7 +114,8 @@ export class GitSource {
       return { name, tree, ...(await groupIn(await read(`${path}/${GROUP_FILE}`))) }
     } catch (thrown) {
       if (!isKonorError(thrown) || thrown.code !== 'KONOR_APPS_FAILED') throw thrown
-      return { name, tree: await this.#treeOf(entry), problem: thrown.message }
+      const mayPass = thrown.details['mayPass'] === true
+      return { name, tree: await this.#treeOf(entry), problem: thrown.message, mayPass }
     }
   }
 

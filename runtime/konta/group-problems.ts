@@ -11,13 +11,16 @@ export function problemsOf(
   isPatient: boolean,
 ): Map<string, GroupProblem> {
   const problems = new Map<string, GroupProblem>()
-  for (const { name, repository, group } of looked.apps) {
+  for (const { name, repository, group, mayPass: isAway = false } of looked.apps) {
     const app = state.apps[name]
     const { state: now = 'blocked', reason = 'it was not looked at', pausedAt } = app ?? {}
     // That somebody went back here, or works on it, is no word against what all others may have.
     if (now === 'healthy' || now === 'pinned' || pausedAt) continue
     const from = looked.repositories.find(one => one.name === repository)?.group
-    const problem = { reason: `${name} is ${now}: ${reason}`, mayPass: isPatient && Boolean(app?.again) }
+    const problem = {
+      reason: `${name} is ${now}: ${reason}`,
+      mayPass: isPatient && (isAway || Boolean(app?.again)),
+    }
     for (const one of [group, from])
       // What is sure says more than what may pass.
       if (one !== undefined && problems.get(one)?.mayPass !== false) problems.set(one, problem)

@@ -38,9 +38,10 @@ export async function fetchLargeFiles(
   if (missing().length > 0) await removeUnused(copy, now.getTime() - UNUSED_MS)
   for (const module of new Set(missing().map(({ entry }) => entry.module))) {
     const own = () => missing().flatMap(({ entry }) => (entry.module === module ? [entry] : []))
-    const reason = await fetchOf(copy, module, own())
+    const error = await fetchOf(copy, module, own())
     const [left] = own()
-    if (left !== undefined) throw unfit(`${left.path} is in Git LFS, and cannot be fetched: ${reason}`)
+    if (left !== undefined)
+      throw unfit(`${left.path} is in Git LFS, and cannot be fetched: ${error.message}`, error)
   }
   return Object.fromEntries(large.map(({ path, object }) => [path, object]))
 }
@@ -51,9 +52,9 @@ async function removeUnused({ folder }: GitCopy, sinceMs: number): Promise<void>
   for await (const [path, stats] of walk(store)) if (stats.isFile() && stats.mtimeMs < sinceMs) await rm(path)
 }
 
-/** Gives the reason to tell if a file is missing afterwards. */
-async function fetchOf(copy: GitCopy, { url, commit }: Module, pointers: readonly Entry[]): Promise<string> {
-  if ((await copy.run(['lfs', 'version'])).code !== 0) return 'install git-lfs on this server'
+/** Gives the error to tell if a file is missing afterwards. */
+async function fetchOf(copy: GitCopy, { url, commit }: Module, pointers: readonly Entry[]): Promise<Error> {
+  if ((await copy.run(['lfs', 'version'])).code !== 0) return unfit('install git-lfs on this server')
   const tree = await copy.treeOf(pointers.map(entry => [entry.id, entry] as const))
   const wanted = (await copy.read([...AUTHOR, 'commit-tree', '-m', 'large files', tree])).trim()
   const server = (await copy.run(['config', '--blob', `${commit}:.lfsconfig`, 'lfs.url'])).stdout.trim()
@@ -62,8 +63,8 @@ async function fetchOf(copy: GitCopy, { url, commit }: Module, pointers: readonl
   if (/^https?:/.test(server)) settings.push(`lfs.url=${server}`)
   const fetch = ['lfs', 'fetch', '--include=', '--exclude=', 'origin', wanted]
   return copy.remote(url, [...settings.flatMap(one => ['-c', one]), ...fetch]).then(
-    () => 'its host did not send it',
-    (thrown: Error) => thrown.message,
+    () => unfit('its host did not send it'),
+    (thrown: Error) => thrown,
   )
 }
 

@@ -10,6 +10,8 @@ export interface LookedApp extends WantedApp {
   readonly source: GitSource
   readonly repository: string
   readonly group?: string
+  /** Its problem is a host that does not answer. */
+  readonly mayPass?: boolean
   readonly files?: Readonly<Record<string, string>>
 }
 
@@ -66,9 +68,9 @@ async function look(settings: RepositorySettings, dataDir: string, { values, kno
   const apps = await Promise.all(
     checkout.apps
       .filter(app => app.isPlain !== true || known.includes(app.name))
-      .map(async ({ name: app, tree, group, problem }): Promise<LookedApp> => {
+      .map(async ({ name: app, tree, group, problem, mayPass = false }): Promise<LookedApp> => {
         const common = { name: app, commit, source, repository: name }
-        if (problem !== undefined) return { ...common, content: tree, problem }
+        if (problem !== undefined) return { ...common, content: tree, problem, mayPass }
         if (group === undefined) return { ...common, content: tree }
         const given = filesOf(group, await values?.read(group))
         if ('problem' in given) return { ...common, ...given, group, content: tree }

@@ -103,6 +103,9 @@ test('submodules are fetched, also as a whole application; one that cannot be ha
   const later = await main.look()
   t.regex(later.get('whole')?.problem ?? '', /the submodule apps\/whole cannot be fetched/)
   t.is(later.get('well')?.problem, undefined)
+  t.false(later.get('whole')?.mayPass)
+  rmSync(join(theme.url, '.git'), { recursive: true })
+  t.true((await main.look()).get('whole')?.mayPass, 'a group waits for a host that is away')
 })
 
 testWithLfs('files of Git LFS are fetched; a pointer to nothing blocks', async t => {
