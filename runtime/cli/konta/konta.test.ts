@@ -37,7 +37,7 @@ function konta(t: ExecutionContext, settings: string, env: Readonly<Record<strin
   }
 }
 
-test('a webhook wakes it when it is signed, for its branch, and new; SIGHUP reads its secret anew', async t => {
+test('a webhook wakes it when it is signed and for its branch; SIGHUP reads its secret anew', async t => {
   const repository = tempDir(t)
   execFileSync('git', ['init', '--quiet', '-b', 'main', repository])
   const secret = join(tempDir(t), 'secret')
