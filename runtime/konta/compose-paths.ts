@@ -6,6 +6,8 @@ export interface NamedPath {
   readonly path: string
   /** `read`: Compose reads it. `context`: an image is built of it. `mount`: a container gets it. */
   readonly use: 'read' | 'context' | 'mount'
+  /** It is the folder in which a variable chooses: the rest of it may be meant for other applications. */
+  readonly isChoice?: boolean
 }
 
 export interface ComposeFiles {
@@ -51,7 +53,8 @@ class Search {
     const fixed = /^([^$:]*\/)[^$:/]*\$/.exec(written)?.[1]
     const around = posix.join(base, fixed ?? '.', '/')
     const isApart = !posix.join(this.#compose.folder, '/').startsWith(around) && around !== './'
-    if (fixed?.startsWith('.') === true && isApart) this.found.push({ path: around.slice(0, -1), use })
+    if (fixed?.startsWith('.') === true && isApart)
+      this.found.push({ path: around.slice(0, -1), use, isChoice: true })
     const filled = withVariables(written, this.#variables)
     const [text = ''] = use === 'mount' ? filled.split(':') : [filled]
     if (text === '' || /^[/~]|^[^/]*:/.test(text)) return undefined

@@ -10,6 +10,7 @@ import {
   servicesToRun,
   traitsOf,
 } from './compose-model.ts'
+import { envErrorIn } from './env-file.ts'
 import { givenDigests, variablesOf } from './given-files.ts'
 import { composeCallOf, withoutFiles } from './compose-call.ts'
 import { ownMounts } from './own-folders.ts'
@@ -194,7 +195,11 @@ export class Compose {
         env: { ...base.options.env, [PASS_MARK]: this.#instance },
       })
     const said = await call(['config', '--format', 'json'])
-    if (said.code !== 0) return { problem: `its compose file is wrong: ${reasonOf(said)}`, lies: 'before' }
+    if (said.code !== 0)
+      return {
+        problem: envErrorIn(said.stderr) ?? `its compose file is wrong: ${reasonOf(said)}`,
+        lies: 'before',
+      }
     return { call, model: parseModel(said.stdout) }
   }
 

@@ -1,7 +1,7 @@
 import { againAfter } from './again-after.ts'
 import type { Compose, Outcome, Up } from './compose.ts'
 import type { LookedApp } from './look.ts'
-import type { Container, Step } from './plan-pass.ts'
+import { type Container, rejectedImages, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
 import { doneOf } from './seen-containers.ts'
 import type { Say } from './settings.ts'
@@ -114,13 +114,18 @@ async function deploy(tools: StepTools, before: AppState, step: Deploying): Prom
   const entry = { at: new Date().toISOString(), commit: release.commit, why }
   if ('images' in outcome) {
     const good = { ...release, ...outcome }
+    // A commit that left the images as they were is no reason to try the rejected ones again.
+    const isSame = Object.entries(before.good?.traits ?? {}).every(
+      ([service, { tag }]) => tag === undefined || good.images[service] === before.good?.images[service],
+    )
+    const rejected = step.attempt === undefined && isSame ? rejectedImages(before) : []
     const after = {
       ...before,
       state: 'healthy',
       reason: '',
       good,
       applied: good.content,
-      failed: null,
+      failed: rejected.length === 0 ? null : [good.content, ...rejected].join(' '),
       again: null,
       healing: null,
       envProblem: null,

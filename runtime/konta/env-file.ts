@@ -2,6 +2,9 @@
 const ENTRY =
   /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*("(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*'|(?![ \t"']).*).*\r?\n?/gm
 const VARIABLE = /\$(?:\$|(\w+)|\{(\w+)(?:(:?[-?+])([^}]*))?\})/g
+/** How Compose begins an error about an env file; the rest quotes the file, over several lines too. */
+const UNREAD = /failed to (?:read|load|parse)(?: env file)? (\/.*?): (line \d+)?/
+const QUOTING = /unterminated quoted value|in variable name/
 
 export type Variables = ReadonlyMap<string, string>
 
@@ -50,4 +53,12 @@ export function withVariables(text: string, variables: Variables): string {
     if (sign.endsWith('+')) return isSet ? other : ''
     return isSet ? value : sign.endsWith('-') ? other : ''
   })
+}
+
+/** File and line of an error of Compose about an env file, without the password that it may quote. */
+export function envErrorIn(said: string): string | undefined {
+  const [, file, line] = UNREAD.exec(said) ?? []
+  if (file === undefined && !QUOTING.test(said)) return undefined
+  const place = `${file ?? 'an env file'}${line === undefined ? '' : `, ${line}`}`
+  return `Compose cannot read ${place}: \`docker compose config\` in its folder says why`
 }

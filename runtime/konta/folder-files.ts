@@ -2,6 +2,9 @@ import type { Stats } from 'node:fs'
 import { chmod, lstat, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
+/** Ends the name of the list, beside a release, of the files that konta put there. */
+export const LIST = '.files.json'
+
 /** `path` and all below it. No link is followed, which some versions of Node do in a recursive `readdir`. */
 export async function* walk(path: string): AsyncGenerator<readonly [string, Stats]> {
   const stats = await lstat(path)

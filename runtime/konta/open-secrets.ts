@@ -34,13 +34,22 @@ export async function openSecrets(place: string, keyFile: string | undefined): P
     const { head, tail } = await endsOf(path, sizeBytes)
     if (head.startsWith(GIT_CRYPT))
       throw failed(`${name} is encrypted with git-crypt, which konta cannot open: use age or SOPS`)
-    const format = name.endsWith('.age') ? 'age' : sopsFormatOf(name, head, tail)
+    const format = formatOf(name, head, tail)
     if (format === undefined) continue
     if (keyFile === undefined)
       throw failed(`${name} is encrypted: name the key that opens it in secrets.age_key_file`)
     const result = format === 'age' ? await openAge(path, keyFile) : await openSops(path, format, keyFile)
     if (result.code !== 0) throw failed(`${name} cannot be opened: ${reasonOf(result)}`)
     if (format === 'age') await rm(path)
+  }
+}
+
+/** Removes what is still encrypted in a folder: Compose would take the values of SOPS for the passwords. */
+export async function dropSecrets(folder: string): Promise<void> {
+  for await (const [path, stats] of walk(folder)) {
+    if (!stats.isFile()) continue
+    const { head, tail } = await endsOf(path, stats.size)
+    if (head.startsWith(GIT_CRYPT) || formatOf(basename(path), head, tail) !== undefined) await rm(path)
   }
 }
 
@@ -58,7 +67,8 @@ function openSops(path: string, format: string, keyFile: string) {
 }
 
 /** By what is in the file, since people encrypt `key.pem` and `.env.production` too. */
-function sopsFormatOf(name: string, head: string, tail: string): string | undefined {
+function formatOf(name: string, head: string, tail: string): string | undefined {
+  if (name.endsWith('.age')) return 'age'
   const [format] = SOPS_MARKS.find(([, mark]) => mark.test(tail)) ?? []
   if (format === undefined || SOPS_NAMES.test(name)) return format
   if (SOPS_BINARY.test(head)) return 'binary'

@@ -1,7 +1,19 @@
-import { chmod, lstat, mkdir, open, readdir, readlink, realpath, rmdir, stat } from 'node:fs/promises'
+import {
+  chmod,
+  lstat,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  readlink,
+  realpath,
+  rmdir,
+  stat,
+} from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ComposeVolume } from './compose-model.ts'
+import { LIST } from './folder-files.ts'
 
 /** Files by which people keep an otherwise empty folder in Git. */
 export const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore']
@@ -49,20 +61,29 @@ export async function ownMounts(
       // A backup may have all of the data directory, and any application what outlives its releases.
       const isLasting = source === data || !isOutside(relative(join(data, 'shared'), source))
       // What is only read can lose nothing; what is not there would be an empty folder.
-      const isSeen = isRead && (await isThere(source))
-      const isOfGit = isInRelease && (await hasFiles(source))
-      if (isLasting || isSeen || isOfGit || isOutside(relative(data, source))) continue
+      const isOfGit = isInRelease && (await hasFilesOfGit(root, source))
+      const isSeen = isRead && (isInRelease ? isOfGit : await isThere(source))
+      if (isLasting || isSeen || isOutside(relative(data, source))) continue
+      if (isOfGit)
+        throw failed(
+          `${path} is outside of its folder, and what is written there is lost with the release: mount it with :ro, or keep data in a named volume`,
+        )
       throw failed(
         `${path} is outside of its folder, in ${data}, which is konta's own: mount a named volume, or an absolute path elsewhere`,
       )
     }
     const kept = join(shared, path)
-    if (await hasFiles(source)) {
+    if (await hasFilesOfGit(root, source)) {
       if (!(await hasFiles(kept))) continue
       throw failed(
         `Git has files in ./${path} now, and so has ${kept}, where the application wrote until now: move one of them away, then konta retry`,
       )
     }
+    // As after `docker compose up` by hand: these may be the only data, and the application would start without them.
+    if ((await hasFiles(source)) && !(await hasFiles(kept)))
+      throw failed(
+        `${source} has files that are not from Git, and ${kept} has none: move them there or away, then konta retry`,
+      )
     await make(kept, volume.target)
     own.push({ ...volume, source: kept })
   }
@@ -101,6 +122,18 @@ async function isThere(path: string): Promise<boolean> {
 
 function isOutside(path: string): boolean {
   return path === '..' || path.startsWith('../')
+}
+
+/** By the list of the release, since Docker and containers make files in it too. */
+async function hasFilesOfGit(root: string, source: string): Promise<boolean> {
+  if (!(await hasFiles(source))) return false
+  if (!(await isThere(`${root}${LIST}`))) return true
+  const place = relative(await realpath(root), await realpath(source))
+  const listed = Object.keys(JSON.parse(await readFile(`${root}${LIST}`, 'utf8')) as object)
+  const within = place === '' ? '' : `${place}/`
+  return listed.some(
+    file => file === place || (file.startsWith(within) && !PLACEHOLDERS.includes(file.slice(within.length))),
+  )
 }
 
 async function hasFiles(path: string): Promise<boolean> {

@@ -176,3 +176,18 @@ test('what failed is not called healthy because its repository cannot be read', 
   const seen = { ...observed([want('web', '2')]), wanted: [], read: [], unread: [''] }
   t.deepEqual(told(stateOf({ web }), seen), ['web: block'])
 })
+
+test('a service that should go on is missed, though an older konta took it for done', t => {
+  const seen = observed([want('web', '1')])
+  const containers = seen.containers.map(one => ({ ...one, health: 'exited with 0' }))
+  const good = { ...release('1'), done: ['web'], traits: { web: { count: 1, role: 'lasting' } } } as const
+  t.deepEqual(told(stateOf({ web: { ...running('1'), good } }), { ...seen, containers }), ['web: heal'])
+})
+
+test('a commit gets the image that runs while its tag means a rejected one', t => {
+  const good = { ...release('1'), traits: { web: { count: 1, tag: { name: 'web:1', isAlways: false } } } }
+  const state = stateOf({ web: { ...running('1'), good, failed: '1 sha256:bad' } })
+  t.like(planPass(state, observed([want('web', '2')]), OPTIONS), [
+    { do: 'deploy', release: { content: '2', images: good.images, names: { web: 'web:1' } } },
+  ])
+})

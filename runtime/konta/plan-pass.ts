@@ -158,7 +158,7 @@ function stepFor(
     return {
       do: 'deploy',
       app,
-      release: { content, commit },
+      release: { content, commit, ...imagesBefore(before) },
       why: before?.isRetried === true ? 'manual' : 'commit',
       reason: good === null ? 'it is new' : 'it changed',
     }
@@ -168,6 +168,22 @@ function stepFor(
       ? 'this content did not become healthy: konta retry tries it again'
       : `this content is tried again at ${wait}`)
   return standing({ app, before, held }, observed, options)
+}
+
+/** The ids of the newer images that did not become healthy with the release that runs. */
+export function rejectedImages({ good, failed }: AppState): readonly string[] {
+  return good !== null && failed?.startsWith(`${good.content} `) === true ? failed.split(' ').slice(1) : []
+}
+
+/** While a tag means a rejected image, a commit that names the same tag gets the image that runs. */
+function imagesBefore(before: AppState | undefined): Partial<Pick<Release, 'images' | 'names'>> {
+  if (!before?.good || rejectedImages(before).length === 0) return {}
+  const { images, traits = {} } = before.good
+  const tags = Object.entries(traits).flatMap(([service, { tag }]) =>
+    tag ? [[service, tag.name] as const] : [],
+  )
+  const names = Object.fromEntries(tags)
+  return { names, images: Object.fromEntries(Object.entries(images).filter(([service]) => service in names)) }
 }
 
 /** Newer images are rolled out like a commit. Otherwise why they are not; empty when there are none. */
@@ -255,9 +271,10 @@ export function driftOf(
     if (length < count) return `${name} has ${length} of ${count} containers`
   }
   for (const { service, health, isStopped, isEndUnknown } of own) {
-    if (done.includes(service)) continue
-    if (isStopped === true) return `${service} was stopped`
     const role = traits[service]?.role
+    // An older konta took any service that had ended with 0 for done.
+    if (done.includes(service) && role !== 'lasting') continue
+    if (isStopped === true) return `${service} was stopped`
     if (health === 'exited with 0' && (role === 'lasting' || (role === undefined && isEndUnknown === true)))
       return `${service} has ended, though it should go on (a job says restart: "no")`
   }

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { testWith } from '../../simulations/kit/test-with.ts'
+import { GitSource } from './git-source.ts'
 import { ownMounts } from './own-folders.ts'
 import { gitRepository, writeFiles } from './repository.test.kit.ts'
 
@@ -216,4 +217,72 @@ test('neither umask nor the settings of Git of the user change a release', async
     ['site', 'site/index'].map(name => statSync(join(folder, name)).mode & 0o777),
     [0o755, 0o644],
   )
+})
+
+test('only what Git has counts as its files, and outside of the folder they are only read', async t => {
+  const { look, release, data } = gitRepository(t)
+  const apps = await look({
+    'data/postgres/.gitkeep': '',
+    'apps/db/compose.yaml': service({ volumes: ['../../data:/data', './own:/own'] }),
+  })
+  const { folder, read } = await release(apps.get('db'))
+  const shared = join(data, 'shared/db')
+  const mounted = (path: string, more = {}) =>
+    ownMounts([{ type: 'bind', source: join(folder, path), target: '/data', ...more }], {
+      data,
+      release: folder,
+      shared,
+    })
+  await t.throwsAsync(mounted('../../data'), { message: /mount it with :ro/ })
+  t.deepEqual(await mounted('../../data', { read_only: true }), [])
+  writeFiles(folder, { 'own/rows': 'by hand' })
+  await t.throwsAsync(mounted('own'), { message: /not from Git/ })
+  writeFiles(shared, { 'own/rows': 'kept' })
+  t.like(await mounted('own'), [{ source: join(shared, 'own') }])
+  t.is(read('own/rows'), 'by hand')
+})
+
+test("a mount of konta's data directory never becomes one of Git", async t => {
+  const { commit, git, url, data } = gitRepository(t)
+  const app = (path: string, more = {}) => service({ volumes: [`${path}:/data:ro`], ...more })
+  commit({
+    'shared/x.env': '',
+    'one/apps/plain/compose.yaml': app('../../..'),
+    'one/apps/both/compose.yaml': app('../../../shared'),
+    'one/apps/nested/compose.yaml': app('../../..', { env_file: '../../../shared/x.env' }),
+  })
+  const source = new GitSource({ name: '', url, branch: 'main', path: 'one' }, data)
+  const [both, nested, plain] = (await source.look(await source.fetch())).apps
+  t.regex(both?.problem ?? '', /both in Git and in konta's data directory/)
+  t.regex(nested?.problem ?? '', /mount an absolute path/)
+  t.deepEqual(plain, { name: 'plain', tree: git('rev-parse', 'HEAD:one/apps/plain') })
+})
+
+testWithAge('neither a mount nor a variable opens the secrets of other applications', async (t, age) => {
+  const { look, release, url } = gitRepository(t)
+  const keyFile = join(tempDir(t), 'age.key')
+  execFileSync(`${age}-keygen`, ['-o', keyFile], { stdio: 'ignore' })
+  const volumes = ['..:/a:ro', '../..:/b:ro', '../db:/c:ro']
+  writeFiles(url, {
+    'apps/web/compose.yaml': service({ volumes, env_file: '../../secrets/${NAME}.env' }),
+    'apps/web/.env': 'NAME=web',
+    'apps/db/pw.age': '',
+    'secrets/web.env.age': '',
+  })
+  for (const name of ['secrets/web.env', 'secrets/db.env', 'apps/db/pw'])
+    execFileSync(age, ['-e', '-i', keyFile, '-o', join(url, `${name}.age`)], { input: 'A=secret' })
+  const { folder } = await release((await look()).get('web'), keyFile)
+  t.deepEqual(readdirSync(join(folder, '../../secrets')), ['web.env'])
+  t.deepEqual(readdirSync(join(folder, '../db')), ['pw.age'])
+})
+
+test('a .env that the application wrote stays until that of the server changes', async t => {
+  const { look, release, data } = gitRepository(t)
+  const web = (await look({ 'apps/web/compose.yaml': EMPTY, 'apps/web/.env': 'A=git\n' })).get('web')
+  for (const text of ['B=1\n', 'B=2\n']) {
+    writeFiles((await release(web)).folder, { '.env': 'KEY=own\n' })
+    t.is((await release(web)).read('.env'), 'KEY=own\n')
+    writeFiles(data, { 'shared/web/.env': text })
+    t.is((await release(web)).read('.env'), `${text}A=git\n`)
+  }
 })

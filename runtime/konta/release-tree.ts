@@ -7,6 +7,8 @@ import { PLACEHOLDERS } from './own-folders.ts'
 
 /** Holds the layout in the tree of a release that is more than the files of one folder. */
 export const LAYOUT_FILE = '.konta-release.json'
+/** Konta's data directory, from a release that is the folder of its application. */
+const DATA_DIR = '../../..'
 /** Links can make many files of few. */
 const FILES_MAX = 1_000_000
 /** Attributes by which Git writes a file otherwise than it stores it. */
@@ -17,8 +19,10 @@ const IS_CONVERTED = /\0(eol\0crlf|ident\0set|working-tree-encoding\0(?!unspecif
 export interface Layout {
   /** The folder of the application; empty where the release is that folder. */
   readonly app: string
-  /** Where secrets are opened. A build context around the application has those of others, which stay closed. */
+  /** Where secrets are opened. A folder around the application has those of others, which stay closed. */
   readonly open: readonly string[]
+  /** Folders in which a variable chooses. Their other secrets are left out, so that none is used unopened. */
+  readonly choices?: readonly string[]
   /** The objects of Git LFS, by the paths of their pointers. */
   readonly large: Readonly<Record<string, string>>
 }
@@ -48,6 +52,11 @@ export async function releaseTreeOf(
   const around = await neededAround(files, path, named)
   const attributes = await attributesAbove(files, path)
   const isNested = around.length > 0 || (await isConverted(source, attributes, own.entries))
+  const moved = named.find(one => isNested && isOfServer(path, one))
+  if (moved !== undefined)
+    throw unfit(
+      `${fromFolder(path, moved.path)} is mounted beside other paths of the repository, and would not mean the same folder of the server: mount an absolute path`,
+    )
   const all = isNested ? new Gathered(files) : own
   if (isNested) {
     for (const [place, entry] of attributes) await all.add(place, entry)
@@ -57,8 +66,17 @@ export async function releaseTreeOf(
   const large = await fetchLargeFiles(copy, all.entries)
   if (!isNested && Object.keys(large).length === 0)
     return own.isChanged ? copy.treeOf(own.entries) : folder.id
-  const open = [path, ...around.filter(({ use }) => use !== 'context').map(one => one.path)]
-  const layout: Layout = isNested ? { app: path, open, large } : { ...PLAIN_LAYOUT, large }
+  const choices = around.filter(one => one.isChoice === true && one.use !== 'context').map(one => one.path)
+  const opened = around.filter(
+    one =>
+      one.use !== 'context' &&
+      !choices.includes(one.path) &&
+      ![one.path, one.entry.path].some(place => holdsOthers(path, place, one.entry)),
+  )
+  const open = [path, ...opened.map(one => one.path)]
+  const layout: Layout = isNested
+    ? { app: path, open, ...(choices.length === 0 ? {} : { choices }), large }
+    : { ...PLAIN_LAYOUT, large }
   const id = await copy.read(['hash-object', '-w', '--stdin'], {
     input: `${JSON.stringify(layout, null, 2)}\n`,
   })
@@ -68,17 +86,46 @@ export async function releaseTreeOf(
 /** What Git has of the named paths outside of the folder; build contexts first, as the others may lie in them. */
 async function neededAround(files: CommitFiles, folder: string, named: readonly NamedPath[]) {
   const needed: (NamedPath & { readonly entry: Entry })[] = []
-  for (const { path, use } of named) {
+  for (const one of named) {
+    const { path, use } = one
     const { place, entry, path: target } = await files.find(path)
     if (place === 'server' && (use !== 'mount' || !isWithin(folder, path)))
       throw unfit(`${path} leads by a link to ${target} on the server, and konta reads through no such link`)
     if (isWithin(folder, path) || place !== 'repository') continue
+    if (isOfServer(folder, one)) {
+      const written = fromFolder(folder, path)
+      if (written === DATA_DIR || entry === undefined) continue
+      throw unfit(
+        `${written} is both in Git and in konta's data directory: mount an absolute path, or a link in the application's folder`,
+      )
+    }
     const closed = entry === undefined ? (await files.find(`${path}.age`)).entry : undefined
     if (closed !== undefined) needed.push({ path: `${path}.age`, use, entry: closed })
     const isEmpty = entry?.children && [...entry.children.keys()].every(name => PLACEHOLDERS.includes(name))
-    if (entry !== undefined && isEmpty !== true) needed.push({ path: partsOf(path).join('/'), use, entry })
+    if (entry !== undefined && isEmpty !== true) needed.push({ ...one, path: partsOf(path).join('/'), entry })
   }
   return needed.sort((a, b) => Number(b.use === 'context') - Number(a.use === 'context'))
+}
+
+/** Whether a mount means a folder of the server: konta's data directory, its `shared`, or one above the repository. */
+function isOfServer(folder: string, { path, use }: NamedPath): boolean {
+  const written = fromFolder(folder, path)
+  return (
+    use === 'mount' &&
+    (isWithin('..', path) || written === DATA_DIR || isWithin(`${DATA_DIR}/shared`, written))
+  )
+}
+
+/** A path from the root of the repository, as the application in `folder` writes it. */
+function fromFolder(folder: string, path: string): string {
+  if (isWithin('..', path)) return posix.join(...partsOf(folder).map(() => '..'), path)
+  return posix.relative(`/${folder}`, `/${path}`)
+}
+
+/** Whether a place is a folder around the application, or that of another one beside it. */
+function holdsOthers(folder: string, place: string, { children }: Entry): boolean {
+  const isBeside = posix.dirname(place) === posix.dirname(folder)
+  return children !== undefined && (place === '' || isWithin(place, folder) || isBeside)
 }
 
 async function attributesAbove(files: CommitFiles, path: string): Promise<ReadonlyMap<string, Entry>> {

@@ -14,13 +14,11 @@ import { join, relative } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { folderNameOf, treeOf } from './content.ts'
 import { layeredEnv } from './env-file.ts'
-import { setModes, walk, writeOwnFile } from './folder-files.ts'
+import { LIST, setModes, walk, writeOwnFile } from './folder-files.ts'
 import type { GitSource } from './git-source.ts'
-import { openSecrets } from './open-secrets.ts'
+import { dropSecrets, openSecrets } from './open-secrets.ts'
 import type { KontaState } from './state.ts'
 
-/** Ends the name of the list, beside a release, of the files that konta put there. */
-const LIST = '.files.json'
 /** Ends the name of the file, beside a release, that has its `Origin`. */
 const ORIGIN = '.origin.json'
 /** As a release is named while it is written, and the index that Git has for it. */
@@ -41,6 +39,15 @@ interface Origin {
   readonly app: string
   /** The `.env` that Git has, opened. An older konta kept none: the server's takes its place in such a release. */
   readonly env?: string
+  /** The `.env` as konta last wrote it: the application may have written another since. */
+  readonly written?: string
+}
+
+/** What has to be written for the `.env` in `folder`. */
+interface EnvChange {
+  readonly folder: string
+  readonly env?: { readonly text: string; readonly mode: number }
+  readonly origin?: Origin
 }
 
 /**
@@ -61,8 +68,9 @@ export class Releases {
     const { app, content } = wanted
     const release = this.#releaseOf(app, content)
     if (!(await exists(release))) await this.#write(release, wanted)
-    const { folder, env } = await this.#envOf(app, release)
+    const { folder, env, origin } = await this.#envOf(app, release)
     if (env !== undefined) await writeOwnFile(join(folder, '.env'), env.text, env.mode)
+    if (origin !== undefined) await writeOrigin(release, origin)
     return folder
   }
 
@@ -78,22 +86,23 @@ export class Releases {
     // Nobody else may come in; within, a container reads its files whatever user it runs as.
     await mkdir(join(this.#dataDir, 'releases'), { recursive: true, mode: 0o700 })
     await mkdir(draft, { recursive: true })
-    const { app, open } = await source.write(treeOf(content), draft)
+    const { app, open, choices = [] } = await source.write(treeOf(content), draft)
     for (const path of open)
       if (await exists(join(draft, path))) await openSecrets(join(draft, path), this.#ageKeyFile)
+    for (const path of choices) if (await exists(join(draft, path))) await dropSecrets(join(draft, path))
     for (const [name, text] of Object.entries(files ?? {})) await writeOwnFile(join(draft, app, name), text)
     await setModes(draft)
-    const origin: Origin = { app, env: (await textWithin(draft, join(app, '.env'))) ?? '' }
-    await writeOwnFile(`${release}${ORIGIN}`, JSON.stringify(origin), 0o600)
+    const env = (await textWithin(draft, join(app, '.env'))) ?? ''
+    await writeOrigin(release, { app, env, written: env })
     await writeFile(`${release}${LIST}`, JSON.stringify(await filesIn(draft)))
     await rename(draft, release)
   }
 
   /**
    * The `.env` that a release should have, unless it has it: that of Git, below the one that people keep on the server
-   * alone, which outlives every release.
+   * alone, which outlives every release. One that the application wrote stays until either of them changes.
    */
-  async #envOf(app: string, release: string) {
+  async #envOf(app: string, release: string): Promise<EnvChange> {
     const origin = await originOf(release)
     const folder = join(release, origin.app)
     const file = join(this.#dataDir, 'shared', app, '.env')
@@ -101,8 +110,10 @@ export class Releases {
     if (own === undefined && origin.env === undefined) return { folder }
     const text = layeredEnv(origin.env ?? '', own ?? '')
     const used = await textWithin(release, join(origin.app, '.env'))
-    if (text === (used ?? (own === undefined ? '' : undefined))) return { folder }
-    return { folder, env: { text, mode: own === undefined ? 0o644 : (await stat(file)).mode & 0o777 } }
+    if (used !== undefined && text === origin.written) return { folder }
+    const known = { folder, origin: { ...origin, written: text } }
+    if (text === (used ?? (own === undefined ? '' : undefined))) return known
+    return { ...known, env: { text, mode: own === undefined ? 0o644 : (await stat(file)).mode & 0o777 } }
   }
 
   /** Applications whose own file is not the one that their release was brought up with. */
@@ -170,6 +181,13 @@ async function originOf(release: string): Promise<Origin> {
   return (await exists(file)) ? (JSON.parse(await readFile(file, 'utf8')) as Origin) : { app: '' }
 }
 
+/** By a rename, since half of such a file would stop every pass. */
+async function writeOrigin(release: string, origin: Origin): Promise<void> {
+  const file = `${release}${ORIGIN}`
+  await writeOwnFile(`${file}.draft`, JSON.stringify(origin), 0o600)
+  await rename(`${file}.draft`, file)
+}
+
 /** The text of a file in a release; undefined where there is none, or a link leads out of the release. */
 async function textWithin(release: string, path: string): Promise<string | undefined> {
   const real = await realpath(join(release, path)).catch(() => undefined)
@@ -192,7 +210,9 @@ async function isWrittenTo(folder: string): Promise<boolean> {
   // A draft that was never finished has no list, and was never mounted.
   if (!(await exists(`${folder}${LIST}`))) return false
   const before = JSON.parse(await readFile(`${folder}${LIST}`, 'utf8')) as Awaited<ReturnType<typeof filesIn>>
-  const env = join((await originOf(folder)).app, '.env')
+  const { app, written } = await originOf(folder)
+  const env = join(app, '.env')
+  if (written !== undefined && ((await textWithin(folder, env)) ?? written) !== written) return true
   return Object.entries(await filesIn(folder)).some(([path, mark]) => path !== env && before[path] !== mark)
 }
 
