@@ -8,6 +8,8 @@ export interface Gaps {
   readonly orphans: readonly string[]
   /** Transitions lead there, and no play took one: nothing is known of what follows. */
   readonly unplayed: readonly string[]
+  /** Guards that let it commit, and were asked and never true. */
+  readonly untried: readonly string[]
   /** Sentences on guards that never came out both ways, and on states that the options leave out. */
   readonly remarks: readonly string[]
 }
@@ -15,6 +17,8 @@ export interface Gaps {
 interface WatchedGuard {
   readonly name: string
   readonly where: string
+  readonly path: string
+  readonly commits: boolean
   readonly outcomes: Set<boolean>
 }
 
@@ -53,10 +57,18 @@ export class Coverage {
   }
 
   gaps(): Gaps {
-    const edges = edgesOf(this.#chart.config).filter(({ to }) => to !== '')
+    const all = edgesOf(this.#chart.config)
+    const edges = all.filter(({ to }) => to !== '')
+    // Where the options leave out every state that asks for checks, there never is a verdict.
+    const asking = all.filter(({ actions }) => actions.some(action => action.startsWith('check')))
+    const isUnchecked = asking.length > 0 && !asking.some(({ from }) => this.#entered.has(from))
+    const constant = [...CONSTANT_GUARDS, ...(isUnchecked ? ['verdict-is'] : [])]
+    const guards = this.#guards.filter(
+      ({ name, path }) => !constant.includes(name) && this.#entered.has(path),
+    )
     const byOption = new Set(
       edges
-        .filter(({ guard }) => CONSTANT_GUARDS.some(name => guard.includes(name)))
+        .filter(({ guard }) => constant.some(name => guard.includes(name)))
         .map(({ from, event }) => `${from} ${event}`),
     )
     const linked = this.#reachable([''], edges)
@@ -67,8 +79,11 @@ export class Coverage {
     return {
       orphans: left.filter(path => !linked.has(path)),
       unplayed: left.filter(path => linked.has(path) && expected.has(path)),
+      untried: guards
+        .filter(({ commits, outcomes }) => commits && outcomes.has(false) && !outcomes.has(true))
+        .map(({ name, where }) => `the guard ${name} in ${where}`),
       remarks: [
-        ...this.#guards.flatMap(remarkOn),
+        ...guards.flatMap(remarkOn),
         ...optional.map(path => `with these options no play reaches the state ${path}`),
       ],
     }
@@ -81,7 +96,10 @@ export class Coverage {
       if (typeof one === 'string') return { target: one }
       if (one.guard === undefined) return one
       const name = typeof one.guard === 'string' ? one.guard : one.guard.type
-      const place = this.#guards.push({ name, where, outcomes: new Set() }) - 1
+      const commits = [one.actions ?? []]
+        .flat()
+        .some(ref => (typeof ref === 'string' ? ref : ref.type) === 'commit')
+      const place = this.#guards.push({ name, where, path, commits, outcomes: new Set() }) - 1
       return { ...one, guard: { type: 'watched', params: { place, guard: one.guard } } }
     }
     const watchAll = (transitions: Transitions) => [transitions].flat().map(watchOne)
@@ -112,9 +130,9 @@ export class Coverage {
   }
 }
 
-/** A guard that was never asked lies in a state that is told of, or behind a transition that is always taken. */
+/** A guard that was never asked lies behind a transition that is always taken. */
 function remarkOn({ name, where, outcomes }: WatchedGuard): readonly string[] {
-  if (CONSTANT_GUARDS.includes(name) || outcomes.size === 2) return []
+  if (outcomes.size === 2) return []
   const what = outcomes.size === 0 ? 'asked' : String(!outcomes.has(true))
   return [`the guard ${name} in ${where} was never ${what}`]
 }

@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { Edge, Reached } from './explore.ts'
 import { VERDICTS } from './moves.ts'
-import { delayOf, type Play, type Stage } from './play.ts'
+import { delayOf, rolloutOf } from './play.ts'
 
 /** Where a promise about all moments together is broken, and the last lines of that story. */
 export type Finding = readonly [at: Reached, ...end: string[]]
@@ -9,8 +10,8 @@ export type Finding = readonly [at: Reached, ...end: string[]]
  * The first moment from which, when no node says a word any more, neither an end nor a person's decision is reached.
  * Checks may give the same verdict for ever, so each verdict has to lead there by itself.
  */
-export function withoutEnd(stage: Stage, all: readonly Reached[]): Finding | undefined {
-  const resting = all.filter(({ play }) => isAtRest(stage, play))
+export function withoutEnd(all: readonly Reached[]): Finding | undefined {
+  const resting = all.filter(isAtRest)
   const byItself = ({ move }: Edge): boolean => move.by === 'time' || move.by === 'answer'
   const stuck = firstWithoutWayTo(resting, all, byItself)
   if (stuck !== undefined) return [stuck, ...roundFrom(stuck), 'and nothing ends it any more']
@@ -51,6 +52,17 @@ function roundFrom(stuck: Reached): readonly string[] {
   return words
 }
 
+/** The first step by which somebody resumes a rollout that stays paused, with no way to ask again. */
+export function staysPaused(all: readonly Reached[]): Finding | undefined {
+  for (const from of all)
+    for (const { move, to } of from.next) {
+      const isPaused = rolloutOf(to.play).paused && to.play.ending === null
+      if (move.control === 'RESUME' && isPaused && !to.next.some(edge => edge.move.control === 'RESUME'))
+        return [{ ...to, from, words: move.words }, 'and it stays paused: no node gets it without `resume`']
+    }
+  return undefined
+}
+
 function firstWithoutWayTo(
   goals: readonly Reached[],
   all: readonly Reached[],
@@ -63,8 +75,16 @@ function firstWithoutWayTo(
   return all.find(one => !good.has(one))
 }
 
-function isAtRest(stage: Stage, play: Play): boolean {
-  return play.run.status === 'done' || stage.takes(play, 'RESUME') || stage.takes(play, 'PROMOTE')
+/** It is over, or a person can move it on. That a state takes a control is not enough: it has to lead somewhere. */
+function isAtRest(now: Reached): boolean {
+  const { play, next } = now
+  if (play.run.status === 'done' || play.ending === 'undone') return true
+  const goesOn = (to: Reached): boolean =>
+    rolloutOf(play).paused || !isDeepStrictEqual(to.play.run.value, play.run.value)
+  return next.some(
+    ({ move: { control }, to }) =>
+      to !== now && (control === 'PROMOTE' || (control === 'RESUME' && goesOn(to))),
+  )
 }
 
 function leadsTo(from: Reached, wanted: Reached): boolean {

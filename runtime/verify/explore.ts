@@ -10,6 +10,8 @@ export interface Reached {
   readonly words: string
   /** Lines of its story. */
   readonly length: number
+  /** No node and no program has come or gone in its story. */
+  readonly isCalm: boolean
   readonly next: Edge[]
 }
 
@@ -50,14 +52,14 @@ export class Exploration {
   /** Plays one group through. Yields now and then, so that a central that verifies goes on with everything else. */
   *play(cast: readonly CastNode[], opening: string): Generator<void, void, void> {
     if (this.isBounded) return
-    const first = this.#step(undefined, opening, () => this.#stage.begin(cast))
+    const first = this.#step(undefined, { words: opening }, () => this.#stage.begin(cast))
     // By the length of their stories: steps that are due with so many troubles, and those that wait for one more.
     let due: (() => void)[][] = []
     let later: (() => void)[][] = []
     const expand = (now: Reached): void => {
       for (const move of now.play.ending === 'undone' ? [] : movesOf(this.#stage, now.play))
         ((move.isTrouble === true ? later : due)[now.length] ??= []).push(() => {
-          const step = this.#step(now, move.words, () => move.make(now.play))
+          const step = this.#step(now, move, () => move.make(now.play))
           if (step !== undefined)
             now.next.push({ move, to: this.#note(step, expand), begun: step.play.begun })
         })
@@ -73,9 +75,14 @@ export class Exploration {
         }
   }
 
-  #step(from: Reached | undefined, words: string, make: () => Play): Reached | undefined {
+  #step(
+    from: Reached | undefined,
+    { words, isTrouble }: Pick<Move, 'words' | 'isTrouble'>,
+    make: () => Play,
+  ): Reached | undefined {
     try {
-      const step = { play: make(), from, words, length: (from?.length ?? 0) + 1, next: [] }
+      const isCalm = from?.isCalm !== false && isTrouble !== true
+      const step = { play: make(), from, words, isCalm, length: (from?.length ?? 0) + 1, next: [] }
       this.#options.onStep(step)
       return step
     } catch (thrown) {

@@ -10,6 +10,8 @@ export interface Move {
   readonly by: 'node' | 'time' | 'answer' | 'person'
   /** A node or its program goes or comes back: stories do without that wherever they can. */
   readonly isTrouble?: boolean
+  /** Of a person. */
+  readonly control?: string
   /** Of an answer to `check`. */
   readonly verdict?: Verdict
   make(play: Play): Play
@@ -78,6 +80,7 @@ function personMoves(stage: Stage, play: Play): readonly Move[] {
     .map(([control, does]) => ({
       words: `somebody ${does} it`,
       by: 'person',
+      control,
       make: now => stage.tell(now, { type: control }),
     }))
 }
@@ -113,7 +116,7 @@ export function keyOf(play: Play, { wavesMax, keepsLabels }: KeyOptions): string
     // A machine that takes `FACTS` without `observe` decides on old counters.
     isDeepStrictEqual(known, counts) || known,
     Object.entries(play.deadlines)
-      .map(([id, { behind }]) => [id, behind])
+      .map(([id, { behind, laterMs, carried }]) => [id, behind, laterMs, carried])
       .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
     play.asked,
   ])

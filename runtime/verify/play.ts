@@ -16,6 +16,7 @@ import { FOLD_VERSION } from '../kernel/fold-version.ts'
 import type { Machine } from '../kernel/machine.ts'
 import type { Snapshot, Step } from '../kernel/step.ts'
 import type { CastNode } from './casts.ts'
+import { type Deadline, ordered } from './deadline-order.ts'
 
 /** A node of the play: how far it is with the candidate. */
 export interface PlayNode extends CastNode {
@@ -45,15 +46,6 @@ export interface Play {
   readonly committedOn: Counts | null
   /** Deadlines that began, or began anew, in the last step. */
   readonly begun: readonly string[]
-}
-
-interface Deadline {
-  readonly event: ActorEvent
-  readonly dueMs: number
-  /** Undefined where it depends on an answer. */
-  readonly delayMs: number | undefined
-  /** Deadlines that certainly come before it: they are shorter, and did not begin later. */
-  readonly behind: readonly string[]
 }
 
 const GROUP = 'group'
@@ -137,6 +129,7 @@ export class Stage {
     const draft = this.#draftOf(play)
     const due = draft.deadlines.get(deadline)
     draft.endDeadline(deadline)
+    draft.came = deadline
     if (due !== undefined) {
       draft.nowMs = Math.max(draft.nowMs, due.dueMs)
       draft.tell(RUN, due.event)
@@ -228,6 +221,8 @@ class Draft {
   readonly asked: Set<Question>
   #committedOn: Counts | null = null
   readonly #begun: string[] = []
+  readonly #ended = new Set<string>()
+  came: string | undefined
   #ending: Ending | null
 
   constructor(
@@ -254,7 +249,7 @@ class Draft {
       rollout: this.#rollout,
       run: this.#run,
       nodes: this.nodes,
-      deadlines: Object.fromEntries([...this.deadlines].map(([id, one]) => [id, this.#placed(id, one)])),
+      deadlines: ordered(this.deadlines, { begun: this.#begun, ended: this.#ended, came: this.came }),
       nowMs: this.nowMs,
       asked: [...this.asked],
       ending: this.#ending,
@@ -265,17 +260,7 @@ class Draft {
 
   endDeadline(id: string): void {
     this.deadlines.delete(id)
-    for (const [other, one] of this.deadlines)
-      this.deadlines.set(other, { ...one, behind: one.behind.filter(earlier => earlier !== id) })
-  }
-
-  /** A deadline that has just begun comes after all shorter ones that run now. */
-  #placed(id: string, deadline: Deadline): Deadline {
-    if (!this.#begun.includes(id)) return deadline
-    const shorter = [...this.deadlines].filter(
-      ([, { delayMs = Infinity }]) => delayMs < (deadline.delayMs ?? 0),
-    )
-    return { ...deadline, behind: shorter.map(([other]) => other) }
+    this.#ended.add(id)
   }
 
   tell(to: Address, event: ActorEvent): void {
@@ -313,6 +298,8 @@ class Draft {
         dueMs: this.nowMs + change.delayMs,
         delayMs,
         behind: [],
+        laterMs: {},
+        carried: 0,
       })
       this.#begun.push(change.id)
     }
@@ -344,7 +331,8 @@ class Draft {
     if (type === 'COMMIT') {
       this.#ending ??= 'committed'
       const { counts, cohort } = this.#rollout.context as RolloutContext
-      this.#committedOn = cohort === undefined || cohort.members === null ? counts : cohort.counts
+      // An offer of this very step has no counters yet: it may have gone to all.
+      this.#committedOn = cohort === undefined || cohort.members === null ? counts : (cohort.counts ?? counts)
     }
     if (type === 'PROCEED') this.#ending = 'handed-over'
     if (type === 'ROLL_BACK') this.#ending = 'undone'

@@ -113,6 +113,28 @@ const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => St
     ...wave,
     always: { guard: 'every-live-node-answered', ...COMMITS },
   }),
+  'offers and commits in one step': (_, wave) => ({
+    ...wave,
+    after: { '10m': { target: 'settled', actions: [{ type: 'offer', params: { to: 2 } }, 'commit'] } },
+  }),
+  'takes a promotion that leads nowhere': (_, wave) => ({
+    ...wave,
+    after: {},
+    on: { ABORT, PROMOTE: { actions: 'observe' } },
+  }),
+  'begins anew by two short deadlines': (name, wave) => ({
+    ...wave,
+    initial: 'one',
+    states: {
+      one: { after: { '1m': 'two' } },
+      two: { after: { '2m': { target: `#(machine).${name}`, reenter: true } } },
+    },
+  }),
+  'forgets its offer': (_, wave) => ({
+    ...wave,
+    entry: 'activate',
+    always: { guard: 'every-live-node-applied', ...COMMITS },
+  }),
   'waits for ever': (_, wave) => ({ ...wave, after: {} }),
   'offers again and again': (name, wave) => ({ ...wave, after: { '10m': { target: name, reenter: true } } }),
   'begins anew before its time is up': (name, wave) => ({

@@ -7,7 +7,7 @@ import { sharedMachines } from '../engine/shared-machines.ts'
 import type { PolicyWarning, PromiseVerdict, Verification } from '../engine/verdict-views.ts'
 import { castsFor, openingOf } from './casts.ts'
 import { Coverage, type Gaps } from './coverage.ts'
-import { putOff, withoutEnd } from './endings.ts'
+import { putOff, staysPaused, withoutEnd } from './endings.ts'
 import { Exploration, faultOf, type Reached, storyOf } from './explore.ts'
 import { type Play, policyOf, rolloutOf, Stage } from './play.ts'
 
@@ -30,8 +30,9 @@ export const POLICY_PROMISES = {
 export type PromiseName = keyof typeof POLICY_PROMISES
 
 const NODES = 4
+const NODES_MIN = 3
 export const MOMENTS_MAX = 50_000
-const NO_GAPS: Gaps = { orphans: [], unplayed: [], remarks: [] }
+const NO_GAPS: Gaps = { orphans: [], unplayed: [], untried: [], remarks: [] }
 
 /**
  * Plays a policy through: every order in which a few nodes, deadlines, answers and people can follow one another, in
@@ -87,7 +88,8 @@ class Judge {
     this.#seen.activated ||= rollout.activate
     this.#seen.handedOver ||= play.ending === 'handed-over'
     if (play.committedOn === null) return
-    this.#seen.committed = true
+    // A policy that forgets a wave still commits where one node is all there is.
+    this.#seen.committed ||= step.isCalm && play.nodes.length >= NODES_MIN
     const counts = decidingOf(rollout)
     if (!isLawful(play, play.committedOn)) return this.#refute('commits-on-proof', step, commitsWith(counts))
     if (2 * (held(counts) - counts.rejected) >= counts.nodes - counts.offline) return
@@ -121,9 +123,8 @@ class Judge {
       this.#broken.set('uses-every-state', [`nothing leads to ${statesNamed(gaps.orphans)}`])
     const bounded = isBounded
       ? `nothing was found in ${moments.length} moments, and there are more`
-      : gaps.unplayed.length > 0 &&
-        `no play reaches ${statesNamed(gaps.unplayed)}, so nothing is known of what happens there`
-    const otherwise = bounded === false && isWhole ? 'proved' : 'bounded'
+      : notLookedAt(gaps)
+    const otherwise = bounded === undefined && isWhole ? 'proved' : 'bounded'
     const promises = (Object.keys(POLICY_PROMISES) as PromiseName[]).map((name): PromiseVerdict => {
       const counterExample = this.#broken.get(name)
       const promise = { name, means: POLICY_PROMISES[name] }
@@ -140,19 +141,21 @@ class Judge {
       verdict: otherwise,
       promises,
       moments: moments.length,
-      ...(bounded === false ? {} : { bounded }),
+      ...(bounded === undefined ? {} : { bounded }),
       ...(warnings.length === 0 ? {} : { warnings }),
     }
   }
 
   #judgeWhole(moments: readonly Reached[], { unplayed }: Gaps): void {
-    const [stuck, late] = [withoutEnd(this.#stage, moments), putOff(moments)]
+    const [stuck, late] = [withoutEnd(moments), putOff(moments)]
     if (stuck !== undefined) this.#refute('always-ends', ...stuck)
     if (late !== undefined) this.#refute('deadlines-hold', ...late)
+    const paused = staysPaused(moments)
+    if (paused !== undefined) return this.#refute('can-succeed', ...paused)
     const { activated, committed, handedOver } = this.#seen
     if (handedOver || (activated && committed)) return
     const never = activated
-      ? 'no story of a group with nodes ends in `commit`'
+      ? `no story of a group with ${NODES_MIN} nodes or more that all stay ends in \`commit\``
       : 'no story comes to `activate`: no node runs the candidate before it is decided'
     this.#broken.set('can-succeed', [
       never,
@@ -170,7 +173,7 @@ function isLawful(play: Play, offered: Counts): boolean {
   const counts = decidingOf(rolloutOf(play))
   const { options } = policyOf(play)
   const needed = neededOf(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0)
-  if (held(counts) - counts.rejected >= needed) return true
+  if (held(counts) - counts.rejected >= Math.max(1, needed)) return true
   return hasAnswered(offered) && failedOf(offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
 }
 
@@ -192,4 +195,13 @@ function leftOpen({ ending, rollout, nodes }: Play, hasNext: boolean): string | 
 
 function statesNamed(paths: readonly string[]): string {
   return `the ${paths.length === 1 ? 'state' : 'states'} ${paths.join(', ')}`
+}
+
+function notLookedAt({ unplayed, untried: [untried] }: Gaps): string | undefined {
+  if (unplayed.length > 0)
+    return `no play reaches ${statesNamed(unplayed)}, so nothing is known of what happens there`
+  return (
+    untried &&
+    `${untried} leads to a commit and was true in no play, as with a number that a few nodes do not reach`
+  )
 }
