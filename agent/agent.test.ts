@@ -94,7 +94,8 @@ test('a large bundle arrives whole', async t => {
     Array.from({ length: 10_000 }, (_, n) => [`key-${n}`, 'x'.repeat(1_500)]),
   )
   central.desire('web', { committed: central.generation(1, entries) })
-  await pollUntil('it is applied', () => phase(central) === 'applied')
+  // Central and agent encode and hash 15 MB in this one process, beside the other tests of the file.
+  await pollUntil('it is applied', () => phase(central) === 'applied', { timeoutMs: 120_000 })
   t.is(agent.groups.values('web')?.size, 10_000)
 })
 

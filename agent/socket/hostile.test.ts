@@ -7,6 +7,7 @@ import * as fc from 'fast-check'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import { FRAME_BODY_MAX_BYTES, frameOf } from './frame.ts'
 import { OUTBOUND_MAX_BYTES, OUTBOUND_PAUSE_BYTES, SNAPSHOT_PIECE_MAX_BYTES } from './socket-limits.ts'
 import { parseRequest } from './socket-messages.ts'
@@ -154,7 +155,8 @@ test('what is out of order ends its connection', async t => {
 })
 
 test('a client that does not read is closed, and the others get every change', async t => {
-  const { path, groups } = await serveGroups(t)
+  // The clock stands still: on a busy machine the time to read the refusal would pass before this test reads it.
+  const { path, groups } = await serveGroups(t, { clock: new VirtualClock() })
   const lazy = await RawClient.open(path)
   lazy.hello([{ group: 'g' }], { instance: 'lazy' })
   await lazy.next()

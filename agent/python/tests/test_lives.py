@@ -32,6 +32,8 @@ class Welcoming:
         self.left: SimpleQueue[bool] = SimpleQueue()
         self.reports: SimpleQueue[dict[str, Any]] = SimpleQueue()
         self.acks: SimpleQueue[dict[str, Any]] = SimpleQueue()
+        self.may_welcome = threading.Event()
+        self.may_welcome.set()
         self._clients: list[socket.socket] = []
         self._server = socket.socket(socket.AF_UNIX)
         self._server.bind(path)
@@ -52,6 +54,7 @@ class Welcoming:
                 answer: dict[str, Any] = {"id": request["id"], "ok": True}
                 if request["op"] == "hello":
                     self.hellos.put(request)
+                    self.may_welcome.wait()
                     answer["groups"] = {"g": {**STATE, "values": {"limit": 5}}}
                 _send(client, answer)
                 if request["op"] == "report":
@@ -141,14 +144,22 @@ class Forks(unittest.TestCase):
         with an_agent() as (agent, path):
             konor = konorkestra.sync.connect("g", "p", socket=path, require=True)
             first = agent.hellos.get(timeout=10)
+            # The welcome makes the child's values fresh, so it waits until the child has seen them stale.
+            agent.may_welcome.clear()
+            has_looked, tell_looked = os.pipe()
             child = fork_in_silence()
             if child == 0:
                 value, born = konor.get("limit", 0), konor.snapshot
+                os.write(tell_looked, b".")
                 while not konor.health.connected:
                     time.sleep(0.001)
                 is_honest = born.stale and born.stale_since is not None and not konor.snapshot.stale
                 konor.close()
                 os._exit(0 if value == 5 and is_honest else 1)
+            os.close(tell_looked)
+            os.read(has_looked, 1)
+            os.close(has_looked)
+            agent.may_welcome.set()
             self.assertEqual(os.waitpid(child, 0)[1], 0)
             self.assertNotEqual(agent.hellos.get(timeout=10)["instance"], first["instance"])
             self.assertTrue(konor.health.connected)
