@@ -1,6 +1,8 @@
-import { realpathSync } from 'node:fs'
+import { realpathSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
+import process from 'node:process'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { writeFiles } from './repository.test.kit.ts'
 import { runCommand } from './run-command.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
@@ -49,4 +51,17 @@ testWithDocker('an application runs as in a clone, whatever the shell of konta h
   t.truthy(realpathSync(join(data, 'current', name, 'docker/a.yaml')))
   t.is((await konta('run')).code, 0)
   t.is(containers(name), first)
+})
+
+testWithDocker('a Docker without Compose is named as the cause, and the compose file is not', async t => {
+  const { app, commit, command, repository } = kontaServer(t)
+  writeFiles(repository, { [`apps/${app('web')}/compose.yaml`]: `services: { web: { image: "${IMAGE}" } }` })
+  commit()
+  const tools = tempDir(t)
+  const script = '#!/bin/sh\n[ "$1" != compose ] || exit 125\nPATH=${PATH#*:} exec docker "$@"\n'
+  writeFileSync(join(tools, 'docker'), script, { mode: 0o755 })
+  const env = { PATH: `${tools}:${process.env['PATH']}` }
+  const { stdout, stderr } = await runCommand(...command('run'), { env })
+  t.regex(stdout + stderr, /install the Compose plug-in/)
+  t.notRegex(stdout + stderr, /compose file is wrong/)
 })

@@ -40,6 +40,9 @@ import { untilWell, type Waiting, whenStalled } from './until-well.ts'
 const UNFIT =
   /^dependency failed to start|^service ".*" didn't complete successfully|retained for inspection\)/m
 
+const NO_COMPOSE =
+  '`docker compose version` fails for the user that konta runs as: install the Compose plug-in for all users'
+
 export interface Up {
   readonly app: string
   readonly folder: string
@@ -195,12 +198,14 @@ export class Compose {
         env: { ...base.options.env, [PASS_MARK]: this.#instance },
       })
     const said = await call(['config', '--format', 'json'])
-    if (said.code !== 0)
-      return {
-        problem: envErrorIn(said.stderr) ?? `its compose file is wrong: ${reasonOf(said)}`,
-        lies: 'before',
-      }
-    return { call, model: parseModel(said.stdout) }
+    if (said.code === 0) return { call, model: parseModel(said.stdout) }
+    // Without its plug-in Docker complains of a flag, which reads like a fault of the file.
+    const hasCompose = (await runCommand('docker', ['compose', 'version'], base.options)).code === 0
+    if (!hasCompose) return { problem: NO_COMPOSE, lies: 'before' }
+    return {
+      problem: envErrorIn(said.stderr) ?? `its compose file is wrong: ${reasonOf(said)}`,
+      lies: 'before',
+    }
   }
 
   /** What Compose takes these variables to be: it fills them into a file that names them. */
