@@ -1,4 +1,4 @@
-import { realpathSync, writeFileSync } from 'node:fs'
+import { readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -64,4 +64,26 @@ testWithDocker('a Docker without Compose is named as the cause, and the compose 
   const { stdout, stderr } = await runCommand(...command('run'), { env })
   t.regex(stdout + stderr, /install the Compose plug-in/)
   t.notRegex(stdout + stderr, /compose file is wrong/)
+})
+
+testWithDocker('helpers of Docker get the variables of the shell that no application reads', async t => {
+  const { app, commit, command, containers, repository } = kontaServer(t)
+  const name = app('web')
+  const environment = ['PASSED', 'SEEN=${FIRST:+${SECOND}}']
+  const main = { image: IMAGE, network_mode: 'none', stop_grace_period: '1s', environment }
+  writeFiles(repository, { [`apps/${name}/compose.yaml`]: JSON.stringify({ services: { main } }) })
+  commit()
+  const tools = tempDir(t)
+  const script = `#!/bin/sh -u
+case " $* " in *" up "*) echo "\${AWS_PROFILE-}" >${tools}/profile ;; esac
+PATH=$REAL_PATH exec docker "$@"
+`
+  writeFileSync(join(tools, 'docker'), script, { mode: 0o755 })
+  const path = process.env['PATH'] ?? ''
+  const shell = { AWS_PROFILE: 'prod', PASSED: 'shell', FIRST: 'shell', SECOND: 'shell' }
+  const env = { ...shell, PATH: `${tools}:${path}`, REAL_PATH: path }
+  const { code, stdout, stderr } = await runCommand(...command('run'), { env })
+  t.is(code, 0, stdout + stderr)
+  t.is(readFileSync(join(tools, 'profile'), 'utf8'), 'prod\n')
+  t.notRegex(docker('inspect', '--format', '{{.Config.Env}}', containers(name)), /shell/)
 })

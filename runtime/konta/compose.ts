@@ -12,7 +12,7 @@ import {
 } from './compose-model.ts'
 import { envErrorIn } from './env-file.ts'
 import { givenDigests, variablesOf } from './given-files.ts'
-import { composeCallOf, withoutFiles } from './compose-call.ts'
+import { composeCallOf, mostOf, otherVariables, reachingDockerOr, withoutFiles } from './compose-call.ts'
 import { ownMounts } from './own-folders.ts'
 import { type CommandOptions, type CommandResult, reasonOf, runCommand } from './run-command.ts'
 import {
@@ -191,21 +191,37 @@ export class Compose {
   async #read(app: string, folder: string): Promise<{ call: Call; model: ComposeModel } | Problem> {
     const base = await composeCallOf(app, folder)
     if (base === undefined) return { problem: 'it has no compose file', lies: 'before' }
-    const call: Call = (args, options) =>
-      runCommand('docker', [...base.args, ...args], {
-        ...options,
-        ...base.options,
-        env: { ...base.options.env, [PASS_MARK]: this.#instance },
-      })
-    const said = await call(['config', '--format', 'json'])
-    if (said.code === 0) return { call, model: parseModel(said.stdout) }
-    // Without its plug-in Docker complains of a flag, which reads like a fault of the file.
-    const hasCompose = (await runCommand('docker', ['compose', 'version'], base.options)).code === 0
-    if (!hasCompose) return { problem: NO_COMPOSE, lies: 'before' }
-    return {
-      problem: envErrorIn(said.stderr) ?? `its compose file is wrong: ${reasonOf(said)}`,
-      lies: 'before',
+    const callWith =
+      (names: readonly string[]): Call =>
+      (args, options) =>
+        runCommand('docker', [...base.args, ...args], {
+          ...options,
+          cwd: base.options.cwd,
+          inherits: reachingDockerOr(names),
+          env: { ...base.options.env, [PASS_MARK]: this.#instance },
+        })
+    const configWith = (names: readonly string[]) => callWith(names)(['config', '--format', 'json'])
+    let needed: readonly string[] | undefined = []
+    let said = await configWith(needed)
+    if (said.code !== 0) {
+      needed = await neededByDocker()
+      // Without its plug-in Docker complains of a flag, which reads like a fault of the file.
+      if (needed === undefined) return { problem: NO_COMPOSE, lies: 'before' }
+      if (needed.length > 0) said = await configWith(needed)
     }
+    if (said.code !== 0)
+      return {
+        problem: envErrorIn(said.stderr) ?? `its compose file is wrong: ${reasonOf(said)}`,
+        lies: 'before',
+      }
+    const model = parseModel(said.stdout)
+    // Compose itself shows which variables it would fill in: with any of them it prints another model.
+    const [own, { stdout }] = [needed, said]
+    const unused = await mostOf(
+      otherVariables().filter(name => !variablesOf(model).includes(name)),
+      async names => (await configWith([...own, ...names])).stdout === stdout,
+    )
+    return { call: callWith([...own, ...unused]), model }
   }
 
   /** What Compose takes these variables to be: it fills them into a file that names them. */
@@ -249,6 +265,18 @@ export class Compose {
     await writeFile(file, text)
     return file
   }
+}
+
+/** The variables without which a wrapper of `docker` does not even start Compose; undefined where it never does. */
+async function neededByDocker(): Promise<readonly string[] | undefined> {
+  const all = otherVariables()
+  const startsWithout = async (names: readonly string[]): Promise<boolean> => {
+    const inherits = reachingDockerOr(all.filter(name => !names.includes(name)))
+    return (await runCommand('docker', ['compose', 'version'], { ...withoutFiles(), inherits })).code === 0
+  }
+  if (!(await startsWithout([]))) return undefined
+  const spare = await mostOf(all, startsWithout)
+  return all.filter(name => !spare.includes(name))
 }
 
 /** Builds and pulls for as long as it makes progress. */
