@@ -126,6 +126,7 @@ async function deploy(tools: StepTools, before: AppState, step: Deploying): Prom
       good,
       applied: good.content,
       failed: rejected.length === 0 ? null : [good.content, ...rejected].join(' '),
+      rejected: [],
       again: null,
       healing: null,
       envProblem: null,
@@ -150,7 +151,7 @@ async function deploy(tools: StepTools, before: AppState, step: Deploying): Prom
     state: 'failed',
     reason,
     applied: back.applied,
-    ...(isWorthIt ? { again } : { failed: attempt, again: null }),
+    ...(isWorthIt ? { again } : { failed: attempt, rejected: rejectedImages(before), again: null }),
   } as const
   const failure = { ...entry, outcome: 'failed', detail: reason, release: null } as const
   // Only the first of several tries: the history is also how far one can go back.

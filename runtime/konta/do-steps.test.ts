@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import type { Outcome } from './compose.ts'
 import { doSteps } from './do-steps.ts'
-import type { Step } from './plan-pass.ts'
+import { rejectedImages, type Step } from './plan-pass.ts'
 import { NEW_APP } from './state.ts'
 import { readState } from './state-file.ts'
 import { StateKeeper } from './state-keeper.ts'
@@ -118,4 +118,16 @@ test('that somebody went back is told once in the history, and is no release to 
   const { history } = state.of('web')
   t.is(history.length, 1)
   t.like(history[0], { commit: 'first', outcome: 'healthy', why: 'rollback', release: null })
+})
+
+test('a rejected image stays rejected through a commit that fails and one that holds', async t => {
+  const { state, tools } = await serverWithPort(t, 'web')
+  const traits = { main: { count: 1, tag: { name: 'web:latest', isAlways: true } } }
+  const running = { images: { main: 'old' }, names: {}, done: [], traits }
+  const good = { content: 'first', commit: 'c', ...running }
+  await state.note('web', { ...NEW_APP, state: 'failed', good, applied: 'first', failed: 'first bad' })
+  for (const outcome of [{ problem: 'main is unhealthy', lies: 'content' } as const, running]) {
+    await doSteps({ ...tools, compose: { ...tools.compose, up: async () => outcome } }, [deploy('web')])
+    t.deepEqual(rejectedImages(state.of('web')), ['bad'])
+  }
 })

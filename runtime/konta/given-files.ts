@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { relative } from 'node:path'
 import type { ComposeModel, GivenFile } from './compose-model.ts'
 
@@ -29,8 +29,8 @@ export async function givenDigests(
 ): Promise<Readonly<Record<string, string>>> {
   const contentOf = async ({ content, environment, file }: GivenFile = {}) => {
     if (file === undefined) return environment === undefined ? content : values[environment]
-    // By what is in it, so that a database is not made anew for each release. A folder has only its path to go by.
-    const text = await readFile(file, 'base64').catch(() => file)
+    // By what is in it, so that a database is not made anew for each release.
+    const text = await readFile(file, 'base64').catch(() => markOf(file))
     return [relative(folder, file), text]
   }
   const digests: Record<string, string> = {}
@@ -44,4 +44,10 @@ export async function givenDigests(
     digests[name] = createHmac('sha256', salt).update(contents).digest('hex').slice(0, 16)
   }
   return digests
+}
+
+/** Docker can mount what konta may not read: such a file goes by its size and time, a folder by its path. */
+async function markOf(file: string): Promise<string> {
+  const stats = await stat(file).catch(() => undefined)
+  return stats?.isFile() === true ? `${stats.size} ${stats.mtimeMs}` : file
 }

@@ -1,4 +1,5 @@
-import { open, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { open, rm, symlink } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { walk } from './folder-files.ts'
@@ -44,12 +45,18 @@ export async function openSecrets(place: string, keyFile: string | undefined): P
   }
 }
 
-/** Removes what is still encrypted in a folder: Compose would take the values of SOPS for the passwords. */
+/**
+ * Makes what is still encrypted in a folder unreadable, by a link to itself. Compose would take the values of SOPS
+ * for the passwords, and would pass over a missing file that is not `required`.
+ */
 export async function dropSecrets(folder: string): Promise<void> {
   for await (const [path, stats] of walk(folder)) {
     if (!stats.isFile()) continue
     const { head, tail } = await endsOf(path, stats.size)
-    if (head.startsWith(GIT_CRYPT) || formatOf(basename(path), head, tail) !== undefined) await rm(path)
+    if (!head.startsWith(GIT_CRYPT) && formatOf(basename(path), head, tail) === undefined) continue
+    await rm(path)
+    const opened = path.replace(/\.age$/, '')
+    if (!existsSync(opened)) await symlink(basename(opened), opened)
   }
 }
 

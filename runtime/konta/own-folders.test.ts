@@ -1,8 +1,9 @@
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { ownMounts } from './own-folders.ts'
+import { writeFiles } from './repository.test.kit.ts'
 
 test('what konta may remove is never mounted, as by ../../data from a checkout', async t => {
   const data = tempDir(t)
@@ -21,4 +22,16 @@ test('what konta may remove is never mounted, as by ../../data from a checkout',
   t.deepEqual(await mounted('../../../releases', readOnly), [], 'as a monitor reads them')
   await t.throwsAsync(mounted('../../common', readOnly), { message: /is outside of its folder/ })
   t.deepEqual(await mounted('db'), [{ type: 'bind', source: join(shared, 'db'), target: '/db' }])
+})
+
+test('a folder that Git keeps by placeholders in folders below outlives the release, with those folders', async t => {
+  const data = tempDir(t)
+  const [release, shared] = [join(data, 'releases/web/1'), join(data, 'shared/web')]
+  writeFiles(release, { 'data/uploads/.gitkeep': '' })
+  writeFiles(data, { 'releases/web/1.files.json': '{ "data/uploads/.gitkeep": "" }' })
+  const volume = { type: 'bind', source: join(release, 'data'), target: '/data' }
+  t.deepEqual(await ownMounts([volume], { data, release, shared }), [
+    { ...volume, source: join(shared, 'data') },
+  ])
+  t.deepEqual(readdirSync(join(shared, 'data')), ['uploads'])
 })

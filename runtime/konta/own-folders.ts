@@ -10,7 +10,7 @@ import {
   rmdir,
   stat,
 } from 'node:fs/promises'
-import { dirname, join, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ComposeVolume } from './compose-model.ts'
 import { LIST } from './folder-files.ts'
@@ -85,6 +85,7 @@ export async function ownMounts(
         `${source} has files that are not from Git, and ${kept} has none: move them there or away, then konta retry`,
       )
     await make(kept, volume.target)
+    if (!(await hasFiles(source)) && !(await hasFiles(kept))) await makeFoldersOf(source, kept)
     own.push({ ...volume, source: kept })
   }
   return own
@@ -116,6 +117,18 @@ async function make(kept: string, target: string): Promise<void> {
   await chmod(kept, isFile ? 0o600 : 0o755)
 }
 
+/** Programs expect the empty folders that Git keeps for them, as `data/uploads`. */
+async function makeFoldersOf(source: string, kept: string): Promise<void> {
+  if (!(await isThere(source))) return
+  for (const entry of await readdir(source, { withFileTypes: true })) {
+    const folder = join(kept, entry.name)
+    if (!entry.isDirectory() || (await isThere(folder))) continue
+    await mkdir(folder)
+    await chmod(folder, 0o755)
+    await makeFoldersOf(join(source, entry.name), folder)
+  }
+}
+
 async function isThere(path: string): Promise<boolean> {
   return (await stat(path).catch(() => undefined)) !== undefined
 }
@@ -132,16 +145,21 @@ async function hasFilesOfGit(root: string, source: string): Promise<boolean> {
   const listed = Object.keys(JSON.parse(await readFile(`${root}${LIST}`, 'utf8')) as object)
   const within = place === '' ? '' : `${place}/`
   return listed.some(
-    file => file === place || (file.startsWith(within) && !PLACEHOLDERS.includes(file.slice(within.length))),
+    file => file === place || (file.startsWith(within) && !PLACEHOLDERS.includes(basename(file))),
   )
 }
 
 async function hasFiles(path: string): Promise<boolean> {
   try {
     if (!(await stat(path)).isDirectory()) return true
-    return (await readdir(path)).some(name => !PLACEHOLDERS.includes(name))
+    for (const entry of await readdir(path, { withFileTypes: true }))
+      if (entry.isDirectory() ? await hasFiles(join(path, entry.name)) : !PLACEHOLDERS.includes(entry.name))
+        return true
+    return false
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return false
+    // A database closes its folder to other users.
+    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return true
     throw thrown
   }
 }

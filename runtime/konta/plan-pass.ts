@@ -171,8 +171,10 @@ function stepFor(
 }
 
 /** The ids of the newer images that did not become healthy with the release that runs. */
-export function rejectedImages({ good, failed }: AppState): readonly string[] {
-  return good !== null && failed?.startsWith(`${good.content} `) === true ? failed.split(' ').slice(1) : []
+export function rejectedImages({ good, failed, rejected = [] }: AppState): readonly string[] {
+  return good !== null && failed?.startsWith(`${good.content} `) === true
+    ? failed.split(' ').slice(1)
+    : rejected
 }
 
 /** While a tag means a rejected image, a commit that names the same tag gets the image that runs. */
@@ -195,9 +197,10 @@ function imageStep(
 ): Step | string {
   const images = newer[app]
   if (images === undefined || !before?.good) return ''
-  const { good, failed, isRetried } = before
+  const { good, isRetried } = before
   const attempt = [good.content, ...Object.values(images)].join(' ')
-  if (failed === attempt) return 'a newer image did not become healthy: konta retry tries it again'
+  if (rejectedImages(before).join(' ') === Object.values(images).join(' '))
+    return 'a newer image did not become healthy: konta retry tries it again'
   const wait = waitOf(before, attempt, options)
   if (wait !== undefined) return `a newer image is tried again at ${wait}`
   return {

@@ -222,7 +222,7 @@ test('neither umask nor the settings of Git of the user change a release', async
 test('only what Git has counts as its files, and outside of the folder they are only read', async t => {
   const { look, release, data } = gitRepository(t)
   const apps = await look({
-    'data/postgres/.gitkeep': '',
+    'data/postgres/init.sql': '',
     'apps/db/compose.yaml': service({ volumes: ['../../data:/data', './own:/own'] }),
   })
   const { folder, read } = await release(apps.get('db'))
@@ -272,7 +272,12 @@ testWithAge('neither a mount nor a variable opens the secrets of other applicati
   for (const name of ['secrets/web.env', 'secrets/db.env', 'apps/db/pw'])
     execFileSync(age, ['-e', '-i', keyFile, '-o', join(url, `${name}.age`)], { input: 'A=secret' })
   const { folder } = await release((await look()).get('web'), keyFile)
-  t.deepEqual(readdirSync(join(folder, '../../secrets')), ['web.env'])
+  t.deepEqual(readdirSync(join(folder, '../../secrets')), ['db.env', 'web.env'])
+  t.throws(
+    () => readFileSync(join(folder, '../../secrets/db.env')),
+    { code: 'ELOOP' },
+    'not taken for missing',
+  )
   t.deepEqual(readdirSync(join(folder, '../db')), ['pw.age'])
 })
 

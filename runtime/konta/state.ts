@@ -78,6 +78,8 @@ export interface AppState {
   readonly applied: string | null
   /** Content, or content with newer images, that did not become healthy: it is not tried again by itself. */
   readonly failed: string | null
+  /** Newer images that did not become healthy, kept while `failed` names a later commit. */
+  readonly rejected?: readonly string[]
   /** Newer content that could not be brought up, perhaps for a reason that passes, is tried again later and later. */
   readonly again?: Again | null
   /** The same of the release that should run, while it is not well. */

@@ -42,6 +42,7 @@ function changeOf({ apps }: KontaState, { app, action, to }: SteerOptions): Part
     case 'retry':
       return {
         failed: null,
+        rejected: [],
         again: null,
         healing: null,
         isRetried: true,

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { SeededRandom } from '../ports/seeded-random.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
@@ -6,6 +6,8 @@ import { kontaServer, testWithDocker } from './server.test.kit.ts'
 
 /** `KONTA_STORM_MS=3600000` is the hour before a release. */
 const STORM_MS = Number(process.env['KONTA_STORM_MS'] ?? 40_000)
+/** A command that restarts Docker, as `systemctl restart docker`; it is run in one round of fifty. */
+const RESTART_DOCKER = process.env['KONTA_STORM_RESTART']
 const APPS = 4
 
 testWithDocker(
@@ -40,6 +42,8 @@ testWithDocker(
         watching.kill('SIGKILL')
         watching = watch()
       }
+      if (RESTART_DOCKER !== undefined && random.fraction() < 0.02)
+        execSync(RESTART_DOCKER, { stdio: 'ignore' })
       // What was replaced before anybody looked was never tried, so only the last content of each counts.
       if (site.startsWith('ok')) {
         good.set(name, site)

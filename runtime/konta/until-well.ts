@@ -68,10 +68,11 @@ export async function whenStalled(
   ended: AbortSignal,
 ): Promise<string | undefined> {
   let last = { mark: '', atMs: performance.now() }
+  let seen: readonly SeenContainer[] = []
   const pollMs = Math.min(JOB_POLL_MS, jobTimeoutMs / 4)
   while (await setTimeout(pollMs, true, { signal: ended }).catch(() => false)) {
-    // Where Docker is away for good, Compose fails by itself.
-    const seen = await look().catch(() => [])
+    // One failed look must not shorten the limit of a job. Where Docker is away for good, Compose fails by itself.
+    seen = await look().catch(() => seen)
     const jobs = seen.filter(
       ({ kind, service, status }) =>
         status === 'running' &&
