@@ -13,6 +13,7 @@ import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { startBench } from './benches/start.ts'
+import { wayBench } from './benches/way.ts'
 import { writesBench } from './benches/writes.ts'
 
 /** In the order in which they run: first what the machine can do at all. */
@@ -35,4 +36,5 @@ export const allBenches: readonly Bench[] = [
   rehearsalBench,
   inspectorBench,
   languagesBench,
+  wayBench,
 ]

@@ -13,12 +13,12 @@ export const KONOR_MAIN = fileURLToPath(new URL('../../runtime/cli/main.js', imp
 export function spawnKonor(
   t: TeardownContext,
   args: readonly string[],
-  options: ChildOptions = {},
+  { main = KONOR_MAIN, ...options }: ChildOptions & { readonly main?: string } = {},
 ): ChildProgram {
   const inherited = Object.keys(process.env).filter(name => name.startsWith('KONOR_'))
   const removed = Object.fromEntries(inherited.map(name => [name, undefined]))
   // Any port: clusters of other tests run beside this one.
   const journal = journalVariables(args, options.cwd)
   const env = { ...removed, NO_COLOR: '1', KONOR_GOSSIP: '127.0.0.1:0', ...journal, ...options.env }
-  return new ChildProgram(t, process.execPath, [KONOR_MAIN, ...args], { ...options, env })
+  return new ChildProgram(t, process.execPath, [main, ...args], { ...options, env })
 }

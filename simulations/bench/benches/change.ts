@@ -9,7 +9,7 @@ import {
   createToken,
   groupManifests,
   startCentralProgram,
-  untilApplied,
+  untilServed,
 } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
 import { followEvents } from '../programs/event-stream.ts'
@@ -144,7 +144,7 @@ async function startFleet(context: BenchContext): Promise<Fleet> {
   const agents = Array.from({ length: AGENTS }, (_, index) =>
     startAgentProgram(context, `bench-${index}`, token),
   )
-  await untilApplied(central.http, GROUP, AGENTS)
+  await untilServed(central.http, GROUP, AGENTS)
   const ended = new Arrivals(1)
   await followEvents(context, central.url, central.apiKey, (type, data) => {
     if (type === 'job.ended') ended.arrived(String(data['job']))

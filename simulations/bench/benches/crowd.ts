@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { ChildProgram } from '../../kit/child-program.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
-import { applyManifests, createToken, groupManifests, untilApplied } from '../programs/central.ts'
+import { applyManifests, createToken, groupManifests, untilServed } from '../programs/central.ts'
 import { startCentralScript } from '../programs/central-script.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
 import { saidAfter } from '../programs/said-after.ts'
@@ -79,6 +79,6 @@ async function joinCrowd(context: BenchContext, prefix: string, count: number, t
 async function changeAll(http: HttpClient, nodes: number, value: string): Promise<number> {
   const startMs = performance.now()
   expectStatus(await http.send('PUT', `/api/v1/config${PATH}/key`, { value }, { prefer: 'wait=60' }), 200)
-  await untilApplied(http, GROUP, nodes)
+  await untilServed(http, GROUP, nodes)
   return performance.now() - startMs
 }

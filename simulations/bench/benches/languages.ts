@@ -5,7 +5,7 @@ import { LANGUAGES } from '../../../agent/conformance/languages.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { startAgentProgram } from '../programs/agent.ts'
-import { applyManifests, createToken, startCentralProgram, untilApplied } from '../programs/central.ts'
+import { applyManifests, createToken, startCentralProgram, untilServed } from '../programs/central.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
 import { spreadOf } from '../quantile.ts'
 
@@ -52,7 +52,7 @@ async function startSubjects(
     { kind: 'Group', metadata: { name: GROUP }, spec: { sets: [PATH], policy: 'eventual' } },
   ])
   const agent = startAgentProgram(context, 'bench-languages', await createToken(http, GROUP, 1))
-  await untilApplied(http, GROUP, 1)
+  await untilServed(http, GROUP, 1)
   const subjects: Subject[] = []
   for (const language of LANGUAGES) {
     // Tests tell the JVM not to make the program fast; here it should be.

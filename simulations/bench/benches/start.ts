@@ -12,7 +12,7 @@ import {
   createToken,
   groupManifests,
   startCentralProgram,
-  untilApplied,
+  untilServed,
 } from '../programs/central.ts'
 import { spreadOf } from '../quantile.ts'
 
@@ -29,7 +29,7 @@ export const startBench: Bench = {
     await applyManifests(central.http, groupManifests(GROUP, '/bench/start', { uses: 'eventual', with: {} }))
     const token = await createToken(central.http, GROUP, 1)
     const first = startAgentProgram(context, 'start', token)
-    await untilApplied(central.http, GROUP, 1)
+    await untilServed(central.http, GROUP, 1)
     await first.program.stop()
     await central.program.stop()
     const startsMs: number[] = []

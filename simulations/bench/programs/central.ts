@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { ChildProgram } from '../../kit/child-program.ts'
 import { freePort } from '../../kit/free-port.ts'
 import { pollUntil } from '../../kit/poll-until.ts'
-import { spawnKonor } from '../../kit/spawn-konor.ts'
+import { KONOR_MAIN, spawnKonor } from '../../kit/spawn-konor.ts'
 import { tempDir } from '../../kit/temp-dir.ts'
 import type { BenchContext } from '../bench.ts'
 import { createHttpClient, expectStatus, type HttpClient } from './http-client.ts'
@@ -21,18 +21,21 @@ export interface CentralProgramOptions {
   readonly env?: Readonly<Record<string, string>>
   /** With a journal that is there already; left out: a new one. */
   readonly dataDir?: string
+  /** A script that stands in for `konor`. */
+  readonly main?: string
 }
 
 /** `konor up` as users run it, in a process and a data directory of its own, and a client that knows its key. */
 export async function startCentralProgram(
   context: BenchContext,
-  { connections = 8, env = {}, dataDir }: CentralProgramOptions = {},
+  { connections = 8, env = {}, dataDir, main = KONOR_MAIN }: CentralProgramOptions = {},
 ): Promise<CentralProgram> {
   const directory = dataDir ?? tempDir(context)
   const address = `127.0.0.1:${await freePort()}`
   const links = `127.0.0.1:${await freePort()}`
   const program = spawnKonor(context, ['up', '--data', directory, '--http', address, '--link', links], {
     env: { KONOR_LOG_LEVEL: 'warn', ...env },
+    main,
   })
   const url = `http://${address}`
   const apiKey = await program.waitUntil('the admin key is written', async () => {
@@ -65,16 +68,16 @@ export async function createToken(http: HttpClient, group: string, uses: number)
   return (expectStatus(answer, 201) as { readonly token: string }).token
 }
 
-/** Waits until so many nodes have applied what the group committed. */
-export async function untilApplied(http: HttpClient, group: string, nodes: number): Promise<void> {
+/** Waits until the agents of so many nodes serve what the group committed. */
+export async function untilServed(http: HttpClient, group: string, nodes: number): Promise<void> {
   await pollUntil(
-    `${nodes} nodes of ${group} have applied`,
+    `${nodes} nodes of ${group} serve it`,
     async () => {
       const found = expectStatus(await http.send('GET', `/api/v1/groups/${group}`), 200) as {
         readonly state: string
-        readonly counts: { readonly applied: number; readonly nodes: number }
+        readonly counts: { readonly has: number; readonly nodes: number }
       }
-      return found.state === 'steady' && found.counts.applied >= nodes
+      return found.state === 'steady' && found.counts.has >= nodes
     },
     { timeoutMs: 120_000 },
   )
