@@ -1,5 +1,5 @@
 import type { AlertContext } from '../../actors/alert/chart.ts'
-import type { AlertView, HealthBucketView, RangeView } from '../engine/analytics-views.ts'
+import type { AlertView, HealthBucketView, RangeView } from '../control/analytics-views.ts'
 import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
 import { isoTime } from '../ports/iso-time.ts'
 import type { HealthMeasures } from './health-columns.ts'

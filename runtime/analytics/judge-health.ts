@@ -1,5 +1,5 @@
-import type { HealthState } from '../engine/analytics-views.ts'
-import type { Liveness } from '../engine/views.ts'
+import type { HealthState } from '../control/analytics-views.ts'
+import type { Liveness } from '../control/views.ts'
 import type { Statistics } from './statistics-codec.ts'
 
 /** Statistics older than this say nothing of now: six times as long as agents take between two. */

@@ -1,6 +1,6 @@
 import type { NodeContext } from '../../actors/node/chart.ts'
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
-import { versionSkew } from '../engine/version-skew.ts'
+import { versionSkew } from '../control/version-skew.ts'
 import { contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Clock } from '../ports/clock.ts'

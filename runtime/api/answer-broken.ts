@@ -3,8 +3,8 @@ import type { Socket } from 'node:net'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Random } from '../ports/random.ts'
-import { PROBLEM_MEDIA_TYPE, problemOf } from './problem.ts'
-import { continueTrace } from './trace-context.ts'
+import { PROBLEM_MEDIA_TYPE, problemOf } from '../control/problem.ts'
+import { continueTrace } from '../control/rest-terms.ts'
 
 /** Answers what is no request that could be routed, with a problem like every refusal, and closes the connection. */
 export function answerBroken(

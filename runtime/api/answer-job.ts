@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { JobState, JobView } from '../engine/views.ts'
+import type { JobState, JobView } from '../control/views.ts'
 import type { ApiContext } from './api-context.ts'
 import { sendProblem } from './error-handler.ts'
 import { preferredWaitSeconds } from './prefer-wait.ts'

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { type Address, restOf } from '../../actors/vocabulary/address.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { apiKeyDigest } from '../engine/api-key-digest.ts'
+import { apiKeyDigest } from '../control/access-views.ts'
 import type { VerifiedToken } from '../identity/identity-provider.ts'
 import type { ApiContext } from './api-context.ts'
 import { setSessionCookie } from './sessions/session-cookie.ts'

@@ -4,9 +4,8 @@ import type { ManifestSource } from '../manifest/manifest-source.ts'
 import { decodeText, EncodingFault } from '../manifest/decode-text.ts'
 import { hasEachKeyOnce, isTooDeep } from '../manifest/each-key-once.ts'
 import { SYNTAX_DEPTH_MAX } from '../manifest/manifest-bounds.ts'
-import { MANIFEST_BODY_BYTES_MAX } from './api-limits.ts'
+import { MANIFEST_BODY_BYTES_MAX, SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
 import { YAML_TYPE } from './negotiate.ts'
-import { SOURCES_MEDIA_TYPE } from './sources-media-type.ts'
 
 /** Bodies are JSON, decoded strictly; the bytes stay at hand for the digest of idempotent requests. */
 export function acceptJsonBodies(app: FastifyInstance): void {

@@ -7,10 +7,11 @@ import type { ApiContext } from './api-context.ts'
 import {
   BODY_BYTES_MAX,
   CONNECTIONS_MAX,
+  continueTrace,
   RATE_LIMIT_PER_SECOND_DEFAULT,
   REQUEST_RECEIVE_MS_MAX,
   URL_PATH_LENGTH_MAX,
-} from './api-limits.ts'
+} from '../control/rest-terms.ts'
 import { answerBroken } from './answer-broken.ts'
 import { demandApiKey } from './authenticate.ts'
 import { acceptJsonBodies } from './bodies.ts'
@@ -28,7 +29,6 @@ import { ADMIN_AUDIT } from './routes/admin.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
 import { secureHeaders } from './secure-headers.ts'
-import { continueTrace } from './trace-context.ts'
 import { validateRequests } from './validate.ts'
 
 /** The HTTP application with all its routes, ready but not listening. */

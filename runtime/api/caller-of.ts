@@ -2,8 +2,8 @@ import { unescape } from 'node:querystring'
 import type { FastifyRequest } from 'fastify'
 import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Admitted, Caller, Holder } from '../engine/control.ts'
-import { IDEMPOTENCY_KEY_LENGTH_MAX, MESSAGE_LENGTH_MAX } from './api-limits.ts'
+import type { Admitted, Caller, Holder } from '../control/caller.ts'
+import { IDEMPOTENCY_KEY_LENGTH_MAX, MESSAGE_LENGTH_MAX } from '../control/rest-terms.ts'
 import type { Session } from './sessions/session.ts'
 
 declare module 'fastify' {

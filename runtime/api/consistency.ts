@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from './api-context.ts'
-import { INDEX_WAIT_MS_MAX } from './api-limits.ts'
+import { INDEX_WAIT_MS_MAX } from '../control/rest-terms.ts'
 import { sendProblem } from './error-handler.ts'
 
 interface ConsistencyQuery {

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from './api-context.ts'
-import { DENIED_PER_MINUTE_MAX } from './api-limits.ts'
+import { DENIED_PER_MINUTE_MAX } from '../control/rest-terms.ts'
 import { RequestCounter } from './request-counter.ts'
 
 declare module 'fastify' {

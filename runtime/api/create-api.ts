@@ -5,7 +5,7 @@ import { KINDS } from '../kinds/kinds.ts'
 import type { ApiDependencies } from './api-context.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './events/stream-limits.ts'
-import { isLoopback } from './is-loopback.ts'
+import { isLoopback } from '../control/rest-terms.ts'
 import { renewCertificate, type TlsFiles } from './renew-certificate.ts'
 import { Sessions } from './sessions/sessions.ts'
 

@@ -1,7 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { HistoryRequest, PageRequest } from '../engine/views.ts'
-import type { Page } from '../engine/views.ts'
-import { PAGE_ITEMS_DEFAULT } from './api-limits.ts'
+import type { HistoryRequest, Page, PageRequest } from '../control/views.ts'
+import { PAGE_ITEMS_DEFAULT } from '../control/rest-terms.ts'
 
 export interface PageQuery {
   readonly limit?: number

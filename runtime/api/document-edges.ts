@@ -1,7 +1,7 @@
 import { API_VERSION } from '../manifest/schemas.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import { JSON_TYPE, YAML_TYPE } from './negotiate.ts'
-import { SOURCES_MEDIA_TYPE } from './sources-media-type.ts'
+import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
 
 /** The parts of an OpenAPI document that are written here. */
 export interface OpenApiDocument {

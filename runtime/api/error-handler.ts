@@ -1,10 +1,9 @@
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { ErrorDetail } from '../../actors/vocabulary/errors/konor-error.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { exampleOf } from '../manifest/expected.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'
-import { PROBLEM_MEDIA_TYPE, problemOf } from './problem.ts'
+import { PROBLEM_MEDIA_TYPE, problemOf } from '../control/problem.ts'
 
 /** Turns whatever is thrown into a problem document: coded errors by the table, the framework's by their meaning. */
 export function answerProblems(app: FastifyInstance, { logger }: ApiContext): void {

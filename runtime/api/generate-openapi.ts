@@ -1,7 +1,7 @@
 import { silentLogger } from '../ports/logger.ts'
 import { nodeClock } from '../ports/node/node-clock.ts'
 import { nodeRandom } from '../ports/node/node-random.ts'
-import type { Control } from '../engine/control.ts'
+import type { Control } from '../control/control.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './events/stream-limits.ts'

@@ -1,4 +1,4 @@
-import type { GroupView, RevisionView } from '../engine/views.ts'
+import type { GroupView, RevisionView } from '../control/views.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 
 /** A group without versions and digests of paths that are kept from somebody. That it layers them is for everyone. */

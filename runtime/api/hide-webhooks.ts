@@ -1,5 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { DocumentView } from '../engine/views.ts'
+import type { DocumentView } from '../control/views.ts'
 import { notifyIn } from '../governance/notify.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import { hostOf, shownAddress } from '../sealing/sealed-address.ts'

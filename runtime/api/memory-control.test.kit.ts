@@ -1,9 +1,12 @@
 import { EventEmitter, once } from 'node:events'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { apiKeyDigest } from '../engine/api-key-digest.ts'
+import { apiKeyDigest } from '../control/access-views.ts'
 import type { ManifestSource } from '../manifest/manifest-source.ts'
-import type { Caller, Control, EntryChange, ResetView } from '../engine/control.ts'
+import type { Caller } from '../control/caller.ts'
+import type { Control } from '../control/control.ts'
+import type { ResetView } from '../control/reads.ts'
+import type { EntryChange } from '../control/writes.ts'
 import type {
   EventView,
   GroupView,
@@ -13,7 +16,7 @@ import type {
   Page,
   PageRequest,
   PathView,
-} from '../engine/views.ts'
+} from '../control/views.ts'
 
 const AT = '2026-01-01T00:00:00.000Z'
 export const GOOD_KEY = 'konor_test_key'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Control } from '../engine/control.ts'
+import type { Control } from '../control/control.ts'
 import type { IdentityProvider } from '../identity/identity-provider.ts'
 import { nodeClock } from '../ports/node/node-clock.ts'
 import { createMemoryControl } from './memory-control.test.kit.ts'

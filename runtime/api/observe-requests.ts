@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { ApiContext } from './api-context.ts'
-import { continueTrace } from './trace-context.ts'
+import { continueTrace } from '../control/rest-terms.ts'
 
 /** Gives each request its trace, counts it and logs it. Headers and bodies are never logged: they hold secrets. */
 export function observeRequests(app: FastifyInstance, { clock, logger, metrics, random }: ApiContext): void {

@@ -1,6 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateReads } from '../engine/control.ts'
-import type { Page, PathView } from '../engine/views.ts'
+import type { StateReads } from '../control/reads.ts'
+import type { Page, PathView } from '../control/views.ts'
 import { type PageQuery, pageRequest, sealCursor } from './cursor.ts'
 
 export interface Entry {

@@ -1,4 +1,4 @@
-import { PREFER_WAIT_SECONDS_MAX } from './api-limits.ts'
+import { PREFER_WAIT_SECONDS_MAX } from '../control/rest-terms.ts'
 
 /**
  * Seconds that the caller is ready to wait for the end of the job (RFC 7240 `Prefer: wait=SECONDS`), shortened to the

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import type { StateReads } from '../engine/control.ts'
+import type { StateReads } from '../control/reads.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import { integer, type Schema } from '../manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'

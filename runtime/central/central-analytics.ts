@@ -6,7 +6,7 @@ import { openSqliteHealthStore } from '../analytics/sqlite/sqlite-health-store.t
 import type { Webhook } from '../webhooks/webhook.ts'
 import type { Metrics } from '../api/metrics/create-metrics.ts'
 import type { Logger } from '../ports/logger.ts'
-import { type ClusterKeys, webhookSecret } from './cluster-keys.ts'
+import { type ClusterKeys, webhookSecret } from './keys/cluster-keys.ts'
 import type { Closers } from './compose-options.ts'
 import type { CentralAnalyticsOptions } from './open-analytics.ts'
 

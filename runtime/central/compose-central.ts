@@ -1,5 +1,5 @@
 import { otherVersions } from '../analytics/other-versions.ts'
-import type { Control } from '../engine/control.ts'
+import type { Control } from '../control/control.ts'
 import type { RunningLeader } from '../engine/leader-options.ts'
 import { type OpenedKernel, openKernel } from '../engine/open-kernel.ts'
 import { KINDS } from '../kinds/kinds.ts'

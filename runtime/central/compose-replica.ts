@@ -1,4 +1,4 @@
-import type { Control } from '../engine/control.ts'
+import type { Control } from '../control/control.ts'
 import { Follower } from '../engine/follower.ts'
 import { type OpenedKernel, openKernel } from '../engine/open-kernel.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'

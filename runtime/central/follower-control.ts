@@ -1,7 +1,7 @@
 import type { ClusterContext } from '../../actors/cluster/chart.ts'
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Control } from '../engine/control.ts'
+import type { Control } from '../control/control.ts'
 import type { Leader } from '../engine/leader.ts'
 import type { Kernel } from '../kernel/kernel.ts'
 import type { ComposeOptions } from './compose-options.ts'
@@ -12,7 +12,7 @@ import { createReads } from './reads/create-reads.ts'
 import { createMemoryHealthStore } from '../analytics/memory-health-store.ts'
 import { HealthFleet } from '../analytics/health-fleet.ts'
 import { principalOfVouched } from './reads/key-reads.ts'
-import type { ControlWrites } from './writes/control-writes.ts'
+import type { ControlWrites } from '../control/writes.ts'
 import { isNews } from './writes/person-writes.ts'
 
 /**

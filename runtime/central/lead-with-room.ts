@@ -1,6 +1,6 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Control } from '../engine/control.ts'
+import type { Control } from '../control/control.ts'
 import type { Leader, Recorded } from '../engine/leader.ts'
 import { openKernel } from '../engine/open-kernel.ts'
 import { closeAll } from './close-all.ts'

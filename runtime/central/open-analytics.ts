@@ -12,7 +12,7 @@ import { createNoticeStep, type NoticeStepOptions } from '../webhooks/notice-ste
 import type { WebhookStep } from '../webhooks/posting-step.ts'
 import { createWebhookStep } from '../webhooks/webhook-step.ts'
 import type { Leader, SealingLeader } from '../engine/leader.ts'
-import type { AnalyticsReads } from '../engine/analytics-views.ts'
+import type { AnalyticsReads } from '../control/analytics-views.ts'
 import type { HeartbeatSink } from './membership/heartbeat-sink.ts'
 import { createAnalyticsReads } from './reads/analytics-reads.ts'
 

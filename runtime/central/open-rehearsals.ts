@@ -1,4 +1,4 @@
-import type { Control } from '../engine/control.ts'
+import type { Control } from '../control/control.ts'
 import type { Leader } from '../engine/leader.ts'
 import type { PresetName } from '../gossip/core/presets.ts'
 import type { Kind } from '../kinds/kind.ts'

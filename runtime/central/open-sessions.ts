@@ -3,7 +3,7 @@ import { EndedSessions } from '../api/sessions/ended-sessions.ts'
 import { Sessions } from '../api/sessions/sessions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
-import { readIfThere, writeSecret } from './secret-file.ts'
+import { readIfThere, writeSecret } from './keys/secret-file.ts'
 
 const ENDED_FILE = 'ended-sessions'
 

@@ -18,7 +18,7 @@ import type { SharedJournal } from '../journal/shared-journal.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { WebhookStep } from '../webhooks/posting-step.ts'
-import { FIRST_KEY } from './admin-key.ts'
+import { FIRST_KEY } from './keys/admin-key.ts'
 import { startCheckpointer } from './checkpointer.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
 import { logChanges } from './log-changes.ts'
@@ -29,7 +29,7 @@ import { detectionBoundMs } from './membership/detection-bound.ts'
 import { generationsOf, keyStageOf } from './membership/key-stage.ts'
 import type { OpenChecks } from './open-checks.ts'
 import { newId } from './writes/new-id.ts'
-import { apiKeyDigest } from '../engine/api-key-digest.ts'
+import { apiKeyDigest } from '../control/access-views.ts'
 
 /** What a leader on a shared log has to hold. */
 export interface SharedLease {

@@ -1,4 +1,4 @@
-import type { HealthBucketView, RangeView } from '../engine/analytics-views.ts'
+import type { HealthBucketView, RangeView } from '../control/analytics-views.ts'
 import type { HealthStore } from '../analytics/health-store.ts'
 import { bucketView } from '../analytics/health-views.ts'
 import { type Stretch, stretchAt } from './stretch.ts'

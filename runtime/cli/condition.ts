@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupView, JobView, NodeView } from '../engine/views.ts'
+import type { GroupView, JobView, NodeView } from '../control/views.ts'
 import { isSpread } from '../kinds/group/spread.ts'
 
 /** Whether a condition holds, may still come to hold, or never will. */

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupOutcome, GroupView, JobState, JobView } from '../engine/views.ts'
+import type { GroupOutcome, GroupView, JobState, JobView } from '../control/views.ts'
 import { spreadOf } from '../kinds/group/spread.ts'
 import type { Client } from './client/client.ts'
 import { patientClient } from './client/patient-client.ts'
@@ -8,8 +8,8 @@ import { oneOf } from './output/print.ts'
 import { createPatience } from './patience.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { tellOnInterrupt } from './tell-on-interrupt.ts'
-import { createWaiting, hintOf, isFrozen } from './tell-waiting.ts'
+import { tellOnInterrupt } from './output/tell-on-interrupt.ts'
+import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
 
 const POLL_MS = 200
 const BAR_WIDTH = 24

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { GroupView, RevisionView } from '../engine/views.ts'
+import type { GroupView, RevisionView } from '../control/views.ts'
 import type { CliIo } from './cli-io.ts'
 import { followRollout } from './follow-rollout.ts'
 

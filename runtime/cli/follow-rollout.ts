@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupNodeView, GroupView, RevisionView } from '../engine/views.ts'
+import type { GroupNodeView, GroupView, RevisionView } from '../control/views.ts'
 import type { Client } from './client/client.ts'
 import { patientClient } from './client/patient-client.ts'
 import { groupColumns } from '../kinds/group/columns.ts'
@@ -10,9 +10,9 @@ import { createPatience } from './patience.ts'
 import { rolloutTree } from './output/rollout-tree.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { tellOnInterrupt } from './tell-on-interrupt.ts'
+import { tellOnInterrupt } from './output/tell-on-interrupt.ts'
 import { comingJob } from './condition.ts'
-import { createWaiting } from './tell-waiting.ts'
+import { createWaiting } from './output/tell-waiting.ts'
 
 const POLL_MS = 200
 

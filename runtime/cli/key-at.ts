@@ -1,5 +1,5 @@
 import { isPath } from '../../actors/vocabulary/names.ts'
-import type { KeyView } from '../engine/views.ts'
+import type { KeyView } from '../control/views.ts'
 import type { Client } from './client/client.ts'
 import { RemoteError } from './client/remote-error.ts'
 import type { Query } from './client/requester.ts'

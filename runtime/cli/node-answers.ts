@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupNodeView, GroupView, JobView } from '../engine/views.ts'
+import type { GroupNodeView, GroupView, JobView } from '../control/views.ts'
 import { nodeClock } from '../ports/node/node-clock.ts'
 import type { Client } from './client/client.ts'
 import { patientClient } from './client/patient-client.ts'

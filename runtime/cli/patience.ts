@@ -1,6 +1,6 @@
 import { nodeClock } from '../ports/node/node-clock.ts'
-import type { GroupView, JobView } from '../engine/views.ts'
-import { isFrozen } from './tell-waiting.ts'
+import type { GroupView, JobView } from '../control/views.ts'
+import { isFrozen } from './output/tell-waiting.ts'
 
 /** How long a command follows what stands still, unless `--timeout` says otherwise. */
 export const STILL_MS_MAX = 15 * 60_000

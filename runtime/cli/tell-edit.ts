@@ -1,4 +1,4 @@
-import type { GroupView, JobView, KeyView, PathView } from '../engine/views.ts'
+import type { GroupView, JobView, KeyView, PathView } from '../control/views.ts'
 import { isSealed } from '../sealing/sealed-value.ts'
 import type { Client } from './client/client.ts'
 import { RemoteError } from './client/remote-error.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { chartText } from '../kernel/draw-chart.ts'
+import { chartText } from './draw-chart.ts'
 import { drawingOf } from './chart-drawing.ts'
 import { chartSvg } from './chart-svg.ts'
 import { layOutHere } from './lay-out-here.ts'

@@ -3,7 +3,7 @@ import type { AnyChart } from '../../actors/vocabulary/chart.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
 import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../../policies/vocabulary/meanings.ts'
 import type { PolicyDefinition } from '../../policies/vocabulary/policy-definition.ts'
-import { drawChart, tabulateChart } from '../kernel/draw-chart.ts'
+import { drawChart, tabulateChart } from '../drawing/draw-chart.ts'
 import { charts } from './charts.ts'
 
 export const BEGIN =

@@ -1,5 +1,5 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Caller } from './control.ts'
+import type { Caller } from '../control/caller.ts'
 import { ADMIN, declare, FIRST, SYSTEM, type TestEngine } from './engine.test.kit.ts'
 import { prepareDeleteDocument, prepareDeleteSet, prepareEntries } from './prepare-apply.ts'
 

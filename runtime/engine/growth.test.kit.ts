@@ -1,6 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { DOCUMENTS_MAX } from '../manifest/manifest-bounds.ts'
-import type { ApplyOptions } from './control.ts'
+import type { ApplyOptions } from '../control/writes.ts'
 import { TestEngine } from './engine.test.kit.ts'
 import { prepareEntries } from './prepare-apply.ts'
 

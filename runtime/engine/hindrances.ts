@@ -5,7 +5,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { personOf } from '../governance/person.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import type { StepHindrances } from './request-views.ts'
+import type { StepHindrances } from '../control/request-views.ts'
 import { gate } from './routes/gate.ts'
 import { lacksApprovals, whyNotPublishAs, whyNotStep } from './routes/proposals.ts'
 

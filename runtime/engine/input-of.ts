@@ -2,7 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Input } from '../kernel/input.ts'
-import type { Caller } from './control.ts'
+import type { Caller } from '../control/caller.ts'
 import type { Idempotency } from './routes/idempotency.ts'
 
 /** What a caller asks of a route, as an input. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Caller } from './control.ts'
+import type { Caller } from '../control/caller.ts'
 import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1_000

@@ -12,7 +12,7 @@ import { JOBS_OPEN_MAX } from './routes/declare.ts'
 import { rollbackRoute } from './routes/rollout.ts'
 import { PROPOSALS_OPEN_MAX } from './routes/proposals.ts'
 import { TOKENS_MAX } from './routes/tokens.ts'
-import type { Caller } from './control.ts'
+import type { Caller } from '../control/caller.ts'
 
 const OTHER: Caller = { principal: 'key/other', scopes: ['admin'] }
 const MANY = REQUESTS_PER_CALLER_MAX + 500

@@ -1,5 +1,5 @@
 import { desireOf } from '../central/link-host/desire-of.ts'
-import type { ApplyOptions } from './control.ts'
+import type { ApplyOptions } from '../control/writes.ts'
 import { TestEngine } from './engine.test.kit.ts'
 
 export const NODES = ['a', 'b', 'c', 'd', 'e', 'f']

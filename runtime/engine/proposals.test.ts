@@ -3,7 +3,7 @@ import type { ProposalContext } from '../../actors/proposal/chart.ts'
 import { proposalAddress } from '../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { contextOf } from '../kernel/actor-record.ts'
-import type { Caller } from './control.ts'
+import type { Caller } from '../control/caller.ts'
 import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
 
 const BO: Caller = { principal: 'key/bo', scopes: ['admin'] }

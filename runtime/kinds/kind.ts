@@ -1,6 +1,6 @@
 import type { Address } from '../../actors/vocabulary/address.ts'
-import type { StateReads } from '../engine/control.ts'
-import type { Page, PageRequest } from '../engine/views.ts'
+import type { StateReads } from '../control/reads.ts'
+import type { Page, PageRequest } from '../control/views.ts'
 import type { DocumentKind } from '../manifest/document-kind.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import type { Column } from './column.ts'

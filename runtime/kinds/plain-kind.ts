@@ -1,5 +1,5 @@
 import { type Address, addressNamed } from '../../actors/vocabulary/address.ts'
-import type { DocumentView } from '../engine/views.ts'
+import type { DocumentView } from '../control/views.ts'
 import { atLeastBytes } from '../manifest/at-least-bytes.ts'
 import type { Checks } from '../manifest/document-kind.ts'
 import { integer, mapOf, object, type Schema, text, time } from '../manifest/json-schema.ts'

@@ -1,7 +1,7 @@
 import { kindOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Json, jsonOf } from '../journal/json-of.ts'
-import type { ActorDetailView, ActorView, TimerView } from '../engine/views.ts'
+import type { ActorDetailView, ActorView, TimerView } from '../control/views.ts'
 import { type ActorRecord, contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
 import { actorState } from './actor-state.ts'
 import { redactSecrets } from './redact-secrets.ts'

@@ -1,5 +1,5 @@
 import type { AnyChart, NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
-import { edgesOf } from '../kernel/draw-chart.ts'
+import { edgesOf } from '../drawing/draw-chart.ts'
 import { createMachineOf, type Machine } from '../kernel/machine.ts'
 
 /** What the plays of a machine have left out. States are named by their paths. */

@@ -4,7 +4,7 @@ import type { StateConfig, TransitionConfig } from '../../actors/vocabulary/char
 import { builtInPolicies } from '../../policies/built-in.ts'
 import { ABORT } from '../../policies/kit/usual-moves.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
-import type { Verification } from '../engine/verdict-views.ts'
+import type { Verification } from '../control/verdict-views.ts'
 import { SeededRandom } from '../ports/seeded-random.ts'
 import { verifyPolicy } from './verify-policy.ts'
 

@@ -1,4 +1,4 @@
-import type { PoliciesVerdict, PolicyVerdict, PromiseVerdict } from '../engine/verdict-views.ts'
+import type { PoliciesVerdict, PolicyVerdict, PromiseVerdict } from '../control/verdict-views.ts'
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
 import { playScenario, type ScenarioResult } from './play-scenarios.ts'

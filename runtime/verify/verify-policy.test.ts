@@ -3,7 +3,7 @@ import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
 import { checkMachine } from '../../policies/kit/check-machine.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
-import type { Verification } from '../engine/verdict-views.ts'
+import type { Verification } from '../control/verdict-views.ts'
 import { type PromiseName, verifyPolicy } from './verify-policy.ts'
 
 function verified(uses: string, options = {}, machine?: StateConfig): Verification {

@@ -1,6 +1,6 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ComposedCentral } from '../../runtime/central/compose-central.ts'
-import type { Control } from '../../runtime/engine/control.ts'
+import type { Control } from '../../runtime/control/control.ts'
 import type { KeyPair, PublicKey } from '../../runtime/links/link.ts'
 import { newTimeline } from '../../runtime/journal/new-timeline.ts'
 import { createKeyPair } from '../../runtime/links/secret-stream.ts'

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Caller, Control } from '../../runtime/engine/control.ts'
+import type { Caller } from '../../runtime/control/caller.ts'
+import type { Control } from '../../runtime/control/control.ts'
 import { Machine } from '../world/machine.ts'
 import { Network } from '../world/network.ts'
 import { Program } from '../world/program.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { CentralView } from '../../runtime/engine/central-views.ts'
+import type { CentralView } from '../../runtime/control/fleet-views.ts'
 import { ControlClient } from '../crash/control-client.ts'
 import { konorArgs, Member } from '../crash/member.ts'
 import { freePort } from '../kit/free-port.ts'

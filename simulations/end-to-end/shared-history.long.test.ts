@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import type { RecordsView } from '../../runtime/engine/record-views.ts'
+import type { RecordsView } from '../../runtime/control/record-views.ts'
 import { natsAddressOf } from '../../runtime/journal/jetstream/nats-address.ts'
 import { openJetStream } from '../../runtime/journal/jetstream/open-jetstream.ts'
 import { LIVE_RECORDS_MIN } from '../../runtime/journal/retention.ts'

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { JobView, KeyView } from '../../runtime/engine/views.ts'
+import type { JobView, KeyView } from '../../runtime/control/views.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import type { Answer } from '../crash/control-client.ts'
 import { pollUntil } from '../kit/poll-until.ts'

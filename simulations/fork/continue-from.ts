@@ -1,4 +1,4 @@
-import type { JobView } from '../../runtime/engine/views.ts'
+import type { JobView } from '../../runtime/control/views.ts'
 import { isDone } from '../../runtime/kernel/actor-record.ts'
 import type { Journal } from '../../runtime/journal/journal.ts'
 import { drawFaults } from '../faults/draw-faults.ts'

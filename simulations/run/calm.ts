@@ -1,6 +1,6 @@
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupNodeView, GroupView } from '../../runtime/engine/views.ts'
+import type { GroupNodeView, GroupView } from '../../runtime/control/views.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { forgottenNodes, type Violation } from '../checkers/evidence.ts'
 import { gossipDisagreements } from './gossip-calm.ts'

@@ -1,5 +1,5 @@
-import type { JobView } from '../../runtime/engine/views.ts'
-import type { Control } from '../../runtime/engine/control.ts'
+import type { JobView } from '../../runtime/control/views.ts'
+import type { Control } from '../../runtime/control/control.ts'
 import { beyondBounds } from '../checkers/bounds-and-damage.ts'
 import { gatherEvidence, readRecords, readRestores, type Violation } from '../checkers/evidence.ts'
 import { unknownStaleness } from '../checkers/known-staleness.ts'

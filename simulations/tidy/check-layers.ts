@@ -1,4 +1,4 @@
-import { DOORS, isTestOnly, type Layer, LAYERS } from './layers.ts'
+import { DOORS, ENGINE_ROOM, isTestOnly, type Layer, LAYERS } from './layers.ts'
 import type { Import } from './imports.ts'
 import { isInside } from './is-inside.ts'
 import type { SourceFile } from './project-files.ts'
@@ -29,6 +29,19 @@ export function findIdleImports(files: readonly SourceFile[]): string[] {
   return LAYERS.flatMap(({ folder, mayImport }) =>
     mayImport.filter(other => other.includes('/')).map(other => `${folder} → ${other}`),
   ).filter(entry => !needed.has(entry))
+}
+
+/** Every import, of types too, by which a user of `Control` looks behind it. */
+export function findEngineImports(files: readonly SourceFile[]): string[] {
+  const { folders, closedTo, openTo } = ENGINE_ROOM
+  const isIn = (path: string, places: readonly string[]) => places.some(place => isInside(path, place))
+  return files
+    .filter(({ path }) => isIn(path, closedTo) && !isIn(path, openTo) && !isTestOnly(path))
+    .flatMap(({ path, imports }) =>
+      imports.flatMap(({ line, target }) =>
+        isIn(target, folders) ? [`${path}:${line} imports ${target}`] : [],
+      ),
+    )
 }
 
 function layerOf(path: string): Layer | undefined {

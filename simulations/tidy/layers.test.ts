@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path'
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { checkLayers, findIdleImports } from './check-layers.ts'
+import { checkLayers, findEngineImports, findIdleImports } from './check-layers.ts'
 import { findFolderCycles, findLoads } from './import-graph.ts'
 import { expectNone } from './expect-none.ts'
 import { asSource, findProjectRoot, readProjectFiles, sourcesOf } from './project-files.ts'
@@ -138,4 +138,10 @@ test('a load is found through other files, and types load nothing', t => {
   t.deepEqual(findLoads(chain, 'agent', ['runtime/engine', 'runtime/kernel']), [
     'agent/a.ts\n    → runtime/links/b.ts\n    → runtime/engine/c.ts',
   ])
+})
+
+test('the command line, the inspector and the API know central by runtime/control alone', t => {
+  expectNone(t, 'Ask `Control` for it, or move the type to runtime/control:', findEngineImports(files))
+  const text = `import type { Leader } from '../../engine/leader.ts'`
+  t.is(findEngineImports([asSource({ path: 'runtime/api/routes/a.ts', text })]).length, 1)
 })

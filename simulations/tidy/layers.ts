@@ -89,6 +89,19 @@ export const LAYERS: readonly Layer[] = [
   },
 ]
 
+/** What stands behind `runtime/control`. */
+export const ENGINE_ROOM = {
+  folders: ['runtime/central', 'runtime/engine', 'runtime/kernel'],
+  closedTo: ['runtime/api', 'runtime/cli', 'runtime/control', 'runtime/inspector'],
+  /** These start a central, or work on its folder. */
+  openTo: [
+    'runtime/cli/settings',
+    'runtime/cli/verbs/up.ts',
+    'runtime/cli/verbs/backup.ts',
+    'runtime/cli/verbs/cluster-key.ts',
+  ],
+} as const
+
 /** Packages that one folder alone may know, so that replacing one is a change in one place. */
 export const DOORS: Readonly<Record<string, string>> = {
   '@openfeature/server-sdk': 'agent/openfeature',

@@ -1,6 +1,7 @@
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Caller, Control } from '../../runtime/engine/control.ts'
+import type { Caller } from '../../runtime/control/caller.ts'
+import type { Control } from '../../runtime/control/control.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { type Ask, askOf } from './ask-of.ts'
 import { growLarge } from './bulk.ts'

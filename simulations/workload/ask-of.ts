@@ -1,4 +1,5 @@
-import type { Caller, Control } from '../../runtime/engine/control.ts'
+import type { Caller } from '../../runtime/control/caller.ts'
+import type { Control } from '../../runtime/control/control.ts'
 import type { Deed } from './deed.ts'
 
 export type Ask = (control: Control, caller: Caller) => Promise<unknown>

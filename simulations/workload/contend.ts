@@ -1,4 +1,5 @@
-import type { Caller, Control } from '../../runtime/engine/control.ts'
+import type { Caller } from '../../runtime/control/caller.ts'
+import type { Control } from '../../runtime/control/control.ts'
 import type { Prepared } from '../../runtime/engine/leader.ts'
 import { prepareEntries } from '../../runtime/engine/prepare-apply.ts'
 import { webhooksOf } from '../cluster/simulated-receiver.ts'

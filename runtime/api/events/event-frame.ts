@@ -1,7 +1,7 @@
 import { DURATION_PATTERN } from '../../../actors/vocabulary/duration.ts'
 import type { Schema } from '../../manifest/json-schema.ts'
-import type { ResetView } from '../../engine/control.ts'
-import type { EventView } from '../../engine/views.ts'
+import type { ResetView } from '../../control/reads.ts'
+import type { EventView } from '../../control/views.ts'
 
 /** Position in the public events: `TIMELINE-SEQ.K`. */
 export const EVENT_ID_PATTERN = '^[0-9]{1,15}-[0-9]{1,15}\\.[0-9]{1,15}$'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
-import { EVENT_HEARTBEAT_MS } from '../api-limits.ts'
+import { EVENT_HEARTBEAT_MS } from '../../control/rest-terms.ts'
 import { GOOD_KEY } from '../memory-control.test.kit.ts'
 import { startTestApi } from '../start-test-api.test.kit.ts'
 

@@ -1,11 +1,11 @@
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ResetView } from '../../engine/control.ts'
-import type { EventView } from '../../engine/views.ts'
+import type { ResetView } from '../../control/reads.ts'
+import type { EventView } from '../../control/views.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Metrics } from '../metrics/create-metrics.ts'
-import { EVENT_HEARTBEAT_MS, EVENT_STALL_MS_MAX } from '../api-limits.ts'
+import { EVENT_HEARTBEAT_MS, EVENT_STALL_MS_MAX } from '../../control/rest-terms.ts'
 import { concernsGroup, eventFrame, heartbeatFrame } from './event-frame.ts'
 
 interface Stream {

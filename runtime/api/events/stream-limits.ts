@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { EVENT_STREAMS_PER_CLIENT_MAX } from '../api-limits.ts'
+import { EVENT_STREAMS_PER_CLIENT_MAX } from '../../control/rest-terms.ts'
 
 /** Counts the open event streams of each client: one that forgets to close them takes no place of others. */
 export interface StreamLimits {

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../../ports/clock.ts'
 import type { Rehearsals } from '../../rehearsals/rehearsals.ts'
-import { EVENT_HEARTBEAT_MS, EVENT_STALL_MS_MAX } from '../api-limits.ts'
+import { EVENT_HEARTBEAT_MS, EVENT_STALL_MS_MAX } from '../../control/rest-terms.ts'
 
 /** A reader hears of progress at most so often, however fast seeds are played. */
 export const REHEARSAL_PROGRESS_MS = 250

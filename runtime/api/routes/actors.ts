@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import type { ActorFilter } from '../../engine/control.ts'
+import type { ActorFilter } from '../../control/reads.ts'
 import type { ApiContext } from '../api-context.ts'
 import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { demandActor } from '../guard-reads.ts'

@@ -1,8 +1,8 @@
 import type { FastifyInstance } from 'fastify'
 import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateReads } from '../../engine/control.ts'
-import type { AuditView } from '../../engine/views.ts'
+import type { StateReads } from '../../control/reads.ts'
+import type { AuditView } from '../../control/views.ts'
 import {
   anyValue,
   array,

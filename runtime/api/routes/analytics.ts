@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import type { FleetOrder, HealthRange } from '../../engine/analytics-views.ts'
+import type { FleetOrder, HealthRange } from '../../control/analytics-views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'

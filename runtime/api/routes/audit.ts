@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { AuditFilter } from '../../engine/control.ts'
+import type { AuditFilter } from '../../control/reads.ts'
 import type { ApiContext } from '../api-context.ts'
 import { historyRequest, type PageQuery, sealPage } from '../cursor.ts'
 import { historyAtQuery, readerOf } from '../reads-at.ts'

@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { CentralView } from '../../engine/central-views.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
 import { array, closed, integer, object, ref, text } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../caller-of.ts'

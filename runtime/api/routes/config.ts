@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { EntryChange, StateReads } from '../../engine/control.ts'
+import type { StateReads } from '../../control/reads.ts'
+import type { EntryChange } from '../../control/writes.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../caller-of.ts'

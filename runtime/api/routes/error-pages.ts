@@ -1,8 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { ERROR_CODES, errorPage } from '../error-page.ts'
+import { ERROR_CODES, errorPage, errorPageName } from '../../control/problem.ts'
 import { RAW_TYPE } from '../negotiate.ts'
-import { errorPageName } from '../problem.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import { text } from '../../manifest/json-schema.ts'
 

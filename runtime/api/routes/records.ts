@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import { array, integer, object, text, time } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
-import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../api-limits.ts'
+import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
 import { demandAll } from '../guard-reads.ts'
 import { readerOf } from '../reads-at.ts'
 import { query } from '../schemas/query.ts'

@@ -4,8 +4,9 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { proposalAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { EntryChange, RequestContent, RequestStep, StateReads } from '../../engine/control.ts'
-import type { RequestView } from '../../engine/request-views.ts'
+import type { StateReads } from '../../control/reads.ts'
+import type { EntryChange, RequestContent, RequestStep } from '../../control/writes.ts'
+import type { RequestView } from '../../control/request-views.ts'
 import {
   anyValue,
   array,
@@ -20,7 +21,7 @@ import {
 } from '../../manifest/json-schema.ts'
 import { pathSchema } from '../../manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
-import { MANIFEST_BODY_BYTES_MAX } from '../api-limits.ts'
+import { MANIFEST_BODY_BYTES_MAX } from '../../control/rest-terms.ts'
 import { callerOf, callerOfSecond } from '../caller-of.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'

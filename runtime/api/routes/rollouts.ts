@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import type { RolloutAction } from '../../engine/control.ts'
+import type { RolloutAction } from '../../control/writes.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../caller-of.ts'

@@ -1,5 +1,5 @@
 import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
-import type { Admitted } from '../../engine/control.ts'
+import type { Admitted } from '../../control/caller.ts'
 import { object, oneOf, type Schema, text } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import type { Session } from '../sessions/session.ts'

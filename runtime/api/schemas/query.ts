@@ -1,4 +1,4 @@
-import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../api-limits.ts'
+import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
 import type { Schema } from '../../manifest/json-schema.ts'
 
 const consistency: Readonly<Record<string, Schema>> = {

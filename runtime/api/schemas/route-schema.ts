@@ -1,5 +1,5 @@
 import { JSON_TYPE } from '../negotiate.ts'
-import { PROBLEM_MEDIA_TYPE } from '../problem.ts'
+import { PROBLEM_MEDIA_TYPE } from '../../control/problem.ts'
 import { query } from './query.ts'
 import { closed, type Schema, ref, text } from '../../manifest/json-schema.ts'
 

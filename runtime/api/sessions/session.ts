@@ -1,4 +1,4 @@
-import type { Holder } from '../../engine/control.ts'
+import type { Holder } from '../../control/caller.ts'
 
 /** Somebody at a browser. It may do what the key that was shown may, or the person, as long as they may. */
 export interface Session {

@@ -1,6 +1,6 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import { isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Holder } from '../../engine/control.ts'
+import type { Holder } from '../../control/caller.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import { CookieSeal, cookieIn } from './cookie-seal.ts'

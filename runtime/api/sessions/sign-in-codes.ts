@@ -1,4 +1,4 @@
-import type { Holder } from '../../engine/control.ts'
+import type { Holder } from '../../control/caller.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 

@@ -1,7 +1,7 @@
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { errors } from '../../../actors/vocabulary/errors/index.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { AppView } from '../../engine/app-view.ts'
+import type { AppView } from '../../control/fleet-views.ts'
 import { isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type {

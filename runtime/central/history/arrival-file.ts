@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { journalPaths } from '../../journal/journal-paths.ts'
 import { syncDirectory } from '../../journal/sync-directory.ts'
 import type { Arrival } from '../compose-options.ts'
-import { writeSecret } from '../secret-file.ts'
+import { writeSecret } from '../keys/secret-file.ts'
 
 /** Lets the next start on a data directory take over. */
 const TAKE_OVER_FILE = 'take-over'

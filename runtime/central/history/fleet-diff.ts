@@ -1,7 +1,7 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { NodeContext } from '../../../actors/node/chart.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { FleetDiffView, FleetGroupDiff } from '../../engine/fleet-views.ts'
+import type { FleetDiffView, FleetGroupDiff } from '../../control/fleet-views.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import { decodeEntries } from '../../manifest/canonical-entries.ts'

@@ -3,7 +3,7 @@ import { isIP, isIPv6 } from 'node:net'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { formatGossipAddress, isWildcard, parseGossipAddress } from '../../gossip/udp/gossip-address.ts'
 import { parseLinkAddress } from '../../links/link-address.ts'
-import { isLoopback } from '../../api/is-loopback.ts'
+import { isLoopback } from '../../control/rest-terms.ts'
 import { ownAddresses, ownNetwork } from './own-address.ts'
 
 /** Where the member binds, and what others are told; `advertise` left out: what was bound. */

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Control } from '../../engine/control.ts'
+import type { Control } from '../../control/control.ts'
 import type { Leader } from '../../engine/leader.ts'
 import type { ClusterGossip } from './cluster-gossip.ts'
 import { gossipView } from './gossip-view.ts'

@@ -1,5 +1,5 @@
 import type { Leader } from '../../engine/leader.ts'
-import type { GossipMemberView, GossipView } from '../../engine/gossip-views.ts'
+import type { GossipMemberView, GossipView } from '../../control/fleet-views.ts'
 import type { MemberRecord } from '../../gossip/core/member-record.ts'
 import type { ClusterGossip } from './cluster-gossip.ts'
 import { detectionBoundMs } from './detection-bound.ts'

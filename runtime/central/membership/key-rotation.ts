@@ -1,5 +1,5 @@
 import type { NodeContext } from '../../../actors/node/chart.ts'
-import type { Caller } from '../../engine/control.ts'
+import type { Caller } from '../../control/caller.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { inputOf } from '../../engine/input-of.ts'
 import { isLive } from '../../gossip/core/member-record.ts'

@@ -1,7 +1,7 @@
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Content } from '../../../actors/vocabulary/group-plan.ts'
-import type { Control } from '../../engine/control.ts'
+import type { Control } from '../../control/control.ts'
 import { compareText } from '../../planner/compare-text.ts'
 import { diffEntries } from '../../planner/diff-entries.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'

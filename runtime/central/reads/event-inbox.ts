@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { EventView } from '../../engine/views.ts'
+import type { EventView } from '../../control/views.ts'
 import type { FoldedFeed } from './folded-feed.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { EventView } from '../../engine/views.ts'
+import type { EventView } from '../../control/views.ts'
 import type { Output } from '../../kernel/input.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { outputIdText } from './record-index.ts'

@@ -1,5 +1,5 @@
 import type { Folded, Leader } from '../../engine/leader.ts'
-import type { EventView } from '../../engine/views.ts'
+import type { EventView } from '../../control/views.ts'
 import { eventViews } from './event-views.ts'
 
 /** Listens to every folded record, with its public events. */

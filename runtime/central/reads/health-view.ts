@@ -1,6 +1,6 @@
 import type { ClusterContext } from '../../../actors/cluster/chart.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
-import type { HealthView } from '../../engine/control.ts'
+import type { HealthView } from '../../control/reads.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { whyLooking } from '../../engine/own-history.ts'
 import { contextAt } from './context-at.ts'

@@ -1,6 +1,6 @@
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import { programsThere, type ProgramsThere } from '../../../actors/vocabulary/counts.ts'
-import type { ProcessView } from '../../engine/process-view.ts'
+import type { ProcessView } from '../../control/process-view.ts'
 import { contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { isoTime } from '../../ports/iso-time.ts'

@@ -1,4 +1,4 @@
-import type { Liveness } from '../../engine/views.ts'
+import type { Liveness } from '../../control/views.ts'
 import { type ActorRecord, valueOf } from '../../kernel/actor-record.ts'
 
 /** Liveness as the journal knows it; a removed node has left. */

@@ -1,6 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { PageRequest } from '../../engine/views.ts'
-import type { Page } from '../../engine/views.ts'
+import type { Page, PageRequest } from '../../control/views.ts'
 
 /** Longest text of a cursor. */
 export const CURSOR_CHARS_MAX = 2_048

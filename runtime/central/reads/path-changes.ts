@@ -1,7 +1,7 @@
 import type { ConfigSetContext, VersionEntry } from '../../../actors/configset/chart.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Standing } from '../../engine/leader.ts'
-import type { EntryDiff, HistoryView } from '../../engine/views.ts'
+import type { EntryDiff, HistoryView } from '../../control/views.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { diffEntries } from '../../planner/diff-entries.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'

@@ -4,7 +4,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { policyNamed } from '../../engine/observe.ts'
-import type { PolicyView } from '../../engine/views.ts'
+import type { PolicyView } from '../../control/views.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { contextAt } from './context-at.ts'

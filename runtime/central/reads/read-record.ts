@@ -1,4 +1,4 @@
-import type { RecordDetailView } from '../../engine/record-views.ts'
+import type { RecordDetailView } from '../../control/record-views.ts'
 import type { Journal } from '../../journal/journal.ts'
 import type { SentMessage } from '../../kernel/fold.ts'
 import { decodeInputs } from '../../kernel/record-codec.ts'

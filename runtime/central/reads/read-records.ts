@@ -1,6 +1,6 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Standing } from '../../engine/leader.ts'
-import type { RecordsView, RecordView } from '../../engine/record-views.ts'
+import type { RecordsView, RecordView } from '../../control/record-views.ts'
 import type { Journal, JournalRecord } from '../../journal/journal.ts'
 import { decodeOutputs } from '../../kernel/record-codec.ts'
 import { AUDIT_OUTPUT } from './event-views.ts'

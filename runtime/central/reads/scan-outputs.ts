@@ -1,7 +1,6 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { HistoryRequest } from '../../engine/views.ts'
+import type { HistoryRequest, Page } from '../../control/views.ts'
 import type { Leader } from '../../engine/leader.ts'
-import type { Page } from '../../engine/views.ts'
 import type { Journal } from '../../journal/journal.ts'
 import type { Output } from '../../kernel/input.ts'
 import { decodeOutputs } from '../../kernel/record-codec.ts'

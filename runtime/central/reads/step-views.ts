@@ -1,7 +1,7 @@
 import { type JobContext, type JobOutcome, plannedGroups } from '../../../actors/job/context.ts'
 import { outcomeIn } from '../../../actors/job/outcomes.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { JobState, StepView } from '../../engine/views.ts'
+import type { JobState, StepView } from '../../control/views.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { haltedGroups } from './halted-groups.ts'
 

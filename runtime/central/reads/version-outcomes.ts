@@ -1,6 +1,6 @@
 import { groupsLayering } from '../../engine/group-indexes.ts'
 import { groupNamed } from '../../engine/group-named.ts'
-import type { GroupOutcome } from '../../engine/views.ts'
+import type { GroupOutcome } from '../../control/views.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
-import type { WentBackView } from '../../engine/views.ts'
+import type { WentBackView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { stateText } from './state-text.ts'

@@ -1,6 +1,6 @@
 import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
-import type { Caller } from '../../engine/control.ts'
-import type { WhoView } from '../../engine/request-views.ts'
+import type { Caller } from '../../control/caller.ts'
+import type { WhoView } from '../../control/request-views.ts'
 import { EVERYONE, personOf } from '../../governance/person.ts'
 import { rolesOf } from '../../governance/reader.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

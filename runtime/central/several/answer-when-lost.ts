@@ -1,6 +1,6 @@
 import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Recorded, SealingLeader } from '../../engine/leader.ts'
-import { undecided } from '../../engine/undecided.ts'
+import { undecided } from '../../control/problem.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 
 /** While somebody waits for a record it is looked so often whether the log is lost. */

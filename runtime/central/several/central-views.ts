@@ -1,4 +1,4 @@
-import type { CentralView } from '../../engine/central-views.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 import type { CentralsBoard, Standing } from './centrals-board.ts'
 

@@ -1,6 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { HandOverView } from '../../engine/central-views.ts'
-import type { Caller } from '../../engine/control.ts'
+import type { HandOverView } from '../../control/fleet-views.ts'
+import type { Caller } from '../../control/caller.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { SealingLeader } from '../../engine/leader.ts'
 import type { Clock } from '../../ports/clock.ts'

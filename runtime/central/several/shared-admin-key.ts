@@ -1,8 +1,8 @@
-import type { Control } from '../../engine/control.ts'
+import type { Control } from '../../control/control.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
-import { adminKey, keepAdminKey, whenKeyRotated } from '../admin-key.ts'
-import type { ClusterKeys } from '../cluster-keys.ts'
+import { adminKey, keepAdminKey, whenKeyRotated } from '../keys/admin-key.ts'
+import type { ClusterKeys } from '../keys/cluster-keys.ts'
 import type { Replica } from '../compose-replica.ts'
 
 export interface SharedAdminKeyOptions {

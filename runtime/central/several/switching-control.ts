@@ -1,6 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Control, HealthView, ResetView } from '../../engine/control.ts'
-import type { EventView } from '../../engine/views.ts'
+import type { Control } from '../../control/control.ts'
+import type { HealthView, ResetView } from '../../control/reads.ts'
+import type { EventView } from '../../control/views.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 

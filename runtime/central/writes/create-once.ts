@@ -1,4 +1,4 @@
-import type { Caller } from '../../engine/control.ts'
+import type { Caller } from '../../control/caller.ts'
 import { idempotencyOf } from '../../engine/input-of.ts'
 
 /** Answers that are kept: a request comes again within seconds. */

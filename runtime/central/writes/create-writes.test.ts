@@ -1,7 +1,7 @@
 import test from 'ava'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Caller } from '../../engine/control.ts'
+import type { Caller } from '../../control/caller.ts'
 import { ADMIN, declare, TestEngine } from '../../engine/engine.test.kit.ts'
 import { prepareApply } from '../../engine/prepare-apply.ts'
 import { APPEND_BYTES_MAX, BLOB_BYTES_MAX } from '../../journal/journal.ts'

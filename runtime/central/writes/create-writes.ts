@@ -1,4 +1,4 @@
-import type { ControlWrites } from './control-writes.ts'
+import type { ControlWrites } from '../../control/writes.ts'
 import { declarationWrites } from './declaration-writes.ts'
 import { keyWrites } from './key-writes.ts'
 import { nodeWrites } from './node-writes.ts'

@@ -1,6 +1,6 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
-import type { JobView } from '../../engine/views.ts'
+import type { JobView } from '../../control/views.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import {
   plainJob,
@@ -17,7 +17,7 @@ import type { ReadManifests } from '../../manifest/read-manifests.ts'
 import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
 import { verifyDocuments } from '../../verify/verify-documents.ts'
 import { plainSecretsLeft } from './plain-secrets.ts'
-import type { ControlWrites } from './control-writes.ts'
+import type { ControlWrites } from '../../control/writes.ts'
 import { type CheckSources, dryRunWrites } from './dry-run.ts'
 import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
 import { refuseUnfit } from './refuse-unfit.ts'

@@ -1,7 +1,7 @@
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { Caller } from '../../engine/control.ts'
+import type { Caller } from '../../control/caller.ts'
 import { valueOf } from '../../kernel/actor-record.ts'
-import type { ControlWrites } from './control-writes.ts'
+import type { ControlWrites } from '../../control/writes.ts'
 import { submitPlain, type WritesContext } from './writes-context.ts'
 
 type NodeWrites = Pick<

@@ -7,7 +7,7 @@ import type { Vouched } from '../../identity/identity-provider.ts'
 import { contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { principalOfVouched } from '../reads/key-reads.ts'
-import type { ControlWrites } from './control-writes.ts'
+import type { ControlWrites } from '../../control/writes.ts'
 import type { WritesContext } from './writes-context.ts'
 
 /** People whom the identity provider vouches for. */

@@ -1,4 +1,4 @@
-import type { DiffView } from '../../engine/control.ts'
+import type { DiffView } from '../../control/reads.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
 import type { SealingLeader } from '../../engine/leader.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'

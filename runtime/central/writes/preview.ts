@@ -1,4 +1,5 @@
-import type { DiffView, DryRunView } from '../../engine/control.ts'
+import type { DiffView } from '../../control/reads.ts'
+import type { DryRunView } from '../../control/writes.ts'
 import { compileJob } from '../../engine/compile-job.ts'
 import { changeOf, declaredSet } from '../../engine/documents-to-changes.ts'
 import { documentChanges, declaredDocument, plannedDocuments } from '../../engine/documents.ts'

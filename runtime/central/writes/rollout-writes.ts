@@ -9,13 +9,11 @@ import { type JobRequest, plainJob, prepareRetry } from '../../engine/prepare-ap
 import { contextOf } from '../../kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/state-text.ts'
-import type { ControlWrites } from './control-writes.ts'
+import type { RolloutWrites } from '../../control/writes.ts'
 import { withBlobs } from './preview.ts'
 import { refuseFirst } from './refuse-first.ts'
 import { refuseForgotten, undoTarget } from './undo-target.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
-
-type RolloutWrites = Pick<ControlWrites, 'rollout' | 'undoTarget' | 'rollback' | 'cancelJob' | 'retryJob'>
 
 /** What steers rollouts and jobs. None of it waits behind the rollout that it is about. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {

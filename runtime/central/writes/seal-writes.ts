@@ -3,7 +3,7 @@ import type { DocumentContext } from '../../../actors/document/chart.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { declaredDocument } from '../../engine/documents.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
-import type { Caller } from '../../engine/control.ts'
+import type { Caller } from '../../control/caller.ts'
 import type { Preparation } from '../../engine/leader.ts'
 import { editedSet } from '../../engine/edited-set.ts'
 import { prepareApply } from '../../engine/prepare-apply.ts'
@@ -14,7 +14,7 @@ import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { KeyRing } from '../../sealing/key-ring.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 import { sealedInUse } from '../reads/sealed-in-use.ts'
-import type { ControlWrites } from './control-writes.ts'
+import type { SealWrites } from '../../control/writes.ts'
 import { createOnce } from './create-once.ts'
 import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
@@ -25,8 +25,6 @@ const KEYS_NAMED_MAX = 1_000
 const REQUESTS_NAMED_MAX = 10
 /** Documents that one renewal seals anew: they are in memory together, and one job of their groups. */
 const RENEWED_AT_ONCE_MAX = 500
-
-type SealWrites = Pick<ControlWrites, 'reveal' | 'sealStatus' | 'addSealKey' | 'removeSealKey' | 'renewSeals'>
 
 /** What concerns sealed values and their keys. */
 export function sealWrites(context: WritesContext): SealWrites {

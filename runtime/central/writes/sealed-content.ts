@@ -1,6 +1,6 @@
 import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
 import type { DocumentContext } from '../../../actors/document/chart.ts'
-import type { RequestContent } from '../../engine/control.ts'
+import type { RequestContent } from '../../control/writes.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
 import { withSealed } from '../../engine/edited-set.ts'
 import type { Preparation } from '../../engine/leader.ts'

@@ -1,5 +1,5 @@
-import { PAGE_ITEMS_MAX } from '../../api/api-limits.ts'
-import type { Page } from '../../engine/views.ts'
+import { PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
+import type { Page } from '../../control/views.ts'
 import { createRequester, type Query, readJson, refusalIn, type RequesterOptions } from './requester.ts'
 
 export interface Body {

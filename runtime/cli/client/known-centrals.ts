@@ -1,4 +1,4 @@
-import { isLoopback } from '../../api/is-loopback.ts'
+import { isLoopback } from '../../control/rest-terms.ts'
 
 /** The addresses at which one client can ask: those that it was given, and those that a central named. */
 export class KnownCentrals {

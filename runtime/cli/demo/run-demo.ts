@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupView, JobView } from '../../engine/views.ts'
+import type { GroupView, JobView } from '../../control/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import { sleep } from '../sleep.ts'
 import { heldText } from '../output/held-text.ts'

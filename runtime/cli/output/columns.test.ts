@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { JobView } from '../../engine/views.ts'
+import type { JobView } from '../../control/views.ts'
 import { jobColumns } from './columns.ts'
 
 test('the cell of a wide job names the group that failed, and counts what it leaves out', t => {

@@ -1,9 +1,7 @@
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
-import type { AppView } from '../../engine/app-view.ts'
-import type { GossipMemberView } from '../../engine/gossip-views.ts'
-import type { ApiKeyView } from '../../engine/key-views.ts'
-import type { CentralView } from '../../engine/central-views.ts'
+import type { AppView, CentralView, GossipMemberView } from '../../control/fleet-views.ts'
+import type { ApiKeyView } from '../../control/access-views.ts'
 import type {
   ActorDetailView,
   ActorView,
@@ -12,7 +10,7 @@ import type {
   NodeView,
   StepView,
   TokenView,
-} from '../../engine/views.ts'
+} from '../../control/views.ts'
 import type { Column } from '../../kinds/column.ts'
 
 /** The columns of what is not declared: first its name, last its time. */

@@ -1,5 +1,10 @@
-import type { AlertView, HealthBucketView, NodeHealthView, VitalsView } from '../../engine/analytics-views.ts'
-import type { NodeView } from '../../engine/views.ts'
+import type {
+  AlertView,
+  HealthBucketView,
+  NodeHealthView,
+  VitalsView,
+} from '../../control/analytics-views.ts'
+import type { NodeView } from '../../control/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import { nodeColumns } from './columns.ts'
 import { sparkline } from './sparkline.ts'

@@ -1,4 +1,4 @@
-import type { HeldView, WentBackView } from '../../engine/views.ts'
+import type { HeldView, WentBackView } from '../../control/views.ts'
 
 /** A held path in one line: what nodes go on with, what was declared, and what ends it. */
 export function heldText({ path, pinned, head, job }: HeldView): string {

@@ -1,4 +1,4 @@
-import type { HistoryView } from '../../engine/views.ts'
+import type { HistoryView } from '../../control/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../kinds/column.ts'
 import { tellChange, tellChanges, type ToldChange } from './change-text.ts'

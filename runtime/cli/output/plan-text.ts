@@ -1,5 +1,5 @@
-import type { DiffView, PlanView } from '../../engine/control.ts'
-import type { EntryDiff } from '../../engine/views.ts'
+import type { DiffView, PlanView } from '../../control/reads.ts'
+import type { EntryDiff } from '../../control/views.ts'
 import type { Plan, PlannedGroup } from '../../planner/plan.ts'
 import { linesOf, tellChanges } from './change-text.ts'
 

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml'
-import type { ActorDetailView } from '../../engine/views.ts'
+import type { ActorDetailView } from '../../control/views.ts'
 import type { StateSummary } from '../../replay/state-summary.ts'
 import { unverifiedRecords } from '../../replay/unverified-records.ts'
 import type { Column } from '../../kinds/column.ts'

@@ -1,7 +1,7 @@
-import type { GroupNodeView, GroupView } from '../../engine/views.ts'
+import type { GroupNodeView, GroupView } from '../../control/views.ts'
 import { troubleOf } from '../../kinds/group/spread.ts'
 import type { CliIo, Style } from '../cli-io.ts'
-import { timeOfDay } from '../tell-waiting.ts'
+import { timeOfDay } from './tell-waiting.ts'
 
 /** Nodes of a tree; the others are counted. */
 const NODES_SHOWN_MAX = 20

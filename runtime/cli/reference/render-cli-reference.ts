@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { EXIT_MEANINGS } from '../../api/error-page.ts'
+import { EXIT_MEANINGS } from '../../control/problem.ts'
 import { lessonOf } from '../teach.ts'
 
 /** The reference of the command line, from the command tree. */

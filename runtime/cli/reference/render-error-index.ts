@@ -1,7 +1,6 @@
 import { errors } from '../../../actors/vocabulary/errors/index.ts'
 import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
-import { ERROR_CODES } from '../../api/error-page.ts'
-import { errorPageName } from '../../api/problem.ts'
+import { ERROR_CODES, errorPageName } from '../../control/problem.ts'
 
 /** The list of all error codes, from the error table. */
 export function renderErrorIndex(): string {

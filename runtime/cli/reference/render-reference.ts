@@ -1,6 +1,5 @@
-import { ERROR_CODES, errorPage } from '../../api/error-page.ts'
+import { ERROR_CODES, errorPage, errorPageName } from '../../control/problem.ts'
 import { generateOpenApi } from '../../api/generate-openapi.ts'
-import { errorPageName } from '../../api/problem.ts'
 import { KINDS } from '../../kinds/kinds.ts'
 import { manifestSchema } from '../../manifest/manifest-schema.ts'
 import type { Command } from '../program.ts'

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isLoopback } from '../../api/is-loopback.ts'
+import { isLoopback } from '../../control/rest-terms.ts'
 import type { OidcSettings } from '../../identity/oidc-settings.ts'
 import type { Reloads } from '../../ports/reloads.ts'
 import { readWord } from '../text-file.ts'

@@ -1,4 +1,4 @@
-import type { ActorAtView, ActorDetailView, ActorView, EventView } from '../../engine/views.ts'
+import type { ActorAtView, ActorDetailView, ActorView, EventView } from '../../control/views.ts'
 import type { Column } from '../../kinds/column.ts'
 import { actorColumns } from '../output/columns.ts'
 import { description, NEWEST } from './describe-view.ts'

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { AppView } from '../../engine/app-view.ts'
+import type { AppView } from '../../control/fleet-views.ts'
 import type { Column } from '../../kinds/column.ts'
 import { tableOf } from '../../kinds/part.ts'
 import { appColumns } from '../output/columns.ts'

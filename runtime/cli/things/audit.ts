@@ -1,4 +1,4 @@
-import type { AuditView, Page } from '../../engine/views.ts'
+import type { AuditView, Page } from '../../control/views.ts'
 import type { Client } from '../client/client.ts'
 import { auditColumns } from '../output/columns.ts'
 import { listOf, type Printable } from '../output/print.ts'

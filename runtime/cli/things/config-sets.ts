@@ -1,4 +1,4 @@
-import type { HistoryView } from '../../engine/views.ts'
+import type { HistoryView } from '../../control/views.ts'
 import type { Column } from '../../kinds/column.ts'
 import { type ConfigSetRow, configSet, historyColumns } from '../../kinds/configset/configset.ts'
 import { coveredEntries, type EntryRow, entryColumns } from '../output/columns.ts'

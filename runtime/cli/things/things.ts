@@ -1,6 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { AlertView, VitalsView } from '../../engine/analytics-views.ts'
-import type { JobView, NodeView, TokenView } from '../../engine/views.ts'
+import type { AlertView, VitalsView } from '../../control/analytics-views.ts'
+import type { JobView, NodeView, TokenView } from '../../control/views.ts'
 import type { Column } from '../../kinds/column.ts'
 import { processColumns } from '../../kinds/group/columns.ts'
 import type { Kind } from '../../kinds/kind.ts'

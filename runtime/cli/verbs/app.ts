@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { AppView } from '../../engine/app-view.ts'
+import type { AppView } from '../../control/fleet-views.ts'
 import type { AppAction } from '../../links/protocol.ts'
 import { jsonBody } from '../client/client.ts'
 import { appColumns } from '../output/columns.ts'

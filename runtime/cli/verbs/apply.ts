@@ -1,14 +1,14 @@
 import type { Command } from 'commander'
-import type { DiffView, PlanView } from '../../engine/control.ts'
-import type { JobView } from '../../engine/views.ts'
+import type { DiffView, PlanView } from '../../control/reads.ts'
+import type { JobView } from '../../control/views.ts'
 import { fileOption } from '../file-option.ts'
 import { finishWrite } from '../follow-job.ts'
 import { manifestBody } from '../manifest-files.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import { openSession } from '../session.ts'
 import { teach } from '../teach.ts'
-import { findHeld, refuseHeld, tellHeld } from '../tell-held.ts'
-import { tellWarnings } from '../tell-warnings.ts'
+import { findHeld, refuseHeld, tellHeld } from '../output/tell-held.ts'
+import { tellWarnings } from '../output/tell-warnings.ts'
 
 interface ApplyOptions {
   readonly file: readonly string[]

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { CentralView, HandOverView } from '../../engine/central-views.ts'
+import type { CentralView, HandOverView } from '../../control/fleet-views.ts'
 import { jsonBody } from '../client/client.ts'
 import { centralColumns } from '../output/columns.ts'
 import { renderTable } from '../output/table.ts'

@@ -15,7 +15,7 @@ export function declareClusterKey(program: Command): void {
     .argument('[file]', 'where it goes, readable to its owner alone; standard output, unless given')
     .action(async (file: string | undefined, _options: object, command: Command) => {
       const session = await openSession(command)
-      const { newClusterKey } = await import('../../central/cluster-keys.ts')
+      const { newClusterKey } = await import('../../central/keys/cluster-keys.ts')
       const key = newClusterKey(nodeRandom)
       if (file === undefined) return void (await session.io.outWhenRead(key))
       await writeNew(file, key)

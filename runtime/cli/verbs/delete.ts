@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { JobView } from '../../engine/views.ts'
+import type { JobView } from '../../control/views.ts'
 import { offerWords } from '../completion/offer-words.ts'
 import { finishWrite } from '../follow-job.ts'
 import type { ProgramParts } from '../program-parts.ts'

@@ -1,14 +1,14 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { DiffView } from '../../engine/control.ts'
-import type { FleetDiffView } from '../../engine/fleet-views.ts'
+import type { DiffView } from '../../control/reads.ts'
+import type { FleetDiffView } from '../../control/fleet-views.ts'
 import { ExitWith } from '../exit-with.ts'
 import { fileOption } from '../file-option.ts'
 import { manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import { openSession, type Session } from '../session.ts'
 import { teach } from '../teach.ts'
-import { tellWarnings } from '../tell-warnings.ts'
+import { tellWarnings } from '../output/tell-warnings.ts'
 
 export function declareDiff(program: Command): void {
   const verb = program

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { GossipView } from '../../engine/gossip-views.ts'
+import type { GossipView } from '../../control/fleet-views.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { patientClient } from '../client/patient-client.ts'
 import { gossipMemberColumns } from '../output/columns.ts'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { JobView } from '../../engine/views.ts'
+import type { JobView } from '../../control/views.ts'
 import { jsonBody } from '../client/client.ts'
 import { finishWrite, refuseThrough, tellStanding } from '../follow-job.ts'
 import { watchRetry } from '../node-answers.ts'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ApiKeyView, NewApiKey } from '../../engine/key-views.ts'
+import type { ApiKeyView, NewApiKey } from '../../control/access-views.ts'
 import { jsonBody } from '../client/client.ts'
 import { apiKeyColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander'
-import type { NodeView } from '../../engine/views.ts'
-import type { HealthRange, NodeHealthView } from '../../engine/analytics-views.ts'
+import type { NodeView } from '../../control/views.ts'
+import type { HealthRange, NodeHealthView } from '../../control/analytics-views.ts'
 import { nodeColumns } from '../output/columns.ts'
 import { renderNodeHealth } from '../output/health-text.ts'
 import { oneOf } from '../output/print.ts'

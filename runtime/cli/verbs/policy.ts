@@ -3,7 +3,7 @@ import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { KINDS } from '../../kinds/kinds.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
-import type { PoliciesVerdict, PolicyVerdict } from '../../engine/verdict-views.ts'
+import type { PoliciesVerdict, PolicyVerdict } from '../../control/verdict-views.ts'
 import { ExitWith } from '../exit-with.ts'
 import { readManifests } from '../manifest-files.ts'
 import { openSession, type Session } from '../session.ts'
@@ -61,7 +61,7 @@ function declareGraph(policy: Command): void {
     .argument('<file>', 'a manifest with policies, a machine, or the name of a built-in policy')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
-      const { chartText } = await import('../../kernel/draw-chart.ts')
+      const { chartText } = await import('../../drawing/draw-chart.ts')
       const machines = await machinesOf(file)
       await session.print({
         data: machines.map(({ name, machine }) => ({ name, machine })),

@@ -1,14 +1,14 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { RolloutAction } from '../../engine/control.ts'
-import type { JobView } from '../../engine/views.ts'
+import type { RolloutAction } from '../../control/writes.ts'
+import type { JobView } from '../../control/views.ts'
 import { jsonBody } from '../client/client.ts'
 import { finishWrite, refuseThrough } from '../follow-job.ts'
 import { followRollout } from '../follow-rollout.ts'
 import { refuseDegraded, watchRetry } from '../node-answers.ts'
 import { openSession } from '../session.ts'
 import { teach } from '../teach.ts'
-import { watchUndo } from '../tell-undo.ts'
+import { watchUndo } from '../output/tell-undo.ts'
 
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   pause: 'stop here: no further node gets the candidate',

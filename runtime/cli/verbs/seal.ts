@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { SealKeyView, SealRenewalView, SealView } from '../../engine/seal-views.ts'
+import type { SealKeyView, SealRenewalView, SealView } from '../../control/access-views.ts'
 import type { Column } from '../../kinds/column.ts'
 import { ExitWith } from '../exit-with.ts'
 import { finishWrite } from '../follow-job.ts'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { TokenView } from '../../engine/views.ts'
+import type { TokenView } from '../../control/views.ts'
 import { jsonBody } from '../client/client.ts'
 import { tokenColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'

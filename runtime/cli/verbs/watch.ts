@@ -1,6 +1,6 @@
 import process from 'node:process'
 import type { Command } from 'commander'
-import type { EventView } from '../../engine/views.ts'
+import type { EventView } from '../../control/views.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { followEvents } from '../client/follow-events.ts'
 import type { StreamedEvent } from '../client/read-event-stream.ts'

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { WhoView } from '../../engine/request-views.ts'
+import type { WhoView } from '../../control/request-views.ts'
 import { renderTable } from '../output/table.ts'
 import { openSession } from '../session.ts'
 import { teach } from '../teach.ts'

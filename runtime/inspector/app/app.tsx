@@ -1,6 +1,6 @@
 import { Fragment } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import type { CentralView } from '../../engine/central-views.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
 import { connection, listen } from '../data/live.ts'
 import { useMoment } from '../data/moment.ts'
 import { goOnElsewhere } from '../data/go-on-elsewhere.ts'

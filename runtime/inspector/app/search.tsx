@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
-import type { Page } from '../../engine/views.ts'
+import type { Page } from '../../control/views.ts'
 import { getJson } from '../data/api.ts'
 import { atThisMoment, go } from './route.ts'
 

@@ -1,4 +1,4 @@
-import type { CentralView } from '../../engine/central-views.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
 import { connection, listenAnew } from './live.ts'
 import { goOnAt, otherCentrals, rememberCentrals } from './other-centrals.ts'
 import { isStillSignedIn } from './session.ts'

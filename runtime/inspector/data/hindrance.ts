@@ -1,4 +1,4 @@
-import type { WhoView } from '../../engine/request-views.ts'
+import type { WhoView } from '../../control/request-views.ts'
 import { useResource } from './resource.ts'
 
 /** Why the person who looks may not change what stands at an address; undefined while nobody says so. */

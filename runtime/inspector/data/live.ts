@@ -1,4 +1,4 @@
-import type { EventView } from '../../engine/views.ts'
+import type { EventView } from '../../control/views.ts'
 import { createStore } from './store.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { CentralView } from '../../engine/central-views.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
 import { Problem, send } from './api.ts'
 import { heardNow } from './live.ts'
 import { createStore } from './store.ts'

@@ -1,4 +1,4 @@
-import type { HistoryView } from '../../engine/views.ts'
+import type { HistoryView } from '../../control/views.ts'
 import type { DocumentText } from '../../manifest/document-kind.ts'
 import {
   anyValue,

@@ -1,5 +1,5 @@
-import type { GroupNodeView, GroupView, RevisionView } from '../../engine/views.ts'
-import type { ProcessView } from '../../engine/process-view.ts'
+import type { GroupNodeView, GroupView, RevisionView } from '../../control/views.ts'
+import type { ProcessView } from '../../control/process-view.ts'
 import type { Column } from '../column.ts'
 import { troubleOf } from './spread.ts'
 

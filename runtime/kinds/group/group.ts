@@ -1,6 +1,6 @@
 import { ABSENT_AFTER_DEFAULT } from '../../../actors/group/context.ts'
 import { duration } from '../../../policies/kit/option-schemas.ts'
-import type { GroupView } from '../../engine/views.ts'
+import type { GroupView } from '../../control/views.ts'
 import type { DocumentText } from '../../manifest/document-kind.ts'
 import { closed } from '../../manifest/json-schema.ts'
 import { pointerOf } from '../../manifest/json-pointer.ts'

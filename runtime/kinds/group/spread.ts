@@ -1,5 +1,5 @@
-import type { ProcessView } from '../../engine/process-view.ts'
-import type { GroupView } from '../../engine/views.ts'
+import type { ProcessView } from '../../control/process-view.ts'
+import type { GroupView } from '../../control/views.ts'
 
 /** How far a revision has come in its group, and by whose word. */
 export interface Spread {

@@ -4,7 +4,7 @@ import type { Machine } from '../../../policies/kit/own-chart.ts'
 import { plainMachine } from '../../../policies/kit/plain-machine.ts'
 import type { Scenario } from '../../../policies/vocabulary/scenario.ts'
 import type { PolicyDefinition } from '../../../policies/vocabulary/policy-definition.ts'
-import type { PolicyView } from '../../engine/views.ts'
+import type { PolicyView } from '../../control/views.ts'
 import type { Checks, DocumentText } from '../../manifest/document-kind.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
 import {

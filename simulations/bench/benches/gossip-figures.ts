@@ -1,9 +1,5 @@
-import {
-  DETECTION_GOALS,
-  type DetectionRow,
-  SPREAD_GOALS,
-} from '../../../runtime/gossip/simulation/detection-table.ts'
-import type { LifeguardRow } from '../../../runtime/gossip/simulation/lifeguard-table.ts'
+import { DETECTION_GOALS, type DetectionRow, SPREAD_GOALS } from '../../gossip/detection-table.ts'
+import type { LifeguardRow } from '../../gossip/lifeguard-table.ts'
 import type { Beside, Figure, Goal } from '../figure.ts'
 
 const PEER = 'memberlist, model'

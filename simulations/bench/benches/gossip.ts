@@ -1,15 +1,6 @@
-import {
-  type DetectionRow,
-  type DetectionRun,
-  summariseDetection,
-} from '../../../runtime/gossip/simulation/detection-table.ts'
-import type { Experiment } from '../../../runtime/gossip/simulation/experiment.ts'
-import {
-  GRID,
-  gridPoints,
-  type LifeguardRow,
-  summariseGrid,
-} from '../../../runtime/gossip/simulation/lifeguard-table.ts'
+import { type DetectionRow, type DetectionRun, summariseDetection } from '../../gossip/detection-table.ts'
+import type { Experiment } from '../../gossip/experiment.ts'
+import { GRID, gridPoints, type LifeguardRow, summariseGrid } from '../../gossip/lifeguard-table.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { runExperiments } from '../programs/run-experiments.ts'

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import { createInterface } from 'node:readline'
 
-// covered process GROUP SOCKET | covered ARGUMENTS OF KONOR: runs from the modules, not from the bundle. A line with the
+// covered process GROUP SOCKET | covered ARGUMENTS OF KONOR: runs from the modules, not the bundle. A line with the
 // name of a file on its standard input has it write there which functions have run since the line before.
 
 const BUILD = new URL('../../../', import.meta.url).href

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
-import type { Experiment, ExperimentResult } from '../../../runtime/gossip/simulation/experiment.ts'
+import type { Experiment, ExperimentResult } from '../../gossip/experiment.ts'
 import type { BenchContext } from '../bench.ts'
 
 /** More processes than this would only wait for memory. */

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { readEventStream } from '../../../runtime/cli/client/read-event-stream.ts'
-import type { EventView } from '../../../runtime/engine/views.ts'
+import type { EventView } from '../../../runtime/control/views.ts'
 import type { RealOutcome } from './contains.ts'
 import type { RealCluster } from './real-cluster.ts'
 import { NODES } from './trials.ts'

@@ -9,7 +9,7 @@ import {
   originAt,
 } from '../../fork/continue-from.ts'
 import { renderStory } from '../../story/render-story.ts'
-import type { JobView } from '../../../runtime/engine/views.ts'
+import type { JobView } from '../../../runtime/control/views.ts'
 import type { Journal } from '../../../runtime/journal/journal.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
 import { programCommit } from './program-commit.ts'

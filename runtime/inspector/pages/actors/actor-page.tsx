@@ -1,5 +1,5 @@
 import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
-import type { ActorAtView, EntryDiff, EventView, Page } from '../../../engine/views.ts'
+import type { ActorAtView, EntryDiff, EventView, Page } from '../../../control/views.ts'
 import { Statechart } from '../../chart/statechart.tsx'
 import { useList } from '../../app/list.ts'
 import { useMoment } from '../../data/moment.ts'

@@ -1,4 +1,4 @@
-import type { ActorView } from '../../../engine/views.ts'
+import type { ActorView } from '../../../control/views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { Heading } from '../../parts/heading.tsx'

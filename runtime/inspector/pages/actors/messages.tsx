@@ -1,4 +1,4 @@
-import type { RecordDetailView } from '../../../engine/record-views.ts'
+import type { RecordDetailView } from '../../../control/record-views.ts'
 import { useResource } from '../../data/resource.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { plural } from '../../parts/words.ts'

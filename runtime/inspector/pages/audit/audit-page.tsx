@@ -1,4 +1,4 @@
-import type { AuditView, Page } from '../../../engine/views.ts'
+import type { AuditView, Page } from '../../../control/views.ts'
 import { useList } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { readBack } from '../../data/read-back.ts'

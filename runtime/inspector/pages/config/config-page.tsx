@@ -1,5 +1,5 @@
 import { Fragment } from 'preact'
-import type { HistoryView } from '../../../engine/views.ts'
+import type { HistoryView } from '../../../control/views.ts'
 import { useAll, useList } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'

@@ -1,4 +1,4 @@
-import type { EntryDiff } from '../../../engine/views.ts'
+import type { EntryDiff } from '../../../control/views.ts'
 import { isSealed } from '../../../sealing/sealed-value.ts'
 import { type TypedText, valueOf } from './typed-value.ts'
 

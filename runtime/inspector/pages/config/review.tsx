@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { EntryDiff } from '../../../engine/views.ts'
+import type { EntryDiff } from '../../../control/views.ts'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { go } from '../../app/route.ts'
 import { send } from '../../data/api.ts'

@@ -1,4 +1,4 @@
-import type { Page } from '../../../engine/views.ts'
+import type { Page } from '../../../control/views.ts'
 import { schemaPathFor } from '../../../governance/namespaces.ts'
 import type { Schema } from '../../../manifest/json-schema.ts'
 import { notesOf } from '../../../manifest/schema-notes.ts'

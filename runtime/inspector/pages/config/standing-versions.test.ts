@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { GroupView, HeldView } from '../../../engine/views.ts'
+import type { GroupView, HeldView } from '../../../control/views.ts'
 import { standingVersions } from './standing-versions.ts'
 
 function group(name: string, version: number, more: Partial<GroupView> = {}): GroupView {

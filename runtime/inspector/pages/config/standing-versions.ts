@@ -1,4 +1,4 @@
-import type { GroupView, RunningView } from '../../../engine/views.ts'
+import type { GroupView, RunningView } from '../../../control/views.ts'
 import type { SetPage } from './set-page.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { RunningView } from '../../../engine/views.ts'
+import type { RunningView } from '../../../control/views.ts'
 import { namesText } from '../../parts/words.ts'
 import type { Start } from './use-start.ts'
 

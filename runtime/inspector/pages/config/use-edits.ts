@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { EntryDiff } from '../../../engine/views.ts'
+import type { EntryDiff } from '../../../control/views.ts'
 import { type Begun, begunFrom, changedSince, type Edits } from './edits.ts'
 import type { TypedText } from './typed-value.ts'
 import type { Start } from './use-start.ts'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { GroupView, RunningView } from '../../../engine/views.ts'
+import type { GroupView, RunningView } from '../../../control/views.ts'
 import { useAll } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'
 import type { SetPage } from './set-page.ts'

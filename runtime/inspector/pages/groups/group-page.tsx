@@ -1,4 +1,4 @@
-import type { EffectiveView, GroupNodeView, GroupView } from '../../../engine/views.ts'
+import type { EffectiveView, GroupNodeView, GroupView } from '../../../control/views.ts'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { useAll } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'

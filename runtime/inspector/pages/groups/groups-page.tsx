@@ -1,4 +1,4 @@
-import type { GroupView } from '../../../engine/views.ts'
+import type { GroupView } from '../../../control/views.ts'
 import { spreadOf } from '../../../kinds/group/spread.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading } from '../../parts/heading.tsx'

@@ -1,4 +1,4 @@
-import type { GroupView } from '../../../engine/views.ts'
+import type { GroupView } from '../../../control/views.ts'
 import { pathHref } from '../../parts/words.ts'
 
 /** What is declared and does not run here: it was taken back and stays so until somebody acts, or its job is not over. */

@@ -1,4 +1,4 @@
-import type { GroupView } from '../../../engine/views.ts'
+import type { GroupView } from '../../../control/views.ts'
 import { isSpread } from '../../../kinds/group/spread.ts'
 
 export function isRolling({ state }: GroupView): boolean {

@@ -1,4 +1,4 @@
-import type { GroupView } from '../../../engine/views.ts'
+import type { GroupView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/hindrance.ts'
 import { Action } from '../../parts/action.tsx'

@@ -1,4 +1,4 @@
-import type { GroupView } from '../../../engine/views.ts'
+import type { GroupView } from '../../../control/views.ts'
 import { countedNodes, spreadOf } from '../../../kinds/group/spread.ts'
 import { Status } from '../../parts/status.tsx'
 import { useNow } from '../../parts/time.tsx'

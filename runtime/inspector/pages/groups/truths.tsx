@@ -1,4 +1,4 @@
-import type { GroupView, RevisionView } from '../../../engine/views.ts'
+import type { GroupView, RevisionView } from '../../../control/views.ts'
 import { countedNodes } from '../../../kinds/group/spread.ts'
 import { Time } from '../../parts/time.tsx'
 import { plural } from '../../parts/words.ts'

@@ -1,5 +1,5 @@
-import type { DiffView } from '../../../engine/control.ts'
-import type { GroupView } from '../../../engine/views.ts'
+import type { DiffView } from '../../../control/reads.ts'
+import type { GroupView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/hindrance.ts'
 import { useMoment } from '../../data/moment.ts'

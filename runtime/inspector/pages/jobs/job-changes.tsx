@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import type { DiffView } from '../../../engine/control.ts'
-import type { GroupOutcome, JobView, RevisionView } from '../../../engine/views.ts'
+import type { DiffView } from '../../../control/reads.ts'
+import type { GroupOutcome, JobView, RevisionView } from '../../../control/views.ts'
 import { useList } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'

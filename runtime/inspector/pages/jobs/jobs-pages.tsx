@@ -1,5 +1,5 @@
-import type { PlanView } from '../../../engine/control.ts'
-import type { GroupView, JobView, StepView } from '../../../engine/views.ts'
+import type { PlanView } from '../../../control/reads.ts'
+import type { GroupView, JobView, StepView } from '../../../control/views.ts'
 import type { Plan } from '../../../planner/plan.ts'
 import { useAll } from '../../app/list.ts'
 import { go } from '../../app/route.ts'

@@ -1,5 +1,5 @@
-import type { NodeHealthView } from '../../../engine/analytics-views.ts'
-import type { NodeView } from '../../../engine/views.ts'
+import type { NodeHealthView } from '../../../control/analytics-views.ts'
+import type { NodeView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/hindrance.ts'
 import { useResource } from '../../data/resource.ts'

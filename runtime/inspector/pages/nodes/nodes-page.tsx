@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks'
-import type { NodeView } from '../../../engine/views.ts'
+import type { NodeView } from '../../../control/views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { Heading } from '../../parts/heading.tsx'

@@ -1,5 +1,5 @@
-import type { AlertView } from '../../../engine/analytics-views.ts'
-import type { GroupView, JobView, NodeView } from '../../../engine/views.ts'
+import type { AlertView } from '../../../control/analytics-views.ts'
+import type { GroupView, JobView, NodeView } from '../../../control/views.ts'
 import { useAll, useList } from '../../app/list.ts'
 import { FirstOnes } from '../../parts/first-ones.tsx'
 import { Heading } from '../../parts/heading.tsx'

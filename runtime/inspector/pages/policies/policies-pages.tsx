@@ -1,6 +1,6 @@
 import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
-import type { PolicyView } from '../../../engine/views.ts'
-import type { PoliciesVerdict } from '../../../engine/verdict-views.ts'
+import type { PolicyView } from '../../../control/views.ts'
+import type { PoliciesVerdict } from '../../../control/verdict-views.ts'
 import { useAll } from '../../app/list.ts'
 import { Problem, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { DiffView } from '../../../engine/control.ts'
-import type { RequestView } from '../../../engine/request-views.ts'
+import type { DiffView } from '../../../control/reads.ts'
+import type { RequestView } from '../../../control/request-views.ts'
 import { coverText } from '../../../manifest/cover-text.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'

@@ -1,0 +1,93 @@
+import test from 'ava'
+import type { GroupNodeView, GroupView, JobView, StepView } from '../../control/views.ts'
+import { hintOf, timeOfDay, waitingText } from './tell-waiting.ts'
+
+const AT = '2026-01-01T12:00:00.000Z'
+
+const node = (name: string, liveness: GroupNodeView['liveness'], phase?: string): GroupNodeView => ({
+  node: name,
+  liveness,
+  staged: 1,
+  active: 1,
+  digest: null,
+  activation: 1,
+  stale: false,
+  processes: [],
+  programs: 'running',
+  ...(phase === undefined ? {} : { progress: { revision: 2, phase } }),
+  since: AT,
+})
+
+const group = (phase: string): GroupView => ({
+  name: 'web',
+  sets: [],
+  policy: 'strong',
+  labels: {},
+  state: 'rolling',
+  committed: null,
+  held: [],
+  rollout: {
+    revision: 2,
+    state: 'rolling',
+    policy: 'strong',
+    by: 'programs',
+    phase,
+    job: 'j',
+    counts: {},
+    startedAt: AT,
+    deadlineAt: AT,
+  },
+  counts: { nodes: 3, live: 2, has: 1, applied: 1, programs: 1 },
+})
+
+test('who is waited for is named, the living first, and until when', async t => {
+  const said = async (phase: string, ...nodes: readonly GroupNodeView[]) => {
+    const client = {
+      get: async <Answer>() => ({ since: AT }) as Answer,
+      list: async <Item>() => [...nodes] as Item[],
+    }
+    return waitingText(client, group(phase))
+  }
+  const until = `until ${timeOfDay(AT)}`
+  const away = node('n3', 'offline')
+  t.is(
+    await said('staging', node('n1', 'alive', 'staged'), node('n2', 'alive', 'staging'), away),
+    `waiting for n2 (staging), ${until}`,
+  )
+  t.is(
+    await said('staging', node('n1', 'alive', 'staged'), away),
+    `waiting for n3 (offline since ${timeOfDay(AT)}), ${until}`,
+  )
+  t.is(
+    await said('applying', ...['n1', 'n2', 'n3', 'n4', 'n5'].map(name => node(name, 'alive', 'activated'))),
+    `waiting for n1 (activated), n2 (activated), n3 (activated), 2 more, ${until}`,
+  )
+  t.is(await said('applying', node('n1', 'alive', 'applied')), until)
+})
+
+test('a paused job says how to go on with those of its groups that are paused', t => {
+  const job = (...states: readonly StepView['state'][]): JobView => ({
+    id: 'j',
+    kind: 'apply',
+    state: 'paused',
+    plan: {
+      digest: null,
+      steps: states.map((state, index) => ({
+        id: `${index}`,
+        kind: 'rollout',
+        target: `group/g${index}`,
+        state,
+        attempts: 1,
+      })),
+    },
+    groups: [],
+    createdAt: AT,
+    by: 'key/admin',
+    index: '1-1',
+  })
+  t.is(
+    hintOf(job('running', 'paused')),
+    'go on with: konor rollout resume g1; or give up with: konor rollout abort g1',
+  )
+  t.is(hintOf(job('running', 'running')), '')
+})
