@@ -13,12 +13,12 @@ export const END = '<!-- end of what is generated -->'
 /** The folder of each kind whose name is not that of the folder. */
 const FOLDERS: Readonly<Record<string, string>> = { sub: 'subscription' }
 
-/** README → what stands between its marks: the drawing and the table of each chart that it is about. */
+/** Page → what stands between its marks: the drawing and the table of each chart that it is about. */
 export function chartPages(): ReadonlyMap<string, string> {
   const actors = charts
     .filter(({ kind }) => kind !== 'policy-run')
     .map(chart => [`actors/${FOLDERS[chart.kind] ?? chart.kind}/README.md`, actorPage(chart)] as const)
-  return new Map([...actors, ['policies/README.md', policyPage()]])
+  return new Map([...actors, ['docs/reference/policies.md', policyPage()]])
 }
 
 /** A page with everything between its marks replaced. */

@@ -1,8 +1,9 @@
 import test from 'ava'
 import { expectNone } from './expect-none.ts'
+import { checkLinks, checkShippedLinks } from './links.ts'
 import { asSource, findProjectRoot, readProjectFiles, sourcesOf } from './project-files.ts'
 import { checkSources, FILE_LINES_MAX } from './source-rules.ts'
-import { checkLeaks, checkLinks, checkNames, checkReadmes, checkTop } from './tree-rules.ts'
+import { checkLeaks, checkNames, checkReadmes, checkTop } from './tree-rules.ts'
 import { checkWorldAccess, findIdleAdapters } from './world-access.ts'
 
 const files = readProjectFiles(findProjectRoot())
@@ -47,6 +48,10 @@ test('no file tells of the machine that it was written on', t => {
 
 test('links between documents lead somewhere', t => {
   expectNone(t, 'Mend or remove the link:', checkLinks(files))
+})
+
+test('documents of the package link only to what is in it', t => {
+  expectNone(t, 'Move the target to docs/, or name its path without a link:', checkShippedLinks(files))
 })
 
 /** What the rules on sources say of one line. */
@@ -124,7 +129,13 @@ test('each rule on the tree catches its breach', t => {
   )
   t.is(checkReadmes([file('actors/job/machine.ts'), file('actors/lock/README.md')], 'actors').length, 1)
   t.is(checkLinks([file('docs/a.md', 'see [b](b.md), [c](../actors/c.ts#x), [d](https://d)')]).length, 2)
-  t.deepEqual(checkLinks([file('docs/a.md', '[b](b/), [self](a.md#top)'), file('docs/b/c.md')]), [])
+  t.deepEqual(
+    checkLinks([file('docs/a.md', '[b](b/), [self](a.md#to-01)\n# To 0.1'), file('docs/b/c.md')]),
+    [],
+  )
+  t.is(checkLinks([file('docs/a.md', '# Top\n[up](#top), [down](#end), [down](a.md#end)')]).length, 2)
+  const links = '[code](../actors/a.ts), [start](../README.md), [page](../docs/b.md)'
+  t.is(checkShippedLinks([file('docs/a.md', links), file('agent/README.md', links)]).length, 1)
 })
 
 test('paths of a machine and addresses of registries are caught, others are let be', t => {

@@ -1,4 +1,3 @@
-import { posix } from 'node:path'
 import { lineAt } from './imports.ts'
 import type { ProjectFile } from './project-files.ts'
 
@@ -82,25 +81,4 @@ export function checkLeaks(files: readonly ProjectFile[]): string[] {
       [...text.matchAll(pattern)].map(match => `${path}:${lineAt(text, match.index)} ${match[0]}: ${advice}`),
     ),
   )
-}
-
-/** Links in Markdown to files of the project that do not exist. */
-export function checkLinks(files: readonly ProjectFile[]): string[] {
-  const paths = files.map(file => file.path)
-  const known = new Set(paths.flatMap(path => [path, ...parentsOf(path)]))
-  return files
-    .filter(file => file.path.endsWith('.md'))
-    .flatMap(({ path, text }) =>
-      [...text.matchAll(/\]\((?!https?:|mailto:|#)([^)#\s]+)(?:#[^)]*)?\)/g)]
-        .filter(
-          match =>
-            !known.has(posix.normalize(posix.join(posix.dirname(path), match[1] ?? '')).replace(/\/$/, '')),
-        )
-        .map(match => `${path}:${lineAt(text, match.index)} links to ${match[1]}, which does not exist`),
-    )
-}
-
-function parentsOf(path: string): string[] {
-  const parts = path.split('/')
-  return parts.slice(1).map((_, index) => parts.slice(0, index + 1).join('/'))
 }

@@ -31,8 +31,8 @@ test('the reference shows the packets that are sent', t => {
   const page = readFileSync(PAGE, 'utf8')
   const [before, rest] = [page.slice(0, page.indexOf(BEGIN) + BEGIN.length), page.slice(page.indexOf(END))]
   const current = `${before}\n${renderGoldenPackets(goldenPackets())}\n${rest}`
-  // After a wanted change of the protocol: KONOR_UPDATE_GOLDEN=1, and read the difference.
-  if (process.env['KONOR_UPDATE_GOLDEN'] === '1') writeFileSync(PAGE, current)
+  // After a wanted change of the protocol: KONOR_ACCEPT=1, and read the difference.
+  if (process.env['KONOR_ACCEPT'] === '1') writeFileSync(PAGE, current)
   t.is(readFileSync(PAGE, 'utf8'), current)
 })
 
