@@ -2,32 +2,34 @@ import { type Address, addressOf } from './address.ts'
 import type { Revision } from './revision.ts'
 
 /** The one actor of the whole cluster: identity, API keys, freeze. */
-export const CLUSTER: Address = addressOf('cluster', 'main')
+export const CLUSTER: Address<'cluster'> = addressOf('cluster', 'main')
 /** How far the rotation of gossip's key is. */
-export const KEYRING: Address = addressOf('keyring', 'gossip')
+export const KEYRING: Address<'keyring'> = addressOf('keyring', 'gossip')
 
-export const jobAddress = (id: string): Address => addressOf('job', id)
-export const groupAddress = (name: string): Address => addressOf('group', name)
-export const rolloutAddress = (group: string, revision: Revision): Address =>
+export const jobAddress = (id: string): Address<'job'> => addressOf('job', id)
+export const groupAddress = (name: string): Address<'group'> => addressOf('group', name)
+export const rolloutAddress = (group: string, revision: Revision): Address<'rollout'> =>
   addressOf('rollout', group, revision)
-export const policyRunAddress = (group: string, revision: Revision): Address =>
+export const policyRunAddress = (group: string, revision: Revision): Address<'policy-run'> =>
   addressOf('policy-run', group, revision)
-export const policyAddress = (name: string): Address => addressOf('policy', name)
-export const subscriptionAddress = (group: string, node: string): Address => addressOf('sub', group, node)
-export const nodeAddress = (name: string): Address => addressOf('node', name)
-export const identityAddress = (keyHex: string): Address => addressOf('identity', keyHex)
-export const tokenAddress = (id: string): Address => addressOf('token', id)
-export const keyAddress = (name: string): Address => addressOf('key', name)
-export const personAddress = (name: string): Address => addressOf('person', name)
-export const proposalAddress = (id: string): Address => addressOf('proposal', id)
-export const lockAddress = (resource: string): Address => addressOf('lock', resource)
-export const callerAddress = (principal: string): Address => addressOf('caller', principal)
-export const requestAddress = (principal: string, generation: number, digest: string): Address =>
+export const policyAddress = (name: string): Address<'policy'> => addressOf('policy', name)
+export const subscriptionAddress = (group: string, node: string): Address<'sub'> =>
+  addressOf('sub', group, node)
+export const nodeAddress = (name: string): Address<'node'> => addressOf('node', name)
+export const identityAddress = (keyHex: string): Address<'identity'> => addressOf('identity', keyHex)
+export const tokenAddress = (id: string): Address<'token'> => addressOf('token', id)
+export const keyAddress = (name: string): Address<'key'> => addressOf('key', name)
+export const personAddress = (name: string): Address<'person'> => addressOf('person', name)
+export const proposalAddress = (id: string): Address<'proposal'> => addressOf('proposal', id)
+export const lockAddress = (resource: string): Address<'lock'> => addressOf('lock', resource)
+export const callerAddress = (principal: string): Address<'caller'> => addressOf('caller', principal)
+export const requestAddress = (principal: string, generation: number, digest: string): Address<'request'> =>
   addressOf('request', principal, generation, digest)
 /** Where requests were remembered before fold version 3. */
-export const timedRequestAddress = (digest: string): Address => addressOf('request', digest)
+export const timedRequestAddress = (digest: string): Address<'request'> => addressOf('request', digest)
 /** What the addresses of a caller's requests begin with: of all, or of one generation. */
 export const requestsOf = (principal: string, generation?: number): string =>
   `${generation === undefined ? addressOf('request', principal) : addressOf('request', principal, generation)}/`
 /** `subject` is itself an address: `alert/flapping/node/n7`. */
-export const alertAddress = (kind: string, subject: string): Address => addressOf('alert', kind, subject)
+export const alertAddress = (kind: string, subject: string): Address<'alert'> =>
+  addressOf('alert', kind, subject)

@@ -1,4 +1,4 @@
-import type { AlertContext, AlertWords } from '../../actors/alert/chart.ts'
+import type { AlertWords } from '../../actors/alert/chart.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Leader } from '../engine/leader.ts'
 import type { AlertChange } from '../engine/routes/alerts.ts'
@@ -40,7 +40,7 @@ export class AlertDesk {
     return this.#options.leader.view
       .list('alert')
       .filter(isRaised)
-      .map(record => contextOf<AlertContext>(record))
+      .map(record => contextOf(record))
   }
 
   /** Resolves when what differs was said, or could not be. */

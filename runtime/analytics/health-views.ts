@@ -1,4 +1,3 @@
-import type { AlertContext } from '../../actors/alert/chart.ts'
 import type { AlertView, HealthBucketView, RangeView } from '../control/analytics-views.ts'
 import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
 import { isoTime } from '../ports/iso-time.ts'
@@ -29,8 +28,8 @@ export function bucketView({ atMs, measures }: HealthRow): HealthBucketView {
   }
 }
 
-export function alertView(record: ActorRecord): AlertView {
-  const alert = contextOf<AlertContext>(record)
+export function alertView(record: ActorRecord<'alert'>): AlertView {
+  const alert = contextOf(record)
   const { id, kind, subject, severity, summary, evidence, clearedAtMs, reason, pending } = alert
   return {
     id,

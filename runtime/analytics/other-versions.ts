@@ -1,4 +1,3 @@
-import type { NodeContext } from '../../actors/node/chart.ts'
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
 import { versionSkew } from '../control/version-skew.ts'
 import { contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
@@ -38,7 +37,7 @@ export function otherVersions(central: string, clock: Pick<Clock, 'monotonicMs'>
 
 function othersIn(view: StateView, central: string): readonly Other[] {
   return view.list('node').flatMap(record => {
-    const { name, version } = contextOf<NodeContext>(record)
+    const { name, version } = contextOf(record)
     const skew = versionSkew(version, central)
     if (skew === undefined || isDone(record)) return []
     const { liveness } = valueOf(record) as { readonly liveness?: string }

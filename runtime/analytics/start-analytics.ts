@@ -1,5 +1,4 @@
 import type { AlertWords } from '../../actors/alert/chart.ts'
-import type { NodeContext } from '../../actors/node/chart.ts'
 import { nodeAddress, subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
 import { restOf } from '../../actors/vocabulary/address.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
@@ -161,7 +160,7 @@ class RunningAnalytics implements Analytics {
     for (const record of leader.view.list('node')) {
       const { liveness } = valueOf(record) as { readonly liveness: string }
       if (isDone(record) || liveness === 'left') continue
-      const { name, version, groups: belongs } = contextOf<NodeContext>(record)
+      const { name, version, groups: belongs } = contextOf(record)
       const heardMs = fleet.lastHeardMs(name) ?? this.#startedAtMs
       const isSilent = nowMs - heardMs >= this.#config.silent.silentAfterMs
       const member = { node: name, isSilent, isLive: liveness !== 'offline', version }

@@ -1,5 +1,3 @@
-import type { GroupContext } from '../../actors/group/context.ts'
-import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -15,14 +13,14 @@ export function watchPrograms(view: StateView, wallMs: number): readonly Anomaly
   return view
     .list('group')
     .filter(record => !isDone(record))
-    .flatMap(record => missingIn(view, contextOf<GroupContext>(record).name, wallMs))
+    .flatMap(record => missingIn(view, contextOf(record).name, wallMs))
 }
 
 function missingIn(view: StateView, group: string, wallMs: number): readonly Anomaly[] {
   const missing = view
     .listBelow(`sub/${group}/`)
     .filter(record => isIn(record, 'following'))
-    .map(record => contextOf<SubscriptionContext>(record))
+    .map(record => contextOf(record))
     // Of a node that is away nobody knows what its programs do; its own absence is told elsewhere.
     .filter(({ offline, sinceMs }) => !offline && wallMs - sinceMs >= MISSING_AFTER_MS)
     .flatMap(({ node, known = [] }) =>

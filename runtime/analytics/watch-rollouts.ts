@@ -1,8 +1,5 @@
 import type { AlertWords } from '../../actors/alert/chart.ts'
-import type { GroupContext } from '../../actors/group/context.ts'
-import type { RolloutContext } from '../../actors/rollout/context.ts'
 import { groupAddress, policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
-import type { PolicyContext } from '../../policies/vocabulary/context.ts'
 import { awaitsPerson } from '../engine/awaits-person.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -29,8 +26,12 @@ export function watchRollouts(view: StateView, open: readonly AlertWords[]): rea
   ])
 }
 
-function failedRollout(view: StateView, record: ActorRecord, open: readonly AlertWords[]): Anomaly[] {
-  const { name, revisions, committed } = contextOf<GroupContext>(record)
+function failedRollout(
+  view: StateView,
+  record: ActorRecord<'group'>,
+  open: readonly AlertWords[],
+): Anomaly[] {
+  const { name, revisions, committed } = contextOf(record)
   const last = revisions.find(({ kind }) => kind !== 'restore')
   if (last?.outcome !== 'rolled-back' || last.digest === committed?.digest) return []
   const { revision, job } = last
@@ -41,7 +42,7 @@ function failedRollout(view: StateView, record: ActorRecord, open: readonly Aler
     return open
       .filter(alert => anomalyKey(alert) === anomalyKey(about))
       .map(alert => ({ ...alert, ...about }))
-  const reason = contextOf<RolloutContext>(rollout).reason ?? ''
+  const reason = contextOf(rollout).reason ?? ''
   if (BY_SOMEBODY.test(reason)) return []
   return [
     {
@@ -53,13 +54,13 @@ function failedRollout(view: StateView, record: ActorRecord, open: readonly Aler
   ]
 }
 
-function waitingRollout(view: StateView, record: ActorRecord): Anomaly[] {
-  const { name, candidate, reason } = contextOf<GroupContext>(record)
+function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[] {
+  const { name, candidate, reason } = contextOf(record)
   if (candidate === null || reason === PAUSED_BY_SOMEBODY) return []
   const { revision, job } = candidate
   const run = view.get(policyRunAddress(name, revision))
   if (run === undefined || !awaitsPerson(run)) return []
-  const { findings = [] } = contextOf<PolicyContext>(run)
+  const { findings = [] } = contextOf(run)
   const why = reason === null ? findings : [reason]
   const because = why.length === 0 ? '' : ` (${bounded(why.join('; '))})`
   const goesOn = `konor rollout ${reason === null ? 'promote' : 'resume'} ${name}`
@@ -74,11 +75,11 @@ function waitingRollout(view: StateView, record: ActorRecord): Anomaly[] {
   ]
 }
 
-function degradedGroup(view: StateView, record: ActorRecord): Anomaly[] {
+function degradedGroup(view: StateView, record: ActorRecord<'group'>): Anomaly[] {
   if (!isIn(record, 'degraded')) return []
-  const { name, reason, committed, tracked } = contextOf<GroupContext>(record)
+  const { name, reason, committed, tracked } = contextOf(record)
   const rollout = tracked === null ? undefined : view.get(rolloutAddress(name, tracked))
-  const refusals = rollout === undefined ? [] : contextOf<RolloutContext>(rollout).refusals
+  const refusals = rollout === undefined ? [] : contextOf(rollout).refusals
   return [
     {
       kind: 'degraded-group',

@@ -2,7 +2,6 @@ import { createServer } from 'node:http'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import test from 'ava'
-import type { AlertContext } from '../../actors/alert/chart.ts'
 import { SKEW } from '../analytics/anomalies/skewed-versions.ts'
 import { otherVersions } from '../analytics/other-versions.ts'
 import { encodeStatistics, type Statistics } from '../analytics/statistics-codec.ts'
@@ -63,7 +62,7 @@ async function start(
   }
   const raised = () =>
     engine.leader.view.list('alert').flatMap(record => {
-      const { kind, subject, clearedAtMs } = contextOf<AlertContext>(record)
+      const { kind, subject, clearedAtMs } = contextOf(record)
       return clearedAtMs === null ? [`${kind} ${subject}`] : []
     })
   return {
@@ -320,9 +319,7 @@ test('a node that comes and goes, and one whose round trip rises, are alerts of 
 
 test('agents of two versions are an alert after the time of an upgrade', async t => {
   const { engine, hear, raised, reads } = await start()
-  const key = engine.leader.view
-    .list('node')
-    .map(record => contextOf<{ readonly key: string }>(record).key)[0]
+  const key = engine.leader.view.list('node').map(record => contextOf(record).key)[0]
   await engine.submit(NODE, 'hello', {
     key,
     labels: {},

@@ -1,5 +1,3 @@
-import type { NodeContext } from '../../actors/node/chart.ts'
-import type { RolloutContext } from '../../actors/rollout/context.ts'
 import { rolloutAddress, subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
 import type { Metrics } from '../api/metrics/create-metrics.ts'
 import type { Appended } from '../engine/leader-options.ts'
@@ -7,7 +5,7 @@ import { freezeOf } from '../engine/freeze-of.ts'
 import type { Folded, Leader } from '../engine/leader.ts'
 import { whyLooking } from '../engine/own-history.ts'
 import type { Output } from '../kernel/input.ts'
-import { contextOf, isDone, isIn, valueOf } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../kernel/actor-record.ts'
 import type { LinkHost } from './link-host/create-link-host.ts'
 import type { LinkHostStats } from './link-host/link-host-options.ts'
 
@@ -54,8 +52,6 @@ function setLevels(metrics: Metrics, { position, view }: Leader): void {
     metrics.set('konor_nodes', { liveness }, count)
 }
 
-type ActorRecord = Parameters<typeof isDone>[0]
-
 function live(record: ActorRecord): boolean {
   return !isDone(record)
 }
@@ -66,10 +62,10 @@ function groupState(record: ActorRecord): string {
 }
 
 /** A machine that was replaced stays offline for good: once its groups do without it, nobody is to be woken for it. */
-function livenessOf(view: Leader['view'], record: ActorRecord): string {
+function livenessOf(view: Leader['view'], record: ActorRecord<'node'>): string {
   const { liveness } = valueOf(record) as { readonly liveness: string }
   if (liveness !== 'offline') return liveness
-  const { name, groups } = contextOf<NodeContext>(record)
+  const { name, groups } = contextOf(record)
   const isCounted = Object.keys(groups).some(group => {
     const subscription = view.get(subscriptionAddress(group, name))
     return subscription !== undefined && isIn(subscription, 'following')
@@ -102,7 +98,7 @@ function countOutputs(metrics: Metrics, leader: Leader, { outputs, wallMs }: Fol
 function countRollout(metrics: Metrics, { view }: Leader, { type, data }: Output, wallMs: number): void {
   const record = view.get(rolloutAddress(text(data['group']), Number(data['revision'])))
   if (record === undefined) return
-  const { policy, startedAtMs } = contextOf<RolloutContext>(record)
+  const { policy, startedAtMs } = contextOf(record)
   // Restored content has no policy: putting it back is the end of another rollout.
   if (policy === null) return
   const outcome = type === 'group.committed' ? 'committed' : 'undone'

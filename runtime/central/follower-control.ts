@@ -1,4 +1,4 @@
-import type { ClusterContext } from '../../actors/cluster/chart.ts'
+import { contextAt } from '../kernel/actor-record.ts'
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Control } from '../control/control.ts'
@@ -7,7 +7,6 @@ import type { Kernel } from '../kernel/kernel.ts'
 import type { ComposeOptions } from './compose-options.ts'
 import { gossipControl } from './membership/gossip-control.ts'
 import { createAnalyticsReads } from './reads/analytics-reads.ts'
-import { contextAt } from './reads/context-at.ts'
 import { createReads } from './reads/create-reads.ts'
 import { createMemoryHealthStore } from '../analytics/memory-health-store.ts'
 import { HealthFleet } from '../analytics/health-fleet.ts'
@@ -38,7 +37,7 @@ export function followerControl(
     ...(healthChecks === undefined ? {} : { healthChecks }),
     // The cluster may be born while this central follows.
     get clusterId() {
-      return contextAt<ClusterContext>(follower.view, CLUSTER)?.id ?? ''
+      return contextAt(follower.view, CLUSTER)?.id ?? ''
     },
   })
   const fleet = new HealthFleet(clock)

@@ -1,5 +1,4 @@
-import type { JobContext, JobOutcome } from '../../actors/job/context.ts'
-import type { ProposalContext } from '../../actors/proposal/chart.ts'
+import type { JobOutcome } from '../../actors/job/context.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
 import { groupAddress, jobAddress, proposalAddress } from '../../actors/vocabulary/addresses.ts'
 import type { Leader } from '../engine/leader.ts'
@@ -73,7 +72,7 @@ function jobFields(view: StateView, id: string, asked: Asked | undefined): objec
   // Ended jobs are bounded: of very many that end at once the first are forgotten already.
   if (record === undefined)
     return { by: asked?.actor, action: asked?.action, what: asked?.resource, traceId: asked?.trace }
-  const job = contextOf<JobContext>(record)
+  const job = contextOf(record)
   const { touched, relayered, documents = [], outcomes, createdAtMs, finishedAtMs } = job
   const changed = [
     ...touched.map(configSetAddress),
@@ -108,7 +107,7 @@ function outcomeText(view: StateView, job: string, { group, revision, outcome }:
 
 function titleOf(view: StateView, request: string | undefined): string | undefined {
   const record = request === undefined ? undefined : view.get(proposalAddress(request))
-  return (record && contextOf<ProposalContext>(record).title) || undefined
+  return (record && contextOf(record).title) || undefined
 }
 
 function named(names: readonly string[]): string | undefined {

@@ -1,5 +1,4 @@
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
-import type { ClusterContext } from '../../actors/cluster/chart.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { WhyLooking } from '../../actors/vocabulary/history.ts'
 import { pureSteps } from '../engine/pure-steps.ts'
@@ -74,7 +73,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   // The epoch follows from what is folded, and only from that.
   const epoch = kernel.position.epoch + 1
   const bornId = kernel.state.get(CLUSTER)
-  const clusterId = bornId === undefined ? newId(clock, random) : contextOf<ClusterContext>(bornId).id
+  const clusterId = bornId === undefined ? newId(clock, random) : contextOf(bornId).id
   const boot = { view: kernel.state, clusterId, timeline, epoch }
   // Its port is bound before anything is claimed: a central that cannot open its doors deposes nobody. On a shared log
   // it must wait: two contenders would be two members of one name and one epoch.

@@ -4,7 +4,6 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { CHECKS_MAX } from '../../policies/kit/check-options.ts'
 import { createMemoryHealthStore } from '../analytics/memory-health-store.ts'
 import type { Preparation } from '../engine/leader.ts'
-import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Effect, StateView } from '../kernel/kernel-state.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
 import { createCheckStep } from './check-step.ts'
@@ -40,8 +39,7 @@ function prepared() {
       },
     ],
   ])
-  const recordOf = (context: unknown) =>
-    ({ snapshot: { context, value: 'declared' } }) as unknown as ActorRecord
+  const recordOf = (context: unknown) => ({ snapshot: { context, value: 'declared' } }) as never
   const get: StateView['get'] = address =>
     contexts.has(address) ? recordOf(contexts.get(address)) : undefined
   const step = createCheckStep({

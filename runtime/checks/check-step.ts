@@ -1,6 +1,3 @@
-import type { GroupContext } from '../../actors/group/context.ts'
-import type { NodeContext } from '../../actors/node/chart.ts'
-import type { RolloutContext } from '../../actors/rollout/context.ts'
 import { groupAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -93,12 +90,12 @@ async function judge(
 
 function trialOf(view: StateView, group: string, revision: Revision): Trial {
   const rollout = view.get(rolloutAddress(group, revision))
-  const context = rollout && contextOf<RolloutContext>(rollout)
+  const context = rollout && contextOf(rollout)
   const record = view.get(groupAddress(group))
   return {
     group,
     revision,
-    committed: record && contextOf<GroupContext>(record).committed?.revision,
+    committed: record && contextOf(record).committed?.revision,
     members: context?.cohort?.members ?? null,
     controls: context?.cohort?.controls ?? [],
     // A rollout may have waited for a calendar, or gone to other nodes first: that proves nothing of this candidate.
@@ -175,7 +172,7 @@ function nodesOf(view: StateView, group: string): string[] {
   return view
     .list('node')
     .filter(record => !isDone(record))
-    .map(record => contextOf<NodeContext>(record))
+    .map(record => contextOf(record))
     .filter(({ groups }) => Object.hasOwn(groups, group))
     .map(({ name }) => name)
 }

@@ -23,7 +23,7 @@ function absent(engine: TestEngine, ...nodes: readonly string[]): Promise<unknow
 }
 
 function countsOf(engine: TestEngine): Pick<GroupContext, 'nodes' | 'offline'> {
-  const { nodes, offline } = contextOf<GroupContext>(engine.record(groupAddress('web')))
+  const { nodes, offline } = contextOf(engine.record(groupAddress('web')))
   return { nodes, offline }
 }
 

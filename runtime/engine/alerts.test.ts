@@ -1,7 +1,7 @@
 import { derivedRing } from '../sealing/key-ring.ts'
 import { Seals } from '../sealing/seals.ts'
 import test from 'ava'
-import type { AlertContext, Delivery } from '../../actors/alert/chart.ts'
+import type { Delivery } from '../../actors/alert/chart.ts'
 import { alertAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { contextOf, valueOf } from '../kernel/actor-record.ts'
@@ -64,7 +64,7 @@ async function lead(journal = new MemoryJournal()) {
     settle: (key: string, event: object) => submit('effect', { key, event }),
     owed: () => [...leader.view.effects().values()],
     state: () => valueOf(leader.view.get(ADDRESS) ?? missing()),
-    context: () => contextOf<AlertContext>(leader.view.get(ADDRESS) ?? missing()),
+    context: () => contextOf(leader.view.get(ADDRESS) ?? missing()),
     async told() {
       const types: string[] = []
       for await (const { outputs } of journal.read(1))

@@ -6,15 +6,15 @@ import { needOf } from '../../policies/vocabulary/need.ts'
 import { type ActorRecord, contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
 
 /** Whether a policy goes on only when somebody says so: it is paused, or waits for its promotion. */
-export function awaitsPerson(run: ActorRecord): boolean {
+export function awaitsPerson(run: ActorRecord<'policy-run'>): boolean {
   return !isDone(run) && (takes(activeStates(run), 'RESUME') || awaitsPromotion(run))
 }
 
 /** Whether a policy can be promoted, and waits for no deadline, no answer that it asked for and no node. */
-export function awaitsPromotion(run: ActorRecord): boolean {
+export function awaitsPromotion(run: ActorRecord<'policy-run'>): boolean {
   if (isDone(run) || Object.keys(run.deadlines).length > 0) return false
   const states = activeStates(run)
-  const context = contextOf<PolicyContext>(run)
+  const context = contextOf(run)
   const isAsking = context.calendar === null || context.verdict === null
   return takes(states, 'PROMOTE') && !isAsking && !awaitsNodes(states, context)
 }

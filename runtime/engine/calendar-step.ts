@@ -1,6 +1,5 @@
 import { type Calendar, calendarAt } from '../calendar/calendar-at.ts'
 import type { GroupRevision } from '../../actors/group/context.ts'
-import type { RolloutContext } from '../../actors/rollout/context.ts'
 import { rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -40,11 +39,11 @@ function lastRollout(view: StateView, group: string, revision: number): number |
   )
   if (before === undefined) return null
   const rollout = view.get(rolloutAddress(group, before.revision))
-  return (rollout && contextOf<RolloutContext>(rollout).offeredAtMs) ?? before.atMs
+  return (rollout && contextOf(rollout).offeredAtMs) ?? before.atMs
 }
 
 /** Of many rollouts the oldest are forgotten: those may have begun. */
 function wasOffered(view: StateView, group: string, { revision }: GroupRevision): boolean {
   const rollout = view.get(rolloutAddress(group, revision))
-  return rollout === undefined || contextOf<RolloutContext>(rollout).stage
+  return rollout === undefined || contextOf(rollout).stage
 }

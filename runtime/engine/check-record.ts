@@ -1,6 +1,3 @@
-import type { ClusterContext } from '../../actors/cluster/chart.ts'
-import type { GroupContext } from '../../actors/group/context.ts'
-import type { JobContext } from '../../actors/job/context.ts'
 import type { LockContext } from '../../actors/lock/chart.ts'
 import type { RolloutContext } from '../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
@@ -37,15 +34,15 @@ export interface Memory {
 /** What a check that begins in the middle of a journal compares the first record with. */
 export function memoryOf(state: KernelState): Memory {
   const groups = state.list('group').map((record): [string, Seen] => {
-    const { name, lastRevision: last, committed } = contextOf<GroupContext>(record)
+    const { name, lastRevision: last, committed } = contextOf(record)
     return [name, { last, committed: isDone(record) ? 0 : (committed?.revision ?? 0) }]
   })
-  const locks = state.list('lock').map(contextOf<LockContext>)
+  const locks = state.list('lock').map(contextOf)
   const unheard = state.list('group').filter(record => isIn(record, 'steady') && isRejected(state, record))
   return {
     groups: new Map(groups),
     locks: new Map(locks.map(lock => [lock.resource, lineOf(lock)])),
-    unheard: new Set(unheard.map(record => contextOf<GroupContext>(record).name)),
+    unheard: new Set(unheard.map(record => contextOf(record).name)),
   }
 }
 
@@ -80,7 +77,7 @@ function checkGroups(state: KernelState, outputs: readonly Output[], memory: Mem
     outputs.filter(({ type }) => type === 'group.deleted').map(({ data }) => data['group']),
   )
   for (const record of state.list('group')) {
-    const { name, lastRevision: last, revisions, committed } = contextOf<GroupContext>(record)
+    const { name, lastRevision: last, revisions, committed } = contextOf(record)
     const known = memory.get(name) ?? { last: 0, committed: 0 }
     // Made anew it has committed nothing yet, but its numbers go on.
     const before = deleted.has(name) ? { ...known, committed: 0 } : known
@@ -117,20 +114,20 @@ function followersOf(state: KernelState, group: string): readonly SubscriptionCo
   return state
     .listBelow(`sub/${group}/`)
     .filter(record => isIn(record, 'following'))
-    .map(contextOf<SubscriptionContext>)
+    .map(contextOf)
 }
 
 function checkCounters(state: KernelState): void {
   for (const record of state.list('group')) {
     if (isDone(record)) continue
-    const { name, nodes, offline } = contextOf<GroupContext>(record)
+    const { name, nodes, offline } = contextOf(record)
     const followers = followersOf(state, name)
     must(3, nodes === followers.length, `${name} counts ${nodes} nodes of ${followers.length}`)
     must(3, offline === followers.filter(one => one.offline).length, `${name} counts ${offline} offline`)
   }
   for (const record of state.list('rollout')) {
     if (isDone(record)) continue
-    const rollout = contextOf<RolloutContext>(record)
+    const rollout = contextOf(record)
     const { group, counts } = rollout
     const followers = followersOf(state, group)
     checkCohort(record.address, rollout, followers)
@@ -176,11 +173,11 @@ function checkCohort(
 }
 
 /** Whether a node that counts rejects what is committed; undefined until that is settled. */
-function isRejected(state: KernelState, group: ActorRecord): boolean | undefined {
-  const { name, tracked } = contextOf<GroupContext>(group)
+function isRejected(state: KernelState, group: ActorRecord<'group'>): boolean | undefined {
+  const { name, tracked } = contextOf(group)
   const rollout = tracked === null ? undefined : state.get(rolloutAddress(name, tracked))
   if (rollout === undefined || !isIn(rollout, 'tracked')) return undefined
-  const wanted = contextOf<RolloutContext>(rollout)
+  const wanted = contextOf(rollout)
   return followersOf(state, name).some(one => phaseIn(one, wanted) === 'rejected')
 }
 
@@ -190,7 +187,7 @@ const VERDICT_RECALLED_SINCE = 5
 /** A group is degraded exactly while a node that counts rejects what is committed. */
 function checkVerdicts(state: KernelState, unheard: Memory['unheard']): void {
   for (const record of state.list('group')) {
-    const { name, tracked, revisions } = contextOf<GroupContext>(record)
+    const { name, tracked, revisions } = contextOf(record)
     const rejected = isRejected(state, record)
     must(
       5,
@@ -218,7 +215,7 @@ function lineOf({ holder, queue }: LockContext): readonly string[] {
 
 function checkLocks(state: KernelState, memory: Memory['locks']): void {
   for (const record of state.list('lock')) {
-    const lock = contextOf<LockContext>(record)
+    const lock = contextOf(record)
     const { holder, resource, queue } = lock
     const line = lineOf(lock)
     const before = memory.get(resource) ?? []
@@ -241,13 +238,13 @@ function checkLocks(state: KernelState, memory: Memory['locks']): void {
     )
   }
   for (const record of state.list('group')) {
-    const { name, candidate, holder } = contextOf<GroupContext>(record)
+    const { name, candidate, holder } = contextOf(record)
     if (candidate === null || isDone(record)) continue
-    const owner = contextOf<LockContext>(state.get(lockAddress(`group/${name}`)) ?? record).holder
+    const owner = contextOf(state.get(lockAddress(`group/${name}`)) ?? record).holder
     must(9, owner === holder, `${holder} rolls out to ${name}, which ${owner} holds`)
   }
   for (const record of state.list('job')) {
-    const { id, kind, locks, outcomes, onFailure } = contextOf<JobContext>(record)
+    const { id, kind, locks, outcomes, onFailure } = contextOf(record)
     if (kind === 'rollback' || !HOLDING.some(name => isIn(record, name))) continue
     const isReleasing = state.position.foldVersion >= RELEASED_EARLY_SINCE && onFailure === 'keep'
     const ended =
@@ -255,7 +252,7 @@ function checkLocks(state: KernelState, memory: Memory['locks']): void {
     for (const resource of locks) {
       if (ended.some(({ group }) => resource === `group/${group}`)) continue
       const lock = state.get(lockAddress(resource))
-      const holder = lock === undefined ? null : contextOf<LockContext>(lock).holder
+      const holder = lock === undefined ? null : contextOf(lock).holder
       must(9, holder === id, `${id} goes on without ${resource}, which ${holder} holds`)
     }
   }
@@ -271,7 +268,7 @@ function checkCommit(state: KernelState, { data }: Output): void {
   const record = state.get(rolloutAddress(group, revision))
   must(3, record !== undefined, `${group} committed ${revision} without a rollout`)
   if (record === undefined) return
-  const { policy } = contextOf<RolloutContext>(record)
+  const { policy } = contextOf(record)
   const followers = followersOf(state, group)
   const phaseOf = ({ progress }: SubscriptionContext) =>
     progress?.revision === revision ? progress.phase : 'pending'
@@ -320,10 +317,9 @@ export function checkEnd(state: KernelState): void {
   for (const record of state.list('lock')) must(1, isIn(record, 'free'), `${record.address} is still held`)
   must(1, state.effectCount() === 0, 'the outbox is not empty')
   const cluster = state.list('cluster')[0]
-  if (cluster !== undefined)
-    must(1, contextOf<ClusterContext>(cluster).waiting.length === 0, 'jobs wait at an open gate')
+  if (cluster !== undefined) must(1, contextOf(cluster).waiting.length === 0, 'jobs wait at an open gate')
   for (const record of state.list('sub')) {
-    const { group } = contextOf<SubscriptionContext>(record)
+    const { group } = contextOf(record)
     must(1, state.get(groupAddress(group)) !== undefined, `${record.address} outlived its group`)
   }
 }

@@ -1,6 +1,4 @@
-import type { NodeContext } from '../../actors/node/chart.ts'
 import type { RolloutContext } from '../../actors/rollout/context.ts'
-import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import { nodeAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Chosen } from '../../actors/vocabulary/cohort.ts'
@@ -39,10 +37,10 @@ function chosenFor(view: StateView, group: string, revision: number): Chosen | u
   const nodes = view
     .listBelow(`sub/${group}/`)
     .filter(one => isIn(one, 'following'))
-    .map(one => contextOf<SubscriptionContext>(one))
-  return chooseFor(contextOf<RolloutContext>(record), nodes, node => {
+    .map(one => contextOf(one))
+  return chooseFor(contextOf(record), nodes, node => {
     const known = view.get(nodeAddress(node))
-    return known === undefined ? {} : contextOf<NodeContext>(known).labels
+    return known === undefined ? {} : contextOf(known).labels
   })
 }
 

@@ -25,7 +25,7 @@ export const compileStep: StepExecutor = {
         return {
           event: { type: 'COMPILE_FAILED', code: 'KONOR_ENGINE_NOT_FOUND', message: 'the job is gone' },
         }
-      const job = contextOf<JobContext>(record)
+      const job = contextOf(record)
       const again = setsMadeAnew(preparation, job)
       const wish = {
         documents: again.map(({ document }) => document),

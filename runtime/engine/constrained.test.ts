@@ -1,5 +1,4 @@
 import test from 'ava'
-import type { RolloutContext } from '../../actors/rollout/context.ts'
 import { rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import { constrained } from '../../policies/constrained.ts'
 import { calendarAt } from '../calendar/calendar-at.ts'
@@ -58,9 +57,7 @@ test('a rollout waits until the calendar opens, then another policy decides', as
   await story.publish('two')
   t.deepEqual(story.offered(), [], 'the group was born a moment ago')
   await story.wait(HOUR)
-  const { startedAtMs, offeredAtMs = 0 } = contextOf<RolloutContext>(
-    story.engine.record(rolloutAddress('web', 2)),
-  )
+  const { startedAtMs, offeredAtMs = 0 } = contextOf(story.engine.record(rolloutAddress('web', 2)))
   t.true(offeredAtMs >= startedAtMs + HOUR / 2, 'checks count from here')
   t.deepEqual(await story.passWave(2), NODES)
   t.is(story.committed, 2)

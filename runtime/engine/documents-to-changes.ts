@@ -1,4 +1,3 @@
-import type { ConfigSetContext } from '../../actors/configset/chart.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
@@ -43,7 +42,7 @@ const UNDECLARED: DeclaredSet = {
 export function declaredSet({ view, blob }: Preparation, path: string): DeclaredSet {
   const record = view.get(configSetAddress(path))
   if (record === undefined) return UNDECLARED
-  const { head, labels } = contextOf<ConfigSetContext>(record)
+  const { head, labels } = contextOf(record)
   if (head.deleted) return { ...UNDECLARED, version: head.version }
   return {
     version: head.version,

@@ -1,6 +1,6 @@
 import type { DocumentContext } from '../../actors/document/chart.ts'
 import type { JobDocument } from '../../actors/job/context.ts'
-import { type Address, addressNamed } from '../../actors/vocabulary/address.ts'
+import { type Address, documentAddress } from '../../actors/vocabulary/address.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
@@ -11,8 +11,8 @@ import { type DocumentChange, versionOf } from './routes/documents.ts'
 
 /** A plain document as it is declared now; undefined when it is not. */
 export function declaredDocument(view: StateView, kind: string, name: string): DocumentContext | undefined {
-  const record = view.get(addressNamed(kind, name))
-  return record === undefined || isIn(record, 'deleted') ? undefined : contextOf<DocumentContext>(record)
+  const record = view.get(documentAddress(kind, name))
+  return record === undefined || isIn(record, 'deleted') ? undefined : contextOf(record)
 }
 
 /**
@@ -28,7 +28,7 @@ export function documentChanges(view: StateView, documents: readonly ManifestDoc
     const digest = digestOf({ labels, spec })
     if (declaredDocument(view, kind, name)?.head.digest === digest) return []
     return [
-      { kind, name, base: versionOf(view, addressNamed(kind, name)), declare: { digest, labels, spec } },
+      { kind, name, base: versionOf(view, documentAddress(kind, name)), declare: { digest, labels, spec } },
     ]
   })
 }
@@ -37,7 +37,7 @@ export function documentChanges(view: StateView, documents: readonly ManifestDoc
 export function plannedDocuments(changes: readonly DocumentChange[]): readonly JobDocument[] {
   return changes
     .map(({ kind, name, base, declare }) => ({
-      address: addressNamed(kind, name),
+      address: documentAddress(kind, name),
       version: base + 1,
       digest: declare?.digest ?? null,
     }))

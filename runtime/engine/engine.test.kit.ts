@@ -3,8 +3,6 @@ import { Seals } from '../sealing/seals.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { GroupContext } from '../../actors/group/context.ts'
 import type { JobContext } from '../../actors/job/context.ts'
-import type { NodeContext } from '../../actors/node/chart.ts'
-import type { RolloutContext } from '../../actors/rollout/context.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import {
   CLUSTER,
@@ -211,7 +209,7 @@ export class TestEngine {
   #report(node: string, group: string, progress: Progress | null, active: number | null): Input {
     // An agent's sequence outlives the central that heard it.
     const known = this.leader.view.get(nodeAddress(node))
-    const heard = known === undefined ? 0 : contextOf<NodeContext>(known).reportSeq
+    const heard = known === undefined ? 0 : contextOf(known).reportSeq
     const seq = Math.max(this.#seqs.get(node) ?? 0, heard) + 1
     this.#seqs.set(node, seq)
     const one: GroupReport = {
@@ -251,12 +249,12 @@ export class TestEngine {
   }
 
   group(name: string): GroupContext {
-    return contextOf<GroupContext>(this.record(groupAddress(name)))
+    return contextOf(this.record(groupAddress(name)))
   }
 
   /** Whom a rollout has reached; null: everybody. */
   cohort(group: string, revision: number): ReadonlySet<string> | null {
-    const { cohort } = contextOf<RolloutContext>(this.record(rolloutAddress(group, revision)))
+    const { cohort } = contextOf(this.record(rolloutAddress(group, revision)))
     return cohort === undefined || cohort.members === null ? null : new Set(cohort.members)
   }
 
@@ -269,14 +267,14 @@ export class TestEngine {
         : Object.entries(value as object)
             .flat()
             .join('.')
-    return { ...contextOf<JobContext>(record), state }
+    return { ...contextOf(record), state }
   }
 
   stateOf(address: Address): unknown {
     return valueOf(this.record(address))
   }
 
-  record(address: Address) {
+  record<Kind extends string>(address: Address<Kind>) {
     const record = this.leader.view.get(address)
     if (record === undefined) throw new Error(`there is no ${address}`)
     return record

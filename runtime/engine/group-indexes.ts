@@ -28,17 +28,17 @@ export function pathsOf({ sets, committed }: GroupContext): ReadonlySet<string> 
 
 /** The groups that list or run a path, by name. */
 export function groupsLayering(view: Indexed, path: string): readonly GroupContext[] {
-  return view.listUnder(BY_SET, path).map(contextOf<GroupContext>)
+  return view.listUnder(BY_SET, path).map(contextOf)
 }
 
 /** The groups that have a path in a revision that is kept, by name. */
 export function groupsThatLayered(view: Indexed, path: string): readonly GroupContext[] {
-  return view.listUnder(BY_PAST_SET, path).map(contextOf<GroupContext>)
+  return view.listUnder(BY_PAST_SET, path).map(contextOf)
 }
 
 /** The groups that name a policy, by name. */
 export function groupsUsing(view: Indexed, policy: string): readonly GroupContext[] {
-  return view.listUnder(BY_POLICY, policy).map(contextOf<GroupContext>)
+  return view.listUnder(BY_POLICY, policy).map(contextOf)
 }
 
 /** Whether any group has committed this version of a path. */
@@ -64,7 +64,7 @@ function pinKey(path: string, version: number): string {
 function indexOfGroups(
   keysOf: (group: GroupContext) => Iterable<string>,
   weightOf: (group: GroupContext) => number = () => 0,
-): ActorIndex {
+): ActorIndex<'group'> {
   return {
     kind: 'group',
     keysOf: record => (isDone(record) ? [] : keysOf(contextOf(record))),

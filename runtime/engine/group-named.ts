@@ -6,5 +6,5 @@ import type { StateView } from '../kernel/kernel-state.ts'
 /** A group that is declared, and not deleted. */
 export function groupNamed(view: StateView, name: string): GroupContext | undefined {
   const record = view.get(groupAddress(name))
-  return record === undefined || isDone(record) ? undefined : contextOf<GroupContext>(record)
+  return record === undefined || isDone(record) ? undefined : contextOf(record)
 }

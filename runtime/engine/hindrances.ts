@@ -1,6 +1,5 @@
 import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import { proposalAddress } from '../../actors/vocabulary/addresses.ts'
-import type { ProposalContext } from '../../actors/proposal/chart.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { personOf } from '../governance/person.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
@@ -15,7 +14,7 @@ const STEPS = ['submit', 'approve', 'reject', 'withdraw'] as const
 export function stepHindrances(view: StateView, principal: string, id: string): StepHindrances {
   const record = view.get(proposalAddress(id))
   if (record === undefined) return {}
-  const request = contextOf<ProposalContext>(record)
+  const request = contextOf(record)
   const person = personOf(view, principal)
   const isApproved = isIn(record, 'approved')
   const lacking = isApproved ? lacksApprovals(view, request) : undefined

@@ -1,6 +1,4 @@
-import type { ConfigSetContext } from '../../actors/configset/chart.ts'
 import type { GroupContext } from '../../actors/group/context.ts'
-import type { PolicyContext } from '../../actors/policy/chart.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../actors/vocabulary/addresses.ts'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
@@ -77,7 +75,7 @@ function standingHeads(
 export function headOf(view: StateView, path: string): Head | undefined {
   const record = view.get(configSetAddress(path))
   if (record === undefined) return undefined
-  const { version, digest, deleted } = contextOf<ConfigSetContext>(record).head
+  const { version, digest, deleted } = contextOf(record).head
   return deleted ? { version, tombstone: true } : { version, digest }
 }
 
@@ -89,7 +87,7 @@ export function policyNamed(
 ): ResolvedPolicy | undefined {
   const declared = (wanted: string): DeclaredPolicy | undefined => {
     const record = view.get(policyAddress(wanted))
-    const known = record === undefined ? undefined : contextOf<PolicyContext>(record)
+    const known = record === undefined ? undefined : contextOf(record)
     return soon.find(one => one.name === wanted) ?? known
   }
   return resolvePolicy(declared(name) ?? { name, uses: name, with: {} }, declared)

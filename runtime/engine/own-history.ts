@@ -81,5 +81,5 @@ export function adoptedGroups(
 
 function clusterOf(view: StateView): ClusterContext | undefined {
   const record = view.get(CLUSTER)
-  return record && contextOf<ClusterContext>(record)
+  return record && contextOf(record)
 }

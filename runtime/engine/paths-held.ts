@@ -1,4 +1,3 @@
-import type { ConfigSetContext } from '../../actors/configset/chart.ts'
 import type { GroupContext } from '../../actors/group/context.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
 import { contextOf } from '../kernel/actor-record.ts'
@@ -21,7 +20,7 @@ export function pathsHeld(
   if (committed === null) return []
   return sets.toSorted().flatMap(path => {
     const record = view.get(configSetAddress(path))
-    const head = record && contextOf<ConfigSetContext>(record).head.version
+    const head = record && contextOf(record).head.version
     const pinned = committed.pins[path]?.version ?? null
     if (head === undefined || pinned === head || candidate?.pins[path]?.version === head) return []
     return [{ path, pinned, head }]

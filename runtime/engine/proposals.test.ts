@@ -1,5 +1,4 @@
 import test from 'ava'
-import type { ProposalContext } from '../../actors/proposal/chart.ts'
 import { proposalAddress } from '../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { contextOf } from '../kernel/actor-record.ts'
@@ -18,7 +17,7 @@ test('who submits a request for its author has written nothing of it, though its
   const spec = { approvals: 1, roles: { publisher: ['everyone'] } }
   const namespace = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/app' }, spec }
   await engine.apply(JSON.stringify(namespace))
-  const request = () => contextOf<ProposalContext>(engine.record(proposalAddress('r')))
+  const request = () => contextOf(engine.record(proposalAddress('r')))
   await engine.submit(ADMIN, 'propose', { step: 'create', id: 'r', title: '', wording: wording('old key') })
   await engine.submit(BO, 'propose', { step: 'submit', id: 'r', wording: wording('new key') })
   t.deepEqual(request().authors, ['key/admin'])
@@ -37,7 +36,7 @@ test('that a plan has moved is late news for a request that is stale already, or
   const [first, second] = [wording('first'), wording('second')]
   await propose('create', { title: '', wording: first })
   const state = () => engine.stateOf(proposalAddress('r'))
-  const reason = () => contextOf<ProposalContext>(engine.record(proposalAddress('r'))).reason
+  const reason = () => contextOf(engine.record(proposalAddress('r'))).reason
   await propose('submit', { wording: second })
   await propose('moved', { digest: first.plan, reason: 'of the first plan' })
   t.is(state(), 'approved')

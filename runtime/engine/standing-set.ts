@@ -159,13 +159,13 @@ export function withEdit(
 
 function setAt(view: StateView, path: string): ConfigSetContext | undefined {
   const record = view.get(configSetAddress(path))
-  return record === undefined ? undefined : contextOf<ConfigSetContext>(record)
+  return record === undefined ? undefined : contextOf(record)
 }
 
 /** A job that is not over. */
 function jobNamed(view: StateView, id: string): JobContext | undefined {
   const record = view.get(jobAddress(id))
-  return record === undefined || isDone(record) ? undefined : contextOf<JobContext>(record)
+  return record === undefined || isDone(record) ? undefined : contextOf(record)
 }
 
 function pick(entries: Entries, keys: readonly string[]): Readonly<Record<string, CborValue>> {

@@ -1,5 +1,4 @@
 import fc from 'fast-check'
-import type { GroupContext } from '../../actors/group/context.ts'
 import { CLUSTER, groupAddress } from '../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -214,7 +213,7 @@ export class Storyteller {
           await this.#refusable(this.#carryOut({ do: 'control', group: name, action: 'resume' }))
         for (const one of NODES) {
           for (const phase of ['staged', 'applied'] as const) {
-            const of = contextOf<GroupContext>(record).candidate === null ? 'committed' : 'candidate'
+            const of = contextOf(record).candidate === null ? 'committed' : 'candidate'
             await this.#carryOut({ do: 'report', node: one, group: name, phase, of, active: of })
           }
         }
@@ -338,7 +337,7 @@ export class Storyteller {
   #rollback(name: string, back: number | null): Promise<unknown> {
     const record = this.engine.leader.view.get(groupAddress(name))
     if (record === undefined) return Promise.resolve()
-    const known = contextOf<GroupContext>(record).revisions
+    const known = contextOf(record).revisions
     return this.engine.rollback(name, back === null ? null : (known[back]?.revision ?? 1_000_000))
   }
 
@@ -360,7 +359,7 @@ export class Storyteller {
 
   #reportOf({ node: name, group: of, phase, of: which, active }: Deed & { do: 'report' }): Input {
     const record = this.engine.leader.view.get(groupAddress(of))
-    const context = record === undefined ? undefined : contextOf<GroupContext>(record)
+    const context = record === undefined ? undefined : contextOf(record)
     const { candidate = null, committed = null, lastRevision = 0 } = context ?? {}
     const revisions = {
       candidate: candidate?.revision ?? lastRevision,

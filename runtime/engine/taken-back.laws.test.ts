@@ -1,6 +1,5 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { GroupContext } from '../../actors/group/context.ts'
 import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf, isDone } from '../kernel/actor-record.ts'
@@ -103,7 +102,7 @@ function edit(engine: TestEngine, values: Readonly<Record<string, string>>, remo
 async function answer(engine: TestEngine, group: string, phase: 'applied' | 'rejected'): Promise<void> {
   const record = engine.leader.view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return
-  const { candidate, committed } = contextOf<GroupContext>(record)
+  const { candidate, committed } = contextOf(record)
   const revision = (candidate ?? committed)?.revision
   if (revision === undefined) return
   const reason = phase === 'rejected' ? { reason: 'no' } : {}
@@ -116,7 +115,7 @@ async function valuesOf(engine: TestEngine): Promise<Set<string>> {
   const values = new Set<string>()
   for (const record of engine.leader.view.list('group')) {
     if (isDone(record)) continue
-    const { committed, candidate } = contextOf<GroupContext>(record)
+    const { committed, candidate } = contextOf(record)
     for (const one of [committed, candidate]) {
       const bytes = one === null ? undefined : await engine.leader.getBlob(one.digest)
       if (bytes !== undefined) for (const value of Object.values(mapInBlob(bytes))) values.add(String(value))

@@ -1,6 +1,5 @@
 import test from 'ava'
 import { groupAddress, lockAddress, policyRunAddress } from '../../actors/vocabulary/addresses.ts'
-import type { LockContext } from '../../actors/lock/chart.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, type KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf } from '../kernel/actor-record.ts'
@@ -385,5 +384,5 @@ test('a job plans only for the groups whose locks it holds', async t => {
   await engine.quiet()
   t.is(engine.job(edited).state, 'succeeded')
   t.not(engine.job(relayered).state, 'failed')
-  t.is(contextOf<LockContext>(engine.record(lockAddress('group/db'))).holder, relayered)
+  t.is(contextOf(engine.record(lockAddress('group/db'))).holder, relayered)
 })

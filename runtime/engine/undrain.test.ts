@@ -1,5 +1,4 @@
 import test from 'ava'
-import type { NodeContext } from '../../actors/node/chart.ts'
 import { nodeAddress } from '../../actors/vocabulary/addresses.ts'
 import { contextOf, valueOf } from '../kernel/actor-record.ts'
 import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
@@ -22,7 +21,7 @@ test('a node that comes back from a drain counts again, and is in step when it h
   t.is(engine.group('web').nodes, 2)
   await engine.applied('web', 2, 'n2')
   t.is(lifecycle(), 'operating')
-  t.is(contextOf<NodeContext>(engine.record(nodeAddress('n2'))).groups['web'], 'applied')
+  t.is(contextOf(engine.record(nodeAddress('n2'))).groups['web'], 'applied')
   await t.throwsAsync(engine.submit(ADMIN, 'undrain-node', { node: 'n2' }), {
     code: 'KONOR_ENGINE_NOT_POSSIBLE',
   })

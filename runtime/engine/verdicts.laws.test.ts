@@ -1,6 +1,5 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { RolloutContext } from '../../actors/rollout/context.ts'
 import { groupAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { checkRecord, memoryOf } from './check-record.ts'
@@ -61,7 +60,7 @@ test('one node that says no is heard: before the commit by its policy, after it 
           const { candidate } = story.engine.group('web')
           if (candidate === null || policy === 'eventual') continue
           const rollout = story.engine.record(rolloutAddress('web', candidate.revision))
-          t.is(contextOf<RolloutContext>(rollout).counts.rejected, 0, 'a node said no, and strong goes on')
+          t.is(contextOf(rollout).counts.rejected, 0, 'a node said no, and strong goes on')
         }
         await story.engine.stop()
       },

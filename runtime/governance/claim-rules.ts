@@ -1,4 +1,3 @@
-import type { DocumentContext } from '../../actors/document/chart.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { ClaimRule, TeamSpec } from './vocabulary.ts'
@@ -35,7 +34,7 @@ export function fittingRules(
   const rules = view
     .list('team')
     .filter(record => !isIn(record, 'deleted'))
-    .flatMap(record => (contextOf<DocumentContext>(record).spec as unknown as TeamSpec).claims ?? [])
+    .flatMap(record => (contextOf(record).spec as unknown as TeamSpec).claims ?? [])
   return [...new Set(rules.filter(rule => isFittedBy(rule, claims, before)).map(ruleText))].sort()
 }
 

@@ -1,4 +1,3 @@
-import type { ConfigSetContext } from '../../actors/configset/chart.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
@@ -36,7 +35,7 @@ function schemasForNothing(view: StateView, documents: readonly ManifestDocument
     return named.map(place => ({ name, path: place === '' ? name : `${name}/${place}` }))
   })
   if (places.length === 0) return []
-  const declared = view.list('configset').map(record => contextOf<ConfigSetContext>(record))
+  const declared = view.list('configset').map(record => contextOf(record))
   const known = new Set([
     ...declared.filter(({ head }) => !head.deleted).map(({ path }) => path),
     ...documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : [])),

@@ -1,4 +1,3 @@
-import type { DocumentContext } from '../../actors/document/chart.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -33,7 +32,7 @@ export function namespacesOf(
 function declaredAt(view: StateView, path: string): NamespaceSpec | undefined {
   const record = view.get(addressNamed('namespace', path))
   if (record === undefined || isIn(record, 'deleted')) return undefined
-  return contextOf<DocumentContext>(record).spec as unknown as NamespaceSpec
+  return contextOf(record).spec as unknown as NamespaceSpec
 }
 
 /** Where namespaces are declared now. */
@@ -41,7 +40,7 @@ export function namespacePaths(view: StateView): readonly string[] {
   return view
     .list('namespace')
     .filter(record => !isIn(record, 'deleted'))
-    .map(record => contextOf<DocumentContext>(record).name)
+    .map(record => contextOf(record).name)
 }
 
 /** The highest role that a person has in any of these namespaces. */

@@ -1,7 +1,3 @@
-import type { ClusterContext } from '../../actors/cluster/chart.ts'
-import type { DocumentContext } from '../../actors/document/chart.ts'
-import type { KeyContext } from '../../actors/key/chart.ts'
-import type { PersonContext } from '../../actors/person/chart.ts'
 import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import { CLUSTER, personAddress } from '../../actors/vocabulary/addresses.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
@@ -33,10 +29,10 @@ export function isPerson(principal: string): boolean {
 }
 
 export function personOf(view: StateView, principal: string): Person {
-  const own = isPerson(principal) ? view.get(principal as Address) : undefined
   if (kindOf(principal as Address) === 'person') return signedIn(view, principal)
   const name = restOf(principal as Address)
-  const key = own === undefined ? undefined : contextOf<KeyContext>(own)
+  const own = isPerson(principal) ? view.get(principal as Address<'key'>) : undefined
+  const key = own === undefined ? undefined : contextOf(own)
   const identity = identityOf(view, key?.person ?? name)
   // What somebody approved with a key that was revoked since counts no more.
   if (own !== undefined && (isDone(own) || isLockedOut(view, identity)))
@@ -58,7 +54,7 @@ export function personOf(view: StateView, principal: string): Person {
 function signedIn(view: StateView, principal: string): Person {
   const identity = identityOf(view, restOf(principal as Address))
   const known = view.get(personAddress(identity))
-  const fits = known === undefined || isIn(known, 'locked') ? [] : contextOf<PersonContext>(known).fits
+  const fits = known === undefined || isIn(known, 'locked') ? [] : contextOf(known).fits
   const joined =
     fits.length === 0
       ? []
@@ -76,7 +72,7 @@ function teamsWhere(view: StateView, takesIn: (spec: TeamSpec) => boolean): read
   return view
     .list('team')
     .filter(record => !isIn(record, 'deleted'))
-    .map(record => contextOf<DocumentContext>(record))
+    .map(record => contextOf(record))
     .filter(({ spec }) => takesIn(spec as unknown as TeamSpec))
     .map(({ name }) => name)
 }
@@ -84,5 +80,5 @@ function teamsWhere(view: StateView, takesIn: (spec: TeamSpec) => boolean): read
 /** Whether a key was made with the cluster: its owner gets in with it when all others are lost. */
 export function isFirstKey(view: StateView, name: string): boolean {
   const cluster = view.get(CLUSTER)
-  return cluster !== undefined && contextOf<ClusterContext>(cluster).keys.some(({ id }) => id === name)
+  return cluster !== undefined && contextOf(cluster).keys.some(({ id }) => id === name)
 }

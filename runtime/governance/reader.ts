@@ -1,8 +1,7 @@
-import type { Address } from '../../actors/vocabulary/address.ts'
+import { type Address, hasKind } from '../../actors/vocabulary/address.ts'
 import { kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
-import type { ProposalContext } from '../../actors/proposal/chart.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
@@ -25,8 +24,9 @@ export function readerOf(view: StateView, principal: string): Reader {
   if (person.isOperator) return SEES_ALL
   const isKept = (data: CborValue | undefined): boolean => {
     if (typeof data === 'string') {
-      if (kindOf(data as Address) === 'proposal') return !maySeeRequest(view, data as Address, person, may)
-      const path = AT_PATHS.has(kindOf(data as Address)) ? `/${restOf(data as Address)}` : data
+      const address = data as Address
+      if (hasKind(address, 'proposal')) return !maySeeRequest(view, address, person, may)
+      const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : data
       return isPath(path) && !may('viewer', path)
     }
     if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return false
@@ -39,10 +39,15 @@ export function readerOf(view: StateView, principal: string): Reader {
  * Requests are for their authors, for people who may edit all that they change, and for those who publish a part of it:
  * these have a say. Of a request of no path no role says who else may see it.
  */
-function maySeeRequest(view: StateView, address: Address, person: Person, may: Reader['may']): boolean {
+function maySeeRequest(
+  view: StateView,
+  address: Address<'proposal'>,
+  person: Person,
+  may: Reader['may'],
+): boolean {
   const request = view.get(address)
   if (request === undefined) return false
-  const { authors, base } = contextOf<ProposalContext>(request)
+  const { authors, base } = contextOf(request)
   const paths = requestPaths(view, { base })
   if (authors.some(by => personOf(view, by).identity === person.identity)) return true
   if (paths.length === 0) return false

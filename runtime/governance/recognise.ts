@@ -1,4 +1,3 @@
-import type { PersonContext } from '../../actors/person/chart.ts'
 import { type Address, restOf } from '../../actors/vocabulary/address.ts'
 import { personAddress } from '../../actors/vocabulary/addresses.ts'
 import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
@@ -20,7 +19,7 @@ export interface Recognised {
   /** How the audit is to call them: `ana`, or `ana~2` where somebody else had that name before. */
   readonly name: string
   /** What is known of them, perhaps still under another name of theirs; undefined of a stranger. */
-  readonly record: ActorRecord | undefined
+  readonly record: ActorRecord<'person'> | undefined
 }
 
 /** A name may pass to somebody else, and somebody may get another name: the subject of a token tells them apart. */
@@ -30,8 +29,8 @@ export function recognise(view: StateView, told: Told): Recognised {
   if (own !== undefined && !isIn(own, 'renamed')) return { name, record: own }
   const { subject } = told
   if (subject === undefined) return { name, record: undefined }
-  const isTheirs = (one: ActorRecord): boolean =>
-    !isIn(one, 'renamed') && contextOf<PersonContext>(one).subject === subject
+  const isTheirs = (one: ActorRecord<'person'>): boolean =>
+    !isIn(one, 'renamed') && contextOf(one).subject === subject
   return { name, record: view.list('person').find(isTheirs) }
 }
 
@@ -43,7 +42,7 @@ function nameFor(view: StateView, { name, subject }: Told): string {
     const record = view.get(personAddress(candidate))
     // Without a subject they are taken for whoever has the name now.
     if (record === undefined) return subject === undefined ? newest : candidate
-    if (subject !== undefined && isFor(contextOf<PersonContext>(record).subject, subject)) return candidate
+    if (subject !== undefined && isFor(contextOf(record).subject, subject)) return candidate
     newest = candidate
   }
 }
@@ -58,10 +57,10 @@ function isFor(known: string | undefined, subject: string): boolean {
 }
 
 /** The record under which somebody goes on who had this name; undefined where nobody came under it. */
-export function currentRecord(view: StateView, name: string): ActorRecord | undefined {
+export function currentRecord(view: StateView, name: string): ActorRecord<'person'> | undefined {
   const record = view.get(personAddress(name))
   if (record === undefined || !isIn(record, 'renamed')) return record
-  return currentRecord(view, contextOf<PersonContext>(record).now ?? name)
+  return currentRecord(view, contextOf(record).now ?? name)
 }
 
 /** The one name that all names, keys and tokens of somebody lead to. */

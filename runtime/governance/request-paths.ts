@@ -1,4 +1,3 @@
-import type { GroupContext } from '../../actors/group/context.ts'
 import type { Wording } from '../../actors/proposal/chart.ts'
 import { type Address, restOf } from '../../actors/vocabulary/address.ts'
 import { contextOf, isDone } from '../kernel/actor-record.ts'
@@ -14,6 +13,6 @@ export function requestPaths(view: StateView, { base }: Pick<Wording, 'base'>): 
 
 /** Of a group that is not there yet it is not known here what it is to layer. */
 function layeredBy(view: StateView, group: string): readonly string[] {
-  const record = view.get(group as Address)
-  return record === undefined || isDone(record) ? [] : contextOf<GroupContext>(record).sets
+  const record = view.get(group as Address<'group'>)
+  return record === undefined || isDone(record) ? [] : contextOf(record).sets
 }

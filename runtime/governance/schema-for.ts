@@ -1,4 +1,3 @@
-import type { DocumentContext } from '../../actors/document/chart.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -45,5 +44,5 @@ function schemaAt(
   if (declared !== undefined) return (declared.spec as unknown as SchemaSpec).schema
   const record = view.get(addressNamed('schema', path))
   if (record === undefined || isIn(record, 'deleted')) return undefined
-  return (contextOf<DocumentContext>(record).spec as unknown as SchemaSpec).schema
+  return (contextOf(record).spec as unknown as SchemaSpec).schema
 }

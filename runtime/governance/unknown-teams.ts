@@ -1,5 +1,3 @@
-import type { DocumentContext } from '../../actors/document/chart.ts'
-import type { KeyContext } from '../../actors/key/chart.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
@@ -33,7 +31,7 @@ function teamsIn(view: StateView): readonly string[] {
   const declared = view.list('team').filter(record => !isIn(record, 'deleted'))
   const keys = view.list('key').filter(record => !isDone(record))
   return [
-    ...declared.map(record => contextOf<DocumentContext>(record).name),
-    ...keys.flatMap(record => contextOf<KeyContext>(record).teams),
+    ...declared.map(record => contextOf(record).name),
+    ...keys.flatMap(record => contextOf(record).teams),
   ]
 }

@@ -6,12 +6,12 @@ import type { ActorRecord } from './actor-record.ts'
  * A way to find actors of one kind without walking all of them. It is derived from the actors when it is first asked,
  * and is no part of the state's bytes. Both functions are pure.
  */
-export interface ActorIndex {
-  readonly kind: string
+export interface ActorIndex<Kind extends string = string> {
+  readonly kind: Kind
   /** The keys under which an actor is found, each once. */
-  keysOf(record: ActorRecord): Iterable<string>
+  keysOf(record: ActorRecord<Kind>): Iterable<string>
   /** A whole number that is added up for each key. */
-  weightOf?(record: ActorRecord): number
+  weightOf?(record: ActorRecord<Kind>): number
 }
 
 /** How many actors stand under a key, and what they weigh together. */

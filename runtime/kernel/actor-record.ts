@@ -1,6 +1,7 @@
-import type { Address } from '../../actors/vocabulary/address.ts'
+import { type Address, hasKind } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ActorEvent } from '../../actors/vocabulary/instruction.ts'
+import type { ActorKind, Contexts } from './contexts.ts'
 import { type Machine, storedOf } from './machine.ts'
 import type { Snapshot } from './step.ts'
 
@@ -13,8 +14,8 @@ export interface Deadline {
 }
 
 /** One actor as the kernel keeps it. Immutable: a step makes a new record. */
-export interface ActorRecord {
-  readonly address: Address
+export interface ActorRecord<Kind extends string = string> {
+  readonly address: Address<Kind>
   readonly machine: Machine
   readonly snapshot: Snapshot
   /** Timer id → deadline. Ids are stable (`xstate.after.bake.…`), so a restart finds the same ones. */
@@ -27,9 +28,22 @@ export function isDone(record: ActorRecord): boolean {
   return record.snapshot.status === 'done'
 }
 
-/** The context of an actor's chart. The caller says its type: it knows the kind by the address. */
-export function contextOf<Context>(record: ActorRecord): Context {
-  return record.snapshot.context as Context
+export function isKind<Kind extends ActorKind>(record: ActorRecord, kind: Kind): record is ActorRecord<Kind> {
+  return hasKind(record.address, kind)
+}
+
+/** The context of an actor. Its type follows from the kind in the address, which also chooses the chart. */
+export function contextOf<Kind extends ActorKind>(record: ActorRecord<Kind>): Contexts[Kind] {
+  return record.snapshot.context as Contexts[Kind]
+}
+
+/** The context of the actor at an address, ended or not; undefined when there is none. */
+export function contextAt<Kind extends ActorKind>(
+  view: { get<Of extends string>(address: Address<Of>): ActorRecord<Of> | undefined },
+  address: Address<Kind>,
+): Contexts[Kind] | undefined {
+  const record = view.get(address)
+  return record === undefined ? undefined : contextOf(record)
 }
 
 /** The state an actor is in, as its chart writes it: `operating`, or `{ lifecycle: 'operating', … }`. */

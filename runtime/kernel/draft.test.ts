@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { type Instruction, spawn, tell } from '../../actors/vocabulary/instruction.ts'
 import type { ActorIndex } from './actor-index.ts'
-import { contextOf, storedRecord } from './actor-record.ts'
+import { storedRecord } from './actor-record.ts'
 import type { Draft } from './draft.ts'
 import { TestKernel } from './kernel.test.kit.ts'
 import { encodeState } from './state-codec.ts'
@@ -65,8 +65,8 @@ test('folding on stacked drafts is folding on committed state: same replies, out
 /** Keys and weights that move as an actor changes. */
 const BY_COUNT: ActorIndex = {
   kind: 'tally',
-  keysOf: record => ['all', `rest ${contextOf<{ count: number }>(record).count % 2}`],
-  weightOf: record => contextOf<{ count: number }>(record).count,
+  keysOf: record => ['all', `rest ${(record.snapshot.context as { count: number }).count % 2}`],
+  weightOf: record => (record.snapshot.context as { count: number }).count,
 }
 
 function sameView(

@@ -1,4 +1,4 @@
-import type { Address } from '../../actors/vocabulary/address.ts'
+import type { Address, KindIn } from '../../actors/vocabulary/address.ts'
 import { kindOf } from '../../actors/vocabulary/address.ts'
 import { type ActorIndex, IndexTables, type Total } from './actor-index.ts'
 import type { ActorRecord } from './actor-record.ts'
@@ -24,23 +24,25 @@ export class Draft implements StateView {
     this.#base = base
   }
 
-  get(address: Address): ActorRecord | undefined {
-    const changed = this.#actors.get(address)
+  get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined {
+    const changed = this.#actors.get(address) as ActorRecord<Kind> | null | undefined
     return changed === undefined ? this.#base.get(address) : (changed ?? undefined)
   }
 
-  list(kind: string): readonly ActorRecord[] {
+  list<Kind extends string>(kind: Kind): readonly ActorRecord<Kind>[] {
     return this.#merge(this.#base.list(kind), address => kindOf(address) === kind)
   }
 
-  listBelow(prefix: string): readonly ActorRecord[] {
+  listBelow<Prefix extends string>(prefix: Prefix): readonly ActorRecord<KindIn<Prefix>>[] {
     return this.#merge(this.#base.listBelow(prefix), address => address.startsWith(prefix))
   }
 
-  listUnder(index: ActorIndex, key: string): readonly ActorRecord[] {
+  listUnder<Kind extends string>(index: ActorIndex<Kind>, key: string): readonly ActorRecord<Kind>[] {
     const base = this.#base.listUnder(index, key)
     if (this.#actors.size === 0) return base
-    const own = [...this.#changesUnder(index, key).addresses].flatMap(address => this.get(address) ?? [])
+    const own = [...this.#changesUnder(index, key).addresses].flatMap(
+      address => this.get(address as Address<Kind>) ?? [],
+    )
     return [...base.filter(({ address }) => !this.#actors.has(address)), ...own].sort(byAddress)
   }
 
@@ -175,15 +177,18 @@ export class Draft implements StateView {
     return this.#indexes.at(index, key)
   }
 
-  #merge(base: readonly ActorRecord[], mine: (address: Address) => boolean): readonly ActorRecord[] {
+  #merge<Kind extends string>(
+    base: readonly ActorRecord<Kind>[],
+    mine: (address: Address) => boolean,
+  ): readonly ActorRecord<Kind>[] {
     if (this.#actors.size === 0) return base
-    const merged = new Map(base.map(record => [record.address, record]))
+    const merged = new Map<Address, ActorRecord<Kind>>(base.map(record => [record.address, record]))
     let differs = false
     for (const [address, record] of this.#actors) {
       if (!mine(address)) continue
       differs = true
       if (record === null) merged.delete(address)
-      else merged.set(address, record)
+      else merged.set(address, record as ActorRecord<Kind>)
     }
     if (!differs) return base
     return [...merged.values()].sort(byAddress)

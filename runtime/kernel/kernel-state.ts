@@ -1,4 +1,4 @@
-import type { Address } from '../../actors/vocabulary/address.ts'
+import type { Address, KindIn } from '../../actors/vocabulary/address.ts'
 import { kindOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type ActorIndex, IndexTables, type Total } from './actor-index.ts'
@@ -16,13 +16,13 @@ export interface Effect {
 
 /** Reads of the state; what routers decide on. */
 export interface StateView {
-  get(address: Address): ActorRecord | undefined
+  get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined
   /** All actors of a kind, in the order of their addresses. */
-  list(kind: string): readonly ActorRecord[]
+  list<Kind extends string>(kind: Kind): readonly ActorRecord<Kind>[]
   /** The actors whose address starts with `KIND/PREFIX/`, in address order. */
-  listBelow(prefix: string): readonly ActorRecord[]
+  listBelow<Prefix extends string>(prefix: Prefix): readonly ActorRecord<KindIn<Prefix>>[]
   /** The actors that stand under a key of an index, in address order. */
-  listUnder(index: ActorIndex, key: string): readonly ActorRecord[]
+  listUnder<Kind extends string>(index: ActorIndex<Kind>, key: string): readonly ActorRecord<Kind>[]
   /** Their number and weight, without a look at any of them. */
   totalUnder(index: ActorIndex, key: string): Total
   /** How many actors there are of all kinds. */
@@ -58,31 +58,31 @@ export class KernelState implements StateView {
   readonly #ended = new Map<string, readonly Address[]>()
   readonly #indexes = new IndexTables(kind => this.list(kind).map(record => [undefined, record]))
 
-  get(address: Address): ActorRecord | undefined {
-    return this.#kinds.get(kindOf(address))?.get(address)
+  get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined {
+    return this.#kinds.get(kindOf(address))?.get(address) as ActorRecord<Kind> | undefined
   }
 
-  list(kind: string): readonly ActorRecord[] {
+  list<Kind extends string>(kind: Kind): readonly ActorRecord<Kind>[] {
     const actors = this.#kinds.get(kind)
-    return actors === undefined ? [] : this.#records(actors, this.#addresses(kind, actors))
+    return actors === undefined ? [] : this.#records<Kind>(actors, this.#addresses(kind, actors))
   }
 
-  listBelow(prefix: string): readonly ActorRecord[] {
-    const kind = kindOf(prefix as Address)
+  listBelow<Prefix extends string>(prefix: Prefix): readonly ActorRecord<KindIn<Prefix>>[] {
+    const kind = kindOf(prefix as string as Address)
     const actors = this.#kinds.get(kind)
     if (actors === undefined) return []
     const all = this.#addresses(kind, actors)
     const from = lowerBound(all, prefix)
     let to = from
     while (to < all.length && all[to]?.startsWith(prefix)) to++
-    return this.#records(actors, all.slice(from, to))
+    return this.#records<KindIn<Prefix>>(actors, all.slice(from, to))
   }
 
-  listUnder(index: ActorIndex, key: string): readonly ActorRecord[] {
+  listUnder<Kind extends string>(index: ActorIndex<Kind>, key: string): readonly ActorRecord<Kind>[] {
     const actors = this.#kinds.get(index.kind)
     return actors === undefined
       ? []
-      : this.#records(actors, [...this.#indexes.at(index, key).addresses].sort())
+      : this.#records<Kind>(actors, [...this.#indexes.at(index, key).addresses].sort())
   }
 
   totalUnder(index: ActorIndex, key: string): Total {
@@ -105,13 +105,16 @@ export class KernelState implements StateView {
     return sorted
   }
 
-  #records(actors: ReadonlyMap<Address, ActorRecord>, addresses: readonly Address[]): ActorRecord[] {
+  #records<Kind extends string>(
+    actors: ReadonlyMap<Address, ActorRecord>,
+    addresses: readonly Address[],
+  ): ActorRecord<Kind>[] {
     const records: ActorRecord[] = []
     for (const address of addresses) {
       const record = actors.get(address)
       if (record !== undefined) records.push(record)
     }
-    return records
+    return records as ActorRecord<Kind>[]
   }
 
   count(kind: string): number {

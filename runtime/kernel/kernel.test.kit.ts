@@ -2,7 +2,7 @@ import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { defineChart } from '../../actors/vocabulary/define-chart.ts'
 import { emit, type Instruction, spawn, tell } from '../../actors/vocabulary/instruction.ts'
-import { contextOf, valueOf } from './actor-record.ts'
+import { valueOf } from './actor-record.ts'
 import { createChartRegistry } from './chart-registry.ts'
 import type { Draft } from './draft.ts'
 import { effectDoneRoute, timerDueRoute } from './fold.ts'
@@ -152,7 +152,7 @@ export class TestKernel {
   }
 
   tally(address: string): Tally {
-    return contextOf<Tally>(this.record(address))
+    return this.record(address).snapshot.context as Tally
   }
 
   state(address: string): CborValue {

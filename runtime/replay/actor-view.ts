@@ -2,7 +2,7 @@ import { kindOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Json, jsonOf } from '../journal/json-of.ts'
 import type { ActorDetailView, ActorView, TimerView } from '../control/views.ts'
-import { type ActorRecord, contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
+import { type ActorRecord, isDone, valueOf } from '../kernel/actor-record.ts'
 import { actorState } from './actor-state.ts'
 import { redactSecrets } from './redact-secrets.ts'
 
@@ -13,7 +13,7 @@ export function actorView(record: ActorRecord): ActorView {
 
 /** An actor with all that it knows; proofs of secrets are redacted. */
 export function actorDetailView(record: ActorRecord): ActorDetailView {
-  const context = redactSecrets(record.address, contextOf<CborValue>(record))
+  const context = redactSecrets(record.address, record.snapshot.context as CborValue)
   return {
     ...summary(record),
     value: shown(valueOf(record)),

@@ -1,6 +1,3 @@
-import type { ConfigSetContext } from '../../actors/configset/chart.ts'
-import type { GroupContext } from '../../actors/group/context.ts'
-import type { LockContext } from '../../actors/lock/chart.ts'
 import { type Address, kindOf } from '../../actors/vocabulary/address.ts'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { TimerView } from '../control/views.ts'
@@ -85,7 +82,7 @@ function headsOf(state: KernelState): StateSummary['heads'] {
   return state
     .list('configset')
     .filter(record => !isDone(record))
-    .map(record => contextOf<ConfigSetContext>(record))
+    .map(record => contextOf(record))
     .map(({ path, head }) => ({ path, version: head.version }))
 }
 
@@ -94,7 +91,7 @@ function groupsOf(state: KernelState): StateSummary['groups'] {
     .list('group')
     .filter(record => !isDone(record))
     .map(record => {
-      const { name, committed, candidate } = contextOf<GroupContext>(record)
+      const { name, committed, candidate } = contextOf(record)
       return {
         group: name,
         state: actorState(record),
@@ -107,7 +104,7 @@ function groupsOf(state: KernelState): StateSummary['groups'] {
 function locksOf(state: KernelState): StateSummary['locks'] {
   const { timeMs } = state.position
   return state.list('lock').flatMap(record => {
-    const { resource, holder, sinceMs, token, queue } = contextOf<LockContext>(record)
+    const { resource, holder, sinceMs, token, queue } = contextOf(record)
     return holder === null ? [] : [{ resource, holder, heldMs: timeMs - sinceMs, token, waiting: queue }]
   })
 }

@@ -1,12 +1,11 @@
 import type { GroupContext } from '../../actors/group/context.ts'
 import type { NodeContext } from '../../actors/node/chart.ts'
-import type { PolicyContext } from '../../actors/policy/chart.ts'
 import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import { CLUSTER, policyAddress, subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
-import type { ClusterContext } from '../../actors/cluster/chart.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf, isDone } from '../../runtime/kernel/actor-record.ts'
+import { type ActorKind, type Contexts } from '../../runtime/kernel/contexts.ts'
 import type { KernelState } from '../../runtime/kernel/kernel-state.ts'
 import { actorState } from '../../runtime/replay/actor-state.ts'
 import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
@@ -36,15 +35,15 @@ export function forkedCluster(state: KernelState): ForkedCluster {
   const groups = state
     .list('group')
     .filter(record => !isDone(record))
-    .map(record => contextOf<GroupContext>(record))
+    .map(record => contextOf(record))
   const nodes = state
     .list('node')
     .filter(record => !isDone(record) && !actorState(record).includes('lifecycle.left'))
-    .map(record => nodeOf(state, contextOf<NodeContext>(record), actorState(record)))
+    .map(record => nodeOf(state, contextOf(record), actorState(record)))
   if (born === undefined || nodes.length === 0)
     throw new KonorError('KONOR_CLI_USAGE', 'there is nothing to simulate: no node had joined by then')
   return {
-    clusterId: contextOf<ClusterContext>(born).id,
+    clusterId: contextOf(born).id,
     topology: { groups: groups.map(group => groupOf(state, group)), nodes },
     nodes,
     groups: new Map(groups.map(group => [group.name, group])),
@@ -53,7 +52,7 @@ export function forkedCluster(state: KernelState): ForkedCluster {
 
 function groupOf(state: KernelState, { name, sets, policy }: GroupContext): GroupPlan {
   const record = state.get(policyAddress(policy))
-  const declared = record === undefined ? undefined : contextOf<PolicyContext>(record)
+  const declared = record === undefined ? undefined : contextOf(record)
   const uses = (declared?.uses ?? policy) as GroupPlan['policy']['uses']
   return { name, sets, policy: { uses, with: declared?.with ?? {} } }
 }
@@ -62,7 +61,7 @@ function nodeOf(state: KernelState, context: NodeContext, standing: string): For
   const { name, key, reportSeq, groups } = context
   const standings = Object.keys(groups)
     .toSorted()
-    .flatMap(group => contextAt<SubscriptionContext>(state, subscriptionAddress(group, name)))
+    .flatMap(group => contextAt(state, subscriptionAddress(group, name)))
   const processes = standings.flatMap(one =>
     Array.from({ length: one.processes }, (_, index) => ({
       name: `${one.group}-${index + 1}`,
@@ -80,9 +79,9 @@ function nodeOf(state: KernelState, context: NodeContext, standing: string): For
   }
 }
 
-function contextAt<Context>(state: KernelState, address: Address): Context[] {
+function contextAt<Kind extends ActorKind>(state: KernelState, address: Address<Kind>): Contexts[Kind][] {
   const record = state.get(address)
-  return record === undefined || isDone(record) ? [] : [contextOf<Context>(record)]
+  return record === undefined || isDone(record) ? [] : [contextOf(record)]
 }
 
 /** The content that a group rolled out under that digest, for its size. */

@@ -2,7 +2,6 @@ import { isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Checkpoint, Journal, JournalRecord } from '../../runtime/journal/journal.ts'
-import { contextOf } from '../../runtime/kernel/actor-record.ts'
 import type { KernelState } from '../../runtime/kernel/kernel-state.ts'
 import { ForkedDisk, ForkedJournal } from '../../runtime/replay/forked-journal.ts'
 import { stateAt } from '../../runtime/replay/open-replay.ts'
@@ -73,7 +72,7 @@ async function checkpointsOf(journal: Journal): Promise<readonly Checkpoint[]> {
 async function blobsOf(journal: Journal, state: KernelState): Promise<ReadonlyMap<Digest, Uint8Array>> {
   const blobs = new Map<Digest, Uint8Array>()
   const named = new Set<Digest>()
-  for (const record of state.actors()) collectDigests(contextOf(record), named)
+  for (const record of state.actors()) collectDigests(record.snapshot.context, named)
   for (const effect of state.effects().values()) collectDigests(effect.data, named)
   for (const digest of named) {
     const bytes = await journal.getBlob(digest)

@@ -1,6 +1,5 @@
 import { derivedRing } from '../../runtime/sealing/key-ring.ts'
 import { Seals } from '../../runtime/sealing/seals.ts'
-import type { GroupContext } from '../../actors/group/context.ts'
 import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
@@ -107,7 +106,7 @@ function committedOf(leader: RunningLeader, { groups }: RehearsalTopology): Map<
   return new Map(
     groups.flatMap(({ name }) => {
       const record = leader.view.get(groupAddress(name))
-      const committed = record === undefined ? null : contextOf<GroupContext>(record).committed
+      const committed = record === undefined ? null : contextOf(record).committed
       if (committed === null) return []
       const { revision, digest, sizeBytes } = committed
       return [[name, { revision, digest, sizeBytes }] as const]

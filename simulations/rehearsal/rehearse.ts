@@ -1,4 +1,4 @@
-import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
+import { type Address, hasKind, restOf } from '../../actors/vocabulary/address.ts'
 import { awaitsPromotion } from '../../runtime/engine/awaits-person.ts'
 import type { Folded } from '../../runtime/engine/leader.ts'
 import { prepareApply } from '../../runtime/engine/prepare-apply.ts'
@@ -161,7 +161,7 @@ class Rehearsal {
   }
 
   #awaitsPromotion(address: Address): boolean {
-    const run = kindOf(address) === 'policy-run' ? this.#central?.leader.view.get(address) : undefined
+    const run = hasKind(address, 'policy-run') ? this.#central?.leader.view.get(address) : undefined
     return run !== undefined && awaitsPromotion(run)
   }
 

@@ -1,4 +1,3 @@
-import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import type { Folded } from '../../runtime/engine/leader.ts'
 import { contextOf } from '../../runtime/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/kernel/kernel-state.ts'
@@ -140,7 +139,7 @@ export class RolloutWatch {
 
 /** Whom a rollout waits for: who is away, else where a program is gone, else who has not come as far as the others. */
 export function laggards(view: StateView, group: string, revision: number | undefined): string | null {
-  const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf<SubscriptionContext>(record))
+  const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf(record))
   const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))
   const behind = subscriptions.filter(
     ({ progress }) => progress?.revision !== wanted || !DONE.has(progress.phase),

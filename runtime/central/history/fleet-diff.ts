@@ -1,5 +1,3 @@
-import type { GroupContext } from '../../../actors/group/context.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { FleetDiffView, FleetGroupDiff } from '../../control/fleet-views.ts'
 import type { Leader } from '../../engine/leader.ts'
@@ -24,7 +22,7 @@ export async function fleetDiff(
     diffEntries(effective(running), effective(await blobs.get(digest))).map(withoutPath)
   const groups: FleetGroupDiff[] = []
   for (const record of leader.view.list('group')) {
-    const { name: group, policy, committed } = contextOf<GroupContext>(record)
+    const { name: group, policy, committed } = contextOf(record)
     if (isDone(record) || committed === null) continue
     const { adopted, digest } = committed
     const beyond = look?.beyond(group)
@@ -41,9 +39,7 @@ export async function fleetDiff(
 }
 
 function heardBy({ view }: Pick<Leader, 'view'>, look: FleetLook): NonNullable<FleetDiffView['look']> {
-  const nodes = view
-    .list('node')
-    .flatMap(record => (isDone(record) ? [] : contextOf<NodeContext>(record).name))
+  const nodes = view.list('node').flatMap(record => (isDone(record) ? [] : contextOf(record).name))
   return {
     told: look.told.size,
     unheard: nodes.filter(node => !look.told.has(node) && !look.untold.has(node)).sort(),

@@ -1,6 +1,7 @@
+import { contextAt } from '../../kernel/actor-record.ts'
 import { createHmac } from 'node:crypto'
 import { join } from 'node:path'
-import { type ClusterContext, FIRST_KEY_ROTATED } from '../../../actors/cluster/chart.ts'
+import { FIRST_KEY_ROTATED } from '../../../actors/cluster/chart.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../control/control.ts'
 import type { Leader } from '../../engine/leader.ts'
@@ -8,7 +9,6 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import type { ClusterKeys } from './cluster-keys.ts'
-import { contextAt } from '../reads/context-at.ts'
 import { readIfThere, writeSecret } from './secret-file.ts'
 import { apiKeyOf } from '../writes/token-mint.ts'
 
@@ -63,7 +63,7 @@ export async function keepAdminKey(
     if (!isThere) await writeKey(dataDir, key)
     return
   }
-  const cluster = view && contextAt<ClusterContext>(view, CLUSTER)
+  const cluster = view && contextAt(view, CLUSTER)
   const serial = cluster?.keys.find(({ id }) => id === FIRST_KEY)?.serial
   if (serial !== undefined) {
     await writeKey(dataDir, apiKeyOf(secret, serial))

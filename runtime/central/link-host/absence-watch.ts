@@ -1,13 +1,11 @@
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/context.ts'
-import type { LivenessState, NodeContext } from '../../../actors/node/chart.ts'
-import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
+import type { LivenessState } from '../../../actors/node/chart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { groupNamed } from '../../engine/group-named.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { type Absence, hasLeft, mayBeAbsent, wasOffered } from '../../engine/routes/absence.ts'
-import { contextAt } from '../reads/context-at.ts'
-import { contextOf, isIn } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import { absenceInput } from './inputs.ts'
@@ -77,7 +75,7 @@ export class AbsenceWatch {
     const { view } = this.#options.leader
     const record = view.get(nodeAddress(node))
     if (record === undefined) return []
-    return Object.keys(contextOf<NodeContext>(record).groups).filter(group => {
+    return Object.keys(contextOf(record).groups).filter(group => {
       const subscription = view.get(subscriptionAddress(group, node))
       return subscription !== undefined && isIn(subscription, 'following')
     })
@@ -87,11 +85,11 @@ export class AbsenceWatch {
     const { leader, clock } = this.#options
     const record = leader.view.get(nodeAddress(node))
     if (record === undefined) return []
-    const { sinceMs } = contextOf<NodeContext>(record)
+    const { sinceMs } = contextOf(record)
     const awayMs = clock.wallMs() - sinceMs
     const patienceOf = (group: string): number => {
       if (!hasLeft(record)) return patienceMs(groupNamed(leader.view, group))
-      const subscription = contextAt<SubscriptionContext>(leader.view, subscriptionAddress(group, node))
+      const subscription = contextAt(leader.view, subscriptionAddress(group, node))
       const isAwaited = subscription !== undefined && wasOffered(leader.view, subscription)
       return isAwaited ? RESTARTED_WITHIN_MS : 0
     }

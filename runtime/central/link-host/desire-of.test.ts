@@ -1,6 +1,5 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import type { GroupContext } from '../../../actors/group/context.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Desire } from '../../../actors/vocabulary/desire.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
@@ -208,7 +207,7 @@ async function act(engine: TestEngine, policy: string, one: Action, told: Readon
 
 function holds(engine: TestEngine, before: Desire, now: Desire): void {
   const record = engine.leader.view.get(groupAddress('web'))
-  const { candidate } = record === undefined ? { candidate: null } : contextOf<GroupContext>(record)
+  const { candidate } = record === undefined ? { candidate: null } : contextOf(record)
   const fail = (law: string): never => {
     throw new Error(`${law}: ${JSON.stringify({ before, now })}`)
   }

@@ -1,6 +1,4 @@
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
-import type { JobContext } from '../../../actors/job/context.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
 import type { PolicyContext } from '../../../actors/policy/chart.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
@@ -91,7 +89,7 @@ export function desireFrom(wish: GroupWish, share: Share, { timeline, epoch }: P
 export function groupsOf(view: StateView, node: string): readonly string[] {
   const record = view.get(nodeAddress(node))
   if (record === undefined || isDone(record)) return []
-  return Object.keys(contextOf<NodeContext>(record).groups)
+  return Object.keys(contextOf(record).groups)
     .filter(group => !isGone(view.get(groupAddress(group))))
     .filter(group => !isGone(view.get(subscriptionAddress(group, node))))
     .sort()
@@ -101,7 +99,7 @@ export function groupsOf(view: StateView, node: string): readonly string[] {
 export function groupWishOf(view: StateView, group: string): GroupWish {
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return goneWish(group)
-  const context = contextOf<GroupContext>(record)
+  const context = contextOf(record)
   const rollout = isIn(record, 'rolling') ? rolloutOf(view, context) : undefined
   return {
     group,
@@ -119,9 +117,9 @@ export function groupWishOf(view: StateView, group: string): GroupWish {
 }
 
 /** Narrows a wish to one node, by its subscription's record. */
-export function shareOf(wish: GroupWish, record: ActorRecord | undefined, told: Told | null): Share {
+export function shareOf(wish: GroupWish, record: ActorRecord<'sub'> | undefined, told: Told | null): Share {
   if (wish.isGone || record === undefined || isGone(record)) return REMOVED
-  const subscription = contextOf<SubscriptionContext>(record)
+  const subscription = contextOf(record)
   if (isIn(record, 'draining')) return drainingShare(wish, subscription)
   return { committed: wish.committed, candidate: candidateFor(wish, subscription, told), removed: false }
 }
@@ -145,7 +143,7 @@ function rolloutOf(view: StateView, { name, candidate }: GroupContext): RolloutC
   if (candidate === null) return undefined
   const record = view.get(rolloutAddress(name, candidate.revision))
   if (record === undefined || isDone(record)) return undefined
-  const rollout = contextOf<RolloutContext>(record)
+  const rollout = contextOf(record)
   return rollout.stage ? rollout : undefined
 }
 
@@ -183,7 +181,7 @@ function optionsOf(view: StateView, policy: CborValue): PolicyContext['with'] {
   if (typeof described !== 'string')
     return { ...builtInPolicies.get(described.uses)?.defaults, ...described.with }
   const record = view.get(policyAddress(described))
-  const declared = record === undefined || isDone(record) ? undefined : contextOf<PolicyContext>(record)
+  const declared = record === undefined || isDone(record) ? undefined : contextOf(record)
   return { ...builtInPolicies.get(declared?.uses ?? described)?.defaults, ...declared?.with }
 }
 
@@ -197,7 +195,7 @@ function generationOf({ revision, digest, sizeBytes }: Generation): Generation {
 
 function traceOf(view: StateView, job: string | undefined): string | null {
   const record = job === undefined ? undefined : view.get(jobAddress(job))
-  return record === undefined ? null : contextOf<JobContext>(record).trace
+  return record === undefined ? null : contextOf(record).trace
 }
 
 function isGone(record: ActorRecord | undefined): boolean {

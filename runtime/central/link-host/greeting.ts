@@ -1,10 +1,9 @@
-import type { NodeContext } from '../../../actors/node/chart.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Position } from '../../kernel/kernel-state.ts'
 import { type AgentHello, LINK_PROTOCOL, type Welcome } from '../../links/protocol.ts'
 import { historyField } from '../../engine/own-history.ts'
-import { contextAt } from '../reads/context-at.ts'
 import { groupsOf } from './desire-of.ts'
 import { EPOCH_JUMP_MAX, TIMELINE_AHEAD_MS_MAX } from './link-host-bounds.ts'
 import type { SessionHost } from './session-host.ts'
@@ -49,7 +48,7 @@ export function welcomeOf(
     epoch,
     groups,
     heartbeatMs: host.heartbeatMsOfOne(),
-    reportSeq: contextAt<NodeContext>(leader.view, nodeAddress(node))?.reportSeq ?? 0,
+    reportSeq: contextAt(leader.view, nodeAddress(node))?.reportSeq ?? 0,
     ...historyField(leader),
     ...(keeps.length === 0 ? {} : { keeps }),
     // All that the node needs to take part in gossip, and to read what its groups pass on to one another.

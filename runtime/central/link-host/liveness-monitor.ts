@@ -1,4 +1,4 @@
-import type { LivenessState, NodeContext } from '../../../actors/node/chart.ts'
+import type { LivenessState } from '../../../actors/node/chart.ts'
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
@@ -105,7 +105,7 @@ class Liveness implements LivenessMonitor {
     this.#options = options
     this.#absences = new AbsenceWatch(options)
     this.#accusesFromMs = options.time.nowMs() + options.accusesAfterMs
-    for (const record of options.leader.view.list('node')) this.noted(contextOf<NodeContext>(record).name)
+    for (const record of options.leader.view.list('node')) this.noted(contextOf(record).name)
     this.#absences.inherit()
   }
 
@@ -299,7 +299,7 @@ class Liveness implements LivenessMonitor {
     let room = 0
     for (const change of changes) {
       const record = this.#options.leader.view.get(nodeAddress(change.node))
-      const groups = record === undefined ? 0 : Object.keys(contextOf<NodeContext>(record).groups).length
+      const groups = record === undefined ? 0 : Object.keys(contextOf(record).groups).length
       const messages = 1 + groups * MESSAGES_PER_GROUP
       const part = parts.at(-1)
       if (part === undefined || messages > room) {

@@ -1,4 +1,3 @@
-import type { IdentityContext } from '../../../actors/identity/chart.ts'
 import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import { compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import type { ErrorCode } from '../../../actors/vocabulary/errors/index.ts'
@@ -353,7 +352,7 @@ export class Session implements LinkHandler, Receiver, Watched {
   /** The node that this key speaks for. */
   #identity(): string | undefined {
     const record = this.#host.leader.view.get(identityAddress(this.key))
-    return record === undefined ? undefined : contextOf<IdentityContext>(record).node
+    return record === undefined ? undefined : contextOf(record).node
   }
 
   async #holdWhile(work: Promise<void>): Promise<void> {

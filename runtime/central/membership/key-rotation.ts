@@ -1,4 +1,3 @@
-import type { NodeContext } from '../../../actors/node/chart.ts'
 import type { Caller } from '../../control/caller.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { inputOf } from '../../engine/input-of.ts'
@@ -130,7 +129,7 @@ export class KeyRotation {
     const number = stageNumber(stage)
     const isSettled = waitedMs >= ROTATION_SETTLE_MS
     for (const record of leader.view.list('node')) {
-      const node = contextOf<NodeContext>(record).name
+      const node = contextOf(record).name
       const id = gossip.roster.memberOf(node)
       if (id === undefined) continue
       const member = gossip.member.host.member.get(id)

@@ -1,4 +1,4 @@
-import type { KeyringContext, KeyringPhase } from '../../../actors/keyring/chart.ts'
+import type { KeyringPhase } from '../../../actors/keyring/chart.ts'
 import { KEYRING } from '../../../actors/vocabulary/addresses.ts'
 import { contextOf, valueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -17,7 +17,7 @@ const PHASES: readonly KeyringPhase[] = ['installing', 'using', 'removing', 'set
 export function keyStageOf(view: StateView): KeyStage {
   const record = view.get(KEYRING)
   if (record === undefined) return { generation: 1, phase: 'settled', sinceMs: 0, owed: false }
-  const { generation, sinceMs, owed } = contextOf<KeyringContext>(record)
+  const { generation, sinceMs, owed } = contextOf(record)
   return { generation, phase: valueOf(record) as KeyringPhase, sinceMs, owed }
 }
 

@@ -1,4 +1,3 @@
-import type { NodeContext } from '../../../actors/node/chart.ts'
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { memberIdOf } from '../../gossip/wire/member-identity.ts'
 import type { MemberId } from '../../gossip/core/messages.ts'
@@ -24,13 +23,13 @@ export class MemberRoster {
 
   constructor(view: () => StateView) {
     this.#view = view
-    for (const record of view().list('node')) this.note(contextOf<NodeContext>(record).name)
+    for (const record of view().list('node')) this.note(contextOf(record).name)
   }
 
   /** The node's actor changed. True when another member speaks for it now, or none. */
   note(node: string): boolean {
     const record = this.#view().get(nodeAddress(node))
-    const key = record === undefined || isDone(record) ? undefined : contextOf<NodeContext>(record).key
+    const key = record === undefined || isDone(record) ? undefined : contextOf(record).key
     const before = this.#byNode.get(node)
     if (before?.key === key) return false
     if (before !== undefined) {

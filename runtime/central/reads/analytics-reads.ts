@@ -1,5 +1,3 @@
-import type { AlertContext } from '../../../actors/alert/chart.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { livenessOf } from './liveness-of.ts'
@@ -55,13 +53,13 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
       return pageOf({ items: sorted(items, keyOf, newestFirst), keyOf, view: one => one, newestFirst }, page)
     },
     versions(page) {
-      const shares = tally(livingNodes(options), record => [contextOf<NodeContext>(record).version])
+      const shares = tally(livingNodes(options), record => [contextOf(record).version])
       const items = shares.map(({ key: [version = ''], nodes, live }) => ({ version, nodes, live }))
       return pageOf({ items, keyOf: share => share.version, view: share => share }, page)
     },
     platforms(page) {
       const shares = tally(livingNodes(options), record => {
-        const { kind, provider, virtualization, container } = contextOf<NodeContext>(record).platform
+        const { kind, provider, virtualization, container } = contextOf(record).platform
         return [kind, provider, virtualization, container].map(fact => fact ?? 'unknown')
       })
       const items = shares.map(({ id, key, nodes, live }) => {
@@ -71,12 +69,12 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
       return pageOf({ items, keyOf: ({ id }) => id, view: ({ share }) => share }, page)
     },
     alerts(page, { state, kind }) {
-      const keyOf = (record: ActorRecord): string =>
-        `${numberKey(contextOf<AlertContext>(record).raisedSeq)} ${record.address}`
+      const keyOf = (record: ActorRecord<'alert'>): string =>
+        `${numberKey(contextOf(record).raisedSeq)} ${record.address}`
       const items = view
         .list('alert')
         .filter(record => state === undefined || (state === 'raised') === isIn(record, 'raised'))
-        .filter(record => kind === undefined || contextOf<AlertContext>(record).kind === kind)
+        .filter(record => kind === undefined || contextOf(record).kind === kind)
       return pageOf({ items: sorted(items, keyOf, true), keyOf, view: alertView, newestFirst: true }, page)
     },
   }
@@ -85,10 +83,10 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
 /** A node as it is now. */
 function vitalsView(
   { fleet, clock }: AnalyticsReadsOptions,
-  record: ActorRecord,
-  alerts: readonly ActorRecord[],
+  record: ActorRecord<'node'>,
+  alerts: readonly ActorRecord<'alert'>[],
 ): VitalsView {
-  const { name, version, platform } = contextOf<NodeContext>(record)
+  const { name, version, platform } = contextOf(record)
   const vitals = fleet.vitals(name)
   const nowMs = clock.monotonicMs()
   const at = (monotonicMs: number): string => isoTime(clock.wallMs() - Math.round(nowMs - monotonicMs))
@@ -96,7 +94,7 @@ function vitalsView(
   const heardMs = fleet.lastHeardMs(name)
   const liveness = livenessOf(record)
   const ageMs = statisticsAtMs === undefined ? undefined : nowMs - statisticsAtMs
-  const kinds = alerts.map(alert => contextOf<AlertContext>(alert).kind)
+  const kinds = alerts.map(alert => contextOf(alert).kind)
   const { kind = 'unknown', provider = 'unknown', container = 'unknown' } = platform
   return {
     name,
@@ -133,11 +131,13 @@ function measuredView(statistics: Measured): Partial<VitalsView> {
 }
 
 /** Raised alerts by what they are about. */
-function alertsByNode({ leader }: AnalyticsReadsOptions): ReadonlyMap<string, readonly ActorRecord[]> {
-  const alerts = new Map<string, ActorRecord[]>()
+function alertsByNode({
+  leader,
+}: AnalyticsReadsOptions): ReadonlyMap<string, readonly ActorRecord<'alert'>[]> {
+  const alerts = new Map<string, ActorRecord<'alert'>[]>()
   for (const record of leader.view.list('alert')) {
     if (!isIn(record, 'raised')) continue
-    const { subject } = contextOf<AlertContext>(record)
+    const { subject } = contextOf(record)
     const those = alerts.get(subject)
     if (those === undefined) alerts.set(subject, [record])
     else those.push(record)
@@ -145,7 +145,7 @@ function alertsByNode({ leader }: AnalyticsReadsOptions): ReadonlyMap<string, re
   return alerts
 }
 
-function livingNodes({ leader }: AnalyticsReadsOptions): readonly ActorRecord[] {
+function livingNodes({ leader }: AnalyticsReadsOptions): readonly ActorRecord<'node'>[] {
   return leader.view.list('node').filter(record => !isDone(record))
 }
 
@@ -157,8 +157,8 @@ interface Tally {
 }
 
 function tally(
-  records: readonly ActorRecord[],
-  keyOf: (record: ActorRecord) => readonly string[],
+  records: readonly ActorRecord<'node'>[],
+  keyOf: (record: ActorRecord<'node'>) => readonly string[],
 ): readonly Tally[] {
   const shares = new Map<string, Tally>()
   for (const record of records) {

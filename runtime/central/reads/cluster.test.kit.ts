@@ -15,15 +15,12 @@ import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { Pins } from '../../../actors/vocabulary/revision.ts'
 import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { GroupContext } from '../../../actors/group/context.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
 import type { GroupReport, ProgressPhase } from '../../../actors/vocabulary/report.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { Blob } from '../../journal/journal.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import { resolveBundle } from '../../planner/resolve-bundle.ts'
 import { apiKeyDigest } from '../../control/access-views.ts'
-import { contextAt } from './context-at.ts'
 import type { ControlReads } from '../../control/reads.ts'
 import { createReads } from './create-reads.ts'
 import { TestLeader } from './leader.test.kit.ts'
@@ -51,7 +48,7 @@ export class TestCluster {
 
   /** Declares the next version of a path. */
   declareSet(path: string, entries: TestEntries, by = 'key/admin') {
-    const held = contextAt<ConfigSetContext>(this.leader.view, configSetAddress(path))
+    const held = contextAt(this.leader.view, configSetAddress(path))
     const version = (held?.head.version ?? 0) + 1
     const before = held === undefined ? {} : (this.#entries.get(held.head.digest) ?? {})
     const changedAt = this.#versions.get(path) ?? {}
@@ -121,7 +118,7 @@ export class TestCluster {
 
   /** An agent's report on one group. Before `activated` the node goes on serving what it served. */
   report(node: string, group: string, revision: number, phase: ProgressPhase, active: number | null = null) {
-    const seq = (contextAt<NodeContext>(this.leader.view, nodeAddress(node))?.reportSeq ?? 0) + 1
+    const seq = (contextAt(this.leader.view, nodeAddress(node))?.reportSeq ?? 0) + 1
     const serves = phase === 'activated' || phase === 'applied' ? revision : active
     const report: GroupReport = {
       group,
@@ -174,10 +171,11 @@ export class TestCluster {
   }
 
   planOf(name: string) {
-    const group = contextOf<GroupContext>(this.leader.view.get(groupAddress(name)) as never)
+    const group = contextAt(this.leader.view, groupAddress(name))
+    if (group === undefined) throw new TypeError(`no group ${name}`)
     const heads = group.sets.map(path => ({
       path,
-      head: (contextAt<ConfigSetContext>(this.leader.view, configSetAddress(path)) as ConfigSetContext).head,
+      head: (contextAt(this.leader.view, configSetAddress(path)) as ConfigSetContext).head,
     }))
     const layers = heads.map(({ path, head }) => ({ path, entries: this.#entries.get(head.digest) ?? {} }))
     const { digest, sizeBytes, bytes } = resolveBundle(name, layers)

@@ -1,5 +1,5 @@
 import type { ConfigSetContext, VersionEntry } from '../../../actors/configset/chart.ts'
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { configSetAddress, restOf } from '../../../actors/vocabulary/address.ts'
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import type { Control } from '../../control/control.ts'
 import type { HistoryView, KeyView, Page, PageRequest, PathView, RunningView } from '../../control/views.ts'
@@ -141,7 +141,7 @@ function pathsBelow(
   const base = prefix.replace(/\/+$/, '')
   const records = base === '' ? view.list('configset') : [...itself(leader, base), ...below(leader, base)]
   const declared = records
-    .map(record => contextOf<ConfigSetContext>(record))
+    .map(record => contextOf(record))
     .filter(({ head, path }) => !head.deleted && keep(path))
   return pageOf(
     {
@@ -153,13 +153,13 @@ function pathsBelow(
   )
 }
 
-function itself({ view }: Standing, path: string): readonly ActorRecord[] {
+function itself({ view }: Standing, path: string): readonly ActorRecord<'configset'>[] {
   const record = view.get(configSetAddress(path))
   return record === undefined ? [] : [record]
 }
 
-function below({ view }: Standing, path: string): readonly ActorRecord[] {
-  return view.listBelow(`${configSetAddress(path)}/`)
+function below({ view }: Standing, path: string): readonly ActorRecord<'configset'>[] {
+  return view.listBelow(`configset/${restOf(configSetAddress(path))}/`)
 }
 
 /** Newest first, tombstones included. */

@@ -1,4 +1,3 @@
-import type { TokenContext } from '../../../actors/token/chart.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResetView, ControlReads } from '../../control/reads.ts'
 import { freezeOf } from '../../engine/freeze-of.ts'
@@ -84,7 +83,7 @@ export function createReads(options: ReadsOptions): ControlReads {
       pageOf(
         {
           items: leader.view.list('token'),
-          keyOf: record => contextOf<TokenContext>(record).id,
+          keyOf: record => contextOf(record).id,
           view: record => tokenView(record, clock.wallMs()),
         },
         page,
@@ -128,8 +127,8 @@ function timeReference({ position }: Leader, feed: FoldedFeed, clock: Clock): Ti
 }
 
 /** A subscription token, never its secret. That it expired is a matter of the wall clock at `wallMs`. */
-function tokenView(record: ActorRecord, wallMs: number): TokenView {
-  const { id, group, uses, redeemedBy, expiresAtMs, createdAtMs, by } = contextOf<TokenContext>(record)
+function tokenView(record: ActorRecord<'token'>, wallMs: number): TokenView {
+  const { id, group, uses, redeemedBy, expiresAtMs, createdAtMs, by } = contextOf(record)
   const state = stateText(record) as TokenView['state']
   return {
     id,

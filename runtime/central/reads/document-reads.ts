@@ -1,4 +1,5 @@
 import type { DocumentContext } from '../../../actors/document/chart.ts'
+import { documentKind } from '../../../actors/vocabulary/address.ts'
 import type { Control } from '../../control/control.ts'
 import type { Standing } from '../../engine/leader.ts'
 import { declaredDocument } from '../../engine/documents.ts'
@@ -20,10 +21,10 @@ export function createDocumentReads(leader: Standing): Pick<Control, 'document' 
       pageOf(
         {
           items: leader.view
-            .list(kind)
-            .filter(record => !isIn(record, 'deleted') && keep(contextOf<DocumentContext>(record).name)),
-          keyOf: record => contextOf<DocumentContext>(record).name,
-          view: record => documentView(contextOf<DocumentContext>(record)),
+            .list(documentKind(kind))
+            .filter(record => !isIn(record, 'deleted') && keep(contextOf(record).name)),
+          keyOf: record => contextOf(record).name,
+          view: record => documentView(contextOf(record)),
         },
         page,
       ),

@@ -1,10 +1,9 @@
-import type { ClusterContext } from '../../../actors/cluster/chart.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
 import { CLUSTER, groupAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { freezeOf } from '../../engine/freeze-of.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { contextAt } from './context-at.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 
 /** Since when a freeze holds things up, and what ends it, as a sentence; undefined when there is none. */
@@ -19,8 +18,8 @@ function freezeText(view: StateView): string | undefined {
 export function frozenGroup(view: StateView, { name, candidate }: GroupContext): string | undefined {
   const text = freezeText(view)
   if (text === undefined || candidate !== null) return text
-  const waiting = contextAt<ClusterContext>(view, CLUSTER)?.waiting ?? []
-  const job = waiting.find(id => contextAt<JobContext>(view, jobAddress(id))?.groups.includes(name))
+  const waiting = contextAt(view, CLUSTER)?.waiting ?? []
+  const job = waiting.find(id => contextAt(view, jobAddress(id))?.groups.includes(name))
   return job === undefined ? undefined : `job ${job} waits, ${text}`
 }
 
@@ -28,10 +27,10 @@ export function frozenGroup(view: StateView, { name, candidate }: GroupContext):
 export function frozenJob(view: StateView, { id, outcomes }: JobContext): string | undefined {
   const text = freezeText(view)
   if (text === undefined) return undefined
-  const isAtGate = contextAt<ClusterContext>(view, CLUSTER)?.waiting.includes(id) === true
+  const isAtGate = contextAt(view, CLUSTER)?.waiting.includes(id) === true
   const isHeld = outcomes.some(
     ({ group, outcome }) =>
-      outcome === 'pending' && contextAt<GroupContext>(view, groupAddress(group))?.candidate?.job === id,
+      outcome === 'pending' && contextAt(view, groupAddress(group))?.candidate?.job === id,
   )
   return isAtGate || isHeld ? text : undefined
 }

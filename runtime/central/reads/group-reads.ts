@@ -1,6 +1,4 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
-import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
-import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { groupAddress, nodeAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Cohort, isOffered } from '../../../actors/vocabulary/cohort.ts'
 import type { Control } from '../../control/control.ts'
@@ -28,7 +26,7 @@ export function createGroupReads(leader: Standing, now: () => TimeReference): Gr
       pageOf(
         {
           items: leader.view.list('group').filter(record => !isDone(record)),
-          keyOf: record => contextOf<GroupContext>(record).name,
+          keyOf: record => contextOf(record).name,
           view: record => groupView(leader.view, record, now()),
         },
         page,
@@ -36,7 +34,7 @@ export function createGroupReads(leader: Standing, now: () => TimeReference): Gr
     groupRevisions: (name, page) =>
       pageOf(
         {
-          items: contextOf<GroupContext>(groupRecord(leader, name)).revisions,
+          items: contextOf(groupRecord(leader, name)).revisions,
           newestFirst: true,
           keyOf: ({ revision }) => numberKey(revision),
           view: one => revisionView(leader.view, name, one),
@@ -44,11 +42,11 @@ export function createGroupReads(leader: Standing, now: () => TimeReference): Gr
         page,
       ),
     groupNodes(name, page) {
-      const cohort = cohortOf(leader.view, contextOf<GroupContext>(groupRecord(leader, name)))
+      const cohort = cohortOf(leader.view, contextOf(groupRecord(leader, name)))
       return pageOf(
         {
           items: leader.view.listBelow(`sub/${name}/`).filter(record => !isDone(record)),
-          keyOf: record => contextOf<SubscriptionContext>(record).node,
+          keyOf: record => contextOf(record).node,
           view: record => groupNodeView(leader.view, record, cohort),
         },
         page,
@@ -58,7 +56,7 @@ export function createGroupReads(leader: Standing, now: () => TimeReference): Gr
 }
 
 /** `KONOR_ENGINE_NOT_FOUND` for a group that is not declared. */
-export function groupRecord({ view }: Standing, name: string): ActorRecord {
+export function groupRecord({ view }: Standing, name: string): ActorRecord<'group'> {
   const record = view.get(groupAddress(name))
   if (record === undefined || isDone(record)) throw notFound('group', name)
   return record
@@ -67,12 +65,16 @@ export function groupRecord({ view }: Standing, name: string): ActorRecord {
 /** Whom the rollout under way has reached, where it does not go to all at once. */
 function cohortOf(view: StateView, { name, candidate }: GroupContext): Cohort | undefined {
   const record = candidate === null ? undefined : view.get(rolloutAddress(name, candidate.revision))
-  return record === undefined ? undefined : contextOf<RolloutContext>(record).cohort
+  return record === undefined ? undefined : contextOf(record).cohort
 }
 
 /** One node in one group: what its agent last reported, and whether that still holds. */
-function groupNodeView(view: StateView, record: ActorRecord, cohort: Cohort | undefined): GroupNodeView {
-  const sub = contextOf<SubscriptionContext>(record)
+function groupNodeView(
+  view: StateView,
+  record: ActorRecord<'sub'>,
+  cohort: Cohort | undefined,
+): GroupNodeView {
+  const sub = contextOf(record)
   const node = view.get(nodeAddress(sub.node))
   const { progress, fallback } = sub
   return {

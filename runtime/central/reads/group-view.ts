@@ -14,8 +14,8 @@ import { stateText } from './state-text.ts'
 import { wentBack } from './went-back.ts'
 
 /** A group as readers get it. */
-export function groupView(view: StateView, record: ActorRecord, now: TimeReference): GroupView {
-  const group = contextOf<GroupContext>(record)
+export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
+  const group = contextOf(record)
   const state = groupState(record)
   const { committed, candidate, previous } = group
   const counts = countNodes(view, group)
@@ -54,7 +54,7 @@ function reasonOf(view: StateView, { name, tracked }: GroupContext, reason: stri
   const refusals = view
     .listBelow(`sub/${name}/`)
     .filter(record => isIn(record, 'following'))
-    .map(record => contextOf<SubscriptionContext>(record))
+    .map(record => contextOf(record))
     .filter(({ progress }) => progress?.revision === tracked && progress.phase === 'rejected')
     .map(({ node, progress }) => `${node}: ${progress?.reason ?? 'no reason given'}`)
   if (refusals.length === 0) return reason
@@ -93,7 +93,7 @@ function countNodes(view: StateView, { name, nodes, offline, committed }: GroupC
   for (const record of view.listBelow(`sub/${name}/`)) {
     if (isIn(record, 'absent')) absent++
     else if (isIn(record, 'following')) {
-      const sub = contextOf<SubscriptionContext>(record)
+      const sub = contextOf(record)
       if (programsAt(sub) !== 'none') programs++
       if (committed === null || sub.active !== committed.revision) continue
       has++

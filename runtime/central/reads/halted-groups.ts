@@ -1,4 +1,3 @@
-import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
 import { groupAddress, policyRunAddress } from '../../../actors/vocabulary/addresses.ts'
 import { awaitsPerson } from '../../engine/awaits-person.ts'
@@ -26,7 +25,7 @@ export function haltedGroups(view: StateView, { id, outcomes }: JobContext): rea
 function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | undefined {
   const record = view.get(groupAddress(name))
   if (record === undefined || !isIn(record, 'rolling')) return undefined
-  const { holder, candidate, reason } = contextOf<GroupContext>(record)
+  const { holder, candidate, reason } = contextOf(record)
   if (holder !== job || candidate === null) return undefined
   if (stateText(record) === 'rolling.paused')
     return { group: name, isPaused: true, reason: reason ?? undefined }

@@ -1,9 +1,8 @@
-import type { ClusterContext } from '../../../actors/cluster/chart.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import type { HealthView } from '../../control/reads.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { whyLooking } from '../../engine/own-history.ts'
-import { contextAt } from './context-at.ts'
 import { indexText } from './record-index.ts'
 
 export type HealthCheck = HealthView['checks'][number]
@@ -17,7 +16,7 @@ export function healthView(
   { clusterId, version }: { readonly clusterId: string; readonly version: string },
   hostChecks: readonly HealthCheck[],
 ): HealthView {
-  const cluster = contextAt<ClusterContext>(view, CLUSTER)
+  const cluster = contextAt(view, CLUSTER)
   const looking = whyLooking(view)
   const ofState: readonly HealthCheck[] = [
     {

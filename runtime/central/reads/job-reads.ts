@@ -1,4 +1,3 @@
-import type { JobContext } from '../../../actors/job/context.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../control/control.ts'
 import type { Standing } from '../../engine/leader.ts'
@@ -14,8 +13,9 @@ export type JobReads = Pick<Control, 'job' | 'jobs' | 'jobPlan'>
 
 /** Reads of jobs: those under way and the ended ones that are still readable. */
 export function createJobReads(leader: Standing, blobs: DecodedBlobs): JobReads {
-  const recordOf = (id: string): ActorRecord => jobRecord(leader, id)
-  const viewOf = (record: ActorRecord): JobView => jobView(leader.view, record, leader.position.timeline)
+  const recordOf = (id: string): ActorRecord<'job'> => jobRecord(leader, id)
+  const viewOf = (record: ActorRecord<'job'>): JobView =>
+    jobView(leader.view, record, leader.position.timeline)
   return {
     job: id => viewOf(recordOf(id)),
     jobs: (page, filter = {}) =>
@@ -27,13 +27,13 @@ export function createJobReads(leader: Standing, blobs: DecodedBlobs): JobReads 
             .filter(record => isWanted(leader.view, record, filter))
             .toReversed(),
           newestFirst: true,
-          keyOf: record => contextOf<JobContext>(record).id,
+          keyOf: record => contextOf(record).id,
           view: viewOf,
         },
         page,
       ),
     async jobPlan(id) {
-      const { plan } = contextOf<JobContext>(recordOf(id))
+      const { plan } = contextOf(recordOf(id))
       if (plan === null) throw notFound('plan', `of job ${id}`, 'it was not compiled, or needs none')
       return { digest: plan.digest, plan: await blobs.get(plan.blob) }
     },
@@ -56,7 +56,7 @@ export function waitForJob(
   })
 }
 
-function jobRecord({ view }: Standing, id: string): ActorRecord {
+function jobRecord({ view }: Standing, id: string): ActorRecord<'job'> {
   const record = view.get(jobAddress(id))
   if (record === undefined) throw notFound('job', id, 'or it ended long ago and is in the audit only')
   return record
@@ -64,11 +64,11 @@ function jobRecord({ view }: Standing, id: string): ActorRecord {
 
 function isWanted(
   view: Standing['view'],
-  record: ActorRecord,
+  record: ActorRecord<'job'>,
   { state, group }: { readonly state?: string; readonly group?: string },
 ): boolean {
   return (
     (state === undefined || jobStateOf(view, record) === state) &&
-    (group === undefined || groupsOfJob(contextOf<JobContext>(record)).has(group))
+    (group === undefined || groupsOfJob(contextOf(record)).has(group))
   )
 }

@@ -1,12 +1,9 @@
 import { type JobContext, plannedGroups } from '../../../actors/job/context.ts'
-import type { LockContext } from '../../../actors/lock/chart.ts'
 import { jobAddress, lockAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { groupNamed } from '../../engine/group-named.ts'
 import type { GroupOutcome, JobState, JobView } from '../../control/views.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { contextAt } from './context-at.ts'
 import { frozenJob } from './freeze-text.ts'
 import { haltedGroups, haltText } from './halted-groups.ts'
 import { isoTime } from '../../ports/iso-time.ts'
@@ -25,8 +22,8 @@ const STATES: Readonly<Record<string, JobState>> = {
 }
 
 /** A job as readers get it. `timeline` is the present one: it holds every record that the state came from. */
-export function jobView(view: StateView, record: ActorRecord, timeline: number): JobView {
-  const job = contextOf<JobContext>(record)
+export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: number): JobView {
+  const job = contextOf(record)
   const state = jobStateOf(view, record)
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const reason = frozen ?? ownReason(view, record, job) ?? waitsFor(view, record, job)
@@ -59,7 +56,7 @@ function supersededBy({ supersededBy: known, outcomes }: JobContext): Pick<JobVi
 }
 
 /** While a job rolls out, it is paused when one of its groups is. */
-export function jobStateOf(view: StateView, record: ActorRecord): JobState {
+export function jobStateOf(view: StateView, record: ActorRecord<'job'>): JobState {
   if (isIn(record, 'rolling'))
     return haltedGroups(view, contextOf(record)).some(({ isPaused }) => isPaused) ? 'paused' : 'running'
   const text = stateText(record)
@@ -73,8 +70,8 @@ function ownReason(view: StateView, record: ActorRecord, job: JobContext): strin
 }
 
 /** Whether nothing of a job goes on until somebody acts: all that it rolls out waits, or the job that it waits for. */
-function needsPerson(view: StateView, record: ActorRecord): boolean {
-  const job = contextOf<JobContext>(record)
+function needsPerson(view: StateView, record: ActorRecord<'job'>): boolean {
+  const job = contextOf(record)
   if (isDone(record)) return false
   if (frozenJob(view, job) !== undefined) return true
   if (isIn(record, 'rolling')) {
@@ -88,9 +85,7 @@ function needsPerson(view: StateView, record: ActorRecord): boolean {
 
 function holderOf(view: StateView, { locks, held }: JobContext): string | undefined {
   const resource = locks[held]
-  return resource === undefined
-    ? undefined
-    : (contextAt<LockContext>(view, lockAddress(resource))?.holder ?? undefined)
+  return resource === undefined ? undefined : (contextAt(view, lockAddress(resource))?.holder ?? undefined)
 }
 
 /** The groups that a job is about, whether or not it came to roll them out. */
@@ -101,7 +96,7 @@ export function groupsOfJob(job: JobContext): ReadonlySet<string> {
 /** Who said no to a revision that went through all the same, or died of it, and why: the first few. */
 function refusalsOf(view: StateView, group: string, revision: number | null): string | undefined {
   if (revision === null) return undefined
-  const refusals = contextAt<RolloutContext>(view, rolloutAddress(group, revision))?.refusals ?? []
+  const refusals = contextAt(view, rolloutAddress(group, revision))?.refusals ?? []
   return refusals.length === 0 ? undefined : refusals.join('; ')
 }
 
@@ -111,7 +106,7 @@ function waitsFor(view: StateView, record: ActorRecord, job: JobContext): string
   if (stateText(record) !== 'locking' || resource === undefined) return undefined
   const holder = holderOf(view, job)
   if (holder === undefined) return `waits for the lock ${resource}`
-  const ahead = contextAt<JobContext>(view, jobAddress(holder))
+  const ahead = contextAt(view, jobAddress(holder))
   const frozen = ahead && frozenJob(view, ahead)
   return `waits for the lock ${resource}, held by job ${holder}${frozen === undefined ? '' : `, ${frozen}`}`
 }

@@ -1,7 +1,5 @@
 import { timingSafeEqual } from 'node:crypto'
 import type { ClusterContext } from '../../../actors/cluster/chart.ts'
-import type { KeyContext } from '../../../actors/key/chart.ts'
-import type { PersonContext } from '../../../actors/person/chart.ts'
 import { CLUSTER, personAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -13,10 +11,9 @@ import { UNTOLD_MS } from '../../governance/claim-rules.ts'
 import { personOf } from '../../governance/person.ts'
 import { currentRecord, isLockedOut, recognise } from '../../governance/recognise.ts'
 import type { Vouched } from '../../identity/identity-provider.ts'
-import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { contextAt } from './context-at.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { pageOf } from './page-of.ts'
 
@@ -57,7 +54,7 @@ function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): Adm
   }
   for (const { id, digest, scopes } of firstKeys(view)) compare(digest, id, scopes)
   for (const record of view.list('key')) {
-    const { name, person = name, digest, readOnly, expiresAtMs } = contextOf<KeyContext>(record)
+    const { name, person = name, digest, readOnly, expiresAtMs } = contextOf(record)
     if (isDone(record) || isOver(expiresAtMs, wallMs)) continue
     compare(digest, name, [readOnly ? 'read' : 'admin'], person)
   }
@@ -80,7 +77,7 @@ export function principalOfPerson(view: StateView, name: string): Admitted | und
 /** Of teams that somebody keeps for a while although the provider does not say any more that they are in them. */
 export function warningFor(view: StateView, name: string): string | undefined {
   const record = currentRecord(view, name)
-  const { toldAtMs, issuedAtMs = 0 } = record === undefined ? {} : contextOf<Partial<PersonContext>>(record)
+  const { toldAtMs, issuedAtMs = 0 } = (record && contextOf(record)) ?? {}
   if (toldAtMs === undefined || toldAtMs >= issuedAtMs) return undefined
   const day = (ms: number): string => isoTime(ms).slice(0, 10)
   return `The identity provider does not tell your groups any more: your teams are those of ${day(toldAtMs)}, and end on ${day(toldAtMs + UNTOLD_MS)}. Whoever keeps it can let it send only groups that are assigned to the application, or app roles.`
@@ -96,7 +93,7 @@ export function principalOfVouched(view: StateView, vouched: Vouched): Admitted 
 
 function locksOf(view: StateView, name: string | undefined): Pick<Admitted, 'locks'> {
   const record = name === undefined ? undefined : currentRecord(view, name)
-  const { locks } = record === undefined ? {} : contextOf<Partial<PersonContext>>(record)
+  const { locks } = (record && contextOf(record)) ?? {}
   return locks === undefined ? {} : { locks }
 }
 
@@ -109,7 +106,7 @@ function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
     by: 'system',
   }))
   const others = view.list('key').map((record): ApiKeyView => {
-    const { name, readOnly, teams, person, expiresAtMs, createdAtMs, by } = contextOf<KeyContext>(record)
+    const { name, readOnly, teams, person, expiresAtMs, createdAtMs, by } = contextOf(record)
     return {
       id: name,
       state: isDone(record) ? 'revoked' : isOver(expiresAtMs, wallMs) ? 'expired' : 'active',
@@ -125,7 +122,7 @@ function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
     .list('person')
     .filter(record => isIn(record, 'locked'))
     .map((record): ApiKeyView => {
-      const { name, lockedBy = '', lockedAtMs = 0 } = contextOf<PersonContext>(record)
+      const { name, lockedBy = '', lockedAtMs = 0 } = contextOf(record)
       const since = { by: lockedBy, createdAt: isoTime(lockedAtMs) }
       return { id: personAddress(name), state: 'revoked', readOnly: false, teams: [], person: name, ...since }
     })
@@ -133,7 +130,7 @@ function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
 }
 
 function firstKeys(view: StateView): ClusterContext['keys'] {
-  return contextAt<ClusterContext>(view, CLUSTER)?.keys ?? []
+  return contextAt(view, CLUSTER)?.keys ?? []
 }
 
 function isOver(expiresAtMs: number | null, wallMs: number): boolean {

@@ -23,7 +23,7 @@ export function missingPrograms(view: StateView, group: string): string | undefi
   const missing = view
     .listBelow(`sub/${group}/`)
     .filter(record => isIn(record, 'following'))
-    .map(record => contextOf<SubscriptionContext>(record))
+    .map(record => contextOf(record))
     .filter(({ offline }) => !offline)
     .flatMap(({ node, known = [] }) =>
       known

@@ -1,24 +1,21 @@
-import type { NodeContext } from '../../../actors/node/chart.ts'
-import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import { subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { versionSkew } from '../../control/version-skew.ts'
 import type { NodeView } from '../../control/views.ts'
-import { type ActorRecord, contextOf, valueOf } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, valueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { contextAt } from './context-at.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { livenessOf } from './liveness-of.ts'
 import { processViews } from './known-programs.ts'
 import { isStale, stagedOf } from './subscription-standing.ts'
 
 /** A node as readers get it, its groups by name. Its version is compared with `centralVersion`, where that is known. */
-export function nodeView(view: StateView, record: ActorRecord, centralVersion?: string): NodeView {
-  const node = contextOf<NodeContext>(record)
+export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVersion?: string): NodeView {
+  const node = contextOf(record)
   const { lifecycle } = valueOf(record) as { readonly lifecycle: NodeView['lifecycle'] }
   const subscriptions = Object.keys(node.groups)
     .sort()
     // Of a group that was deleted the node only remembers that it was in it.
-    .flatMap(group => contextAt<SubscriptionContext>(view, subscriptionAddress(group, node.name)) ?? [])
+    .flatMap(group => contextAt(view, subscriptionAddress(group, node.name)) ?? [])
   const skew = centralVersion === undefined ? undefined : versionSkew(node.version, centralVersion)
   return {
     name: node.name,

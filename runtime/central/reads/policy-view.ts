@@ -5,16 +5,15 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { policyNamed } from '../../engine/observe.ts'
 import type { PolicyView } from '../../control/views.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { contextAt } from './context-at.ts'
 
 /**
  * The policy of a name: a declared one with the options it was declared with, or a built-in one with its
  * defaults. The digest is the one that plans pin: over the chart and all options.
  */
 export function policyView(view: StateView, name: string): PolicyView | undefined {
-  const declared = contextAt<PolicyContext>(view, policyAddress(name))
+  const declared = contextAt(view, policyAddress(name))
   const builtIn = builtInPolicies.get(name)
   if (declared === undefined && builtIn === undefined) return undefined
   const uses = declared?.uses ?? name
@@ -43,6 +42,6 @@ function digestOf(view: StateView, name: string, declared: PolicyContext | undef
 
 /** The names of all policies, declared and built in, in order. */
 export function policyNames(view: StateView): readonly string[] {
-  const declared = view.list('policy').map(record => contextOf<PolicyContext>(record).name)
+  const declared = view.list('policy').map(record => contextOf(record).name)
   return [...new Set([...builtInPolicies.keys(), ...declared])].sort()
 }

@@ -1,7 +1,4 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
-import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../control/reads.ts'
@@ -29,7 +26,7 @@ export function rehearsalScene(
   const contexts = view
     .list('group')
     .filter(record => !isDone(record))
-    .map(record => ({ context: contextOf<GroupContext>(record), isRolling: isIn(record, 'rolling') }))
+    .map(record => ({ context: contextOf(record), isRolling: isIn(record, 'rolling') }))
     .filter(({ context }) => moved.has(context.name))
   const groups = contexts.map(({ context: { name, sets, policy } }) => ({ name, sets, policy }))
   const nodes = nodesOf(view, new Set(groups.map(({ name }) => name)))
@@ -61,7 +58,7 @@ function policiesOf(view: StateView, groups: readonly { readonly policy: string 
   for (const name of names) {
     const record = view.get(policyAddress(name))
     if (record === undefined || isDone(record)) continue
-    const shape = policyShape(contextOf<PolicyContext>(record))
+    const shape = policyShape(contextOf(record))
     for (const next of namedBy(shape.with)) names.add(next)
     shapes.unshift(shape)
   }
@@ -75,7 +72,7 @@ function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeSha
   for (const group of groups) {
     for (const record of view.listBelow(`sub/${group}/`)) {
       if (!isIn(record, 'following')) continue
-      const { node, processes: count, programs } = contextOf<SubscriptionContext>(record)
+      const { node, processes: count, programs } = contextOf(record)
       const known = processes.get(node) ?? {}
       known[group] = count
       processes.set(node, known)
@@ -83,7 +80,7 @@ function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeSha
     }
   }
   return view.list('node').flatMap(record => {
-    const { name, labels } = contextOf<NodeContext>(record)
+    const { name, labels } = contextOf(record)
     const own = processes.get(name)
     if (own === undefined || isDone(record)) return []
     const missingIn = missing.get(name)

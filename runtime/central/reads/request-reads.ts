@@ -1,4 +1,3 @@
-import type { ProposalContext } from '../../../actors/proposal/chart.ts'
 import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
 import { proposalAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../control/control.ts'
@@ -30,9 +29,9 @@ export function createRequestReads(
       const items = view
         .list('proposal')
         .filter(record => state === undefined || stateText(record) === state)
-        .filter(record => keep(contextOf<ProposalContext>(record)))
+        .filter(record => keep(contextOf(record)))
         .toReversed()
-      const keyOf = (record: ActorRecord): string => contextOf<ProposalContext>(record).id
+      const keyOf = (record: ActorRecord<'proposal'>): string => contextOf(record).id
       const found = pageOf({ items, newestFirst: true, keyOf, view: record => record }, page)
       const views: RequestView[] = []
       // One after the other: the manifests of a whole page may be larger than the memory.
@@ -46,8 +45,8 @@ function listed({ documents, ...view }: RequestView): RequestView {
   return documents === undefined || documents.length > LISTED_LENGTH_MAX ? view : { ...view, documents }
 }
 
-async function requestView(record: ActorRecord, blobs: DecodedBlobs): Promise<RequestView> {
-  const context = contextOf<ProposalContext>(record)
+async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs): Promise<RequestView> {
+  const context = contextOf(record)
   const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
   const { changes, sources } = (await blobs.get(content)) as unknown as RequestContent
   return {

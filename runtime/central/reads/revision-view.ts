@@ -1,18 +1,16 @@
+import { contextAt } from '../../kernel/actor-record.ts'
 import type { GroupRevision } from '../../../actors/group/context.ts'
-import type { JobContext } from '../../../actors/job/context.ts'
-import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { jobAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { RevisionView } from '../../control/views.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { contextAt } from './context-at.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 
 /** A revision of a group. Who made it, and why it went back, is known as long as its job and rollout are readable. */
 export function revisionView(view: StateView, group: string, one: GroupRevision): RevisionView {
   const isUndone = one.outcome === 'rolled-back' || one.outcome === 'aborted'
   const rollout = isUndone ? rolloutAddress(group, one.revision) : undefined
-  const reason = rollout && contextAt<RolloutContext>(view, rollout)?.reason
-  const by = one.job === '' ? undefined : contextAt<JobContext>(view, jobAddress(one.job))?.by
+  const reason = rollout && contextAt(view, rollout)?.reason
+  const by = one.job === '' ? undefined : contextAt(view, jobAddress(one.job))?.by
   return {
     revision: one.revision,
     digest: one.digest,

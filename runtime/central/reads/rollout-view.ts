@@ -1,6 +1,5 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
 import { policyAddress, policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Cohort, Reach } from '../../../actors/vocabulary/cohort.ts'
 import { appliedOf, type Counts, failedOf, NO_COUNTS } from '../../../actors/vocabulary/counts.ts'
@@ -9,9 +8,8 @@ import { decidingOf } from '../../../policies/vocabulary/offered.ts'
 import { awaitsPerson } from '../../engine/awaits-person.ts'
 import { freezeOf } from '../../engine/freeze-of.ts'
 import type { RolloutView, WaveView } from '../../control/views.ts'
-import { type ActorRecord, contextOf, isDone } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { contextAt } from './context-at.ts'
 import { frozenGroup } from './freeze-text.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { missingPrograms } from './known-programs.ts'
@@ -40,7 +38,7 @@ export function rolloutView(
   if (revision === null) return undefined
   const record = view.get(rolloutAddress(group.name, revision))
   if (record === undefined) return undefined
-  const rollout = contextOf<RolloutContext>(record)
+  const rollout = contextOf(record)
   const run = view.get(policyRunAddress(group.name, revision))
   const waiting =
     (group.candidate === null ? undefined : frozenGroup(view, group)) ??
@@ -78,8 +76,7 @@ export function rolloutView(
 
 /** Of the policy as it is declared now, and only while that is the machine which this rollout runs. */
 function doubtOf(view: StateView, { policy }: RolloutContext): Pick<RolloutView, 'unproved'> {
-  const { machine, unverified, bounded } =
-    (policy && contextAt<PolicyContext>(view, policyAddress(policy.name))) ?? {}
+  const { machine, unverified, bounded } = (policy && contextAt(view, policyAddress(policy.name))) ?? {}
   const unproved = unverified === undefined ? bounded : `unverified: ${unverified}`
   return unproved === undefined || machine === undefined || ownChartName(machine) !== policy?.chart
     ? {}

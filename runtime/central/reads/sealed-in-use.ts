@@ -1,7 +1,3 @@
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { DocumentContext } from '../../../actors/document/chart.ts'
-import type { GroupContext } from '../../../actors/group/context.ts'
-import type { ProposalContext } from '../../../actors/proposal/chart.ts'
 import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Leader } from '../../engine/leader.ts'
@@ -54,7 +50,7 @@ function addressesIn(view: StateView): readonly string[] {
   return view
     .list('namespace')
     .filter(record => !isIn(record, 'deleted'))
-    .flatMap(record => notifyIn('namespace', contextOf<DocumentContext>(record).spec))
+    .flatMap(record => notifyIn('namespace', contextOf(record).spec))
     .map(({ url }) => url)
     .filter(isSealedAddress)
 }
@@ -78,18 +74,18 @@ function blobsInUse(view: StateView): ReadonlyMap<Digest, BlobInUse> {
     found.set(one.digest, one)
   }
   for (const record of view.list('configset')) {
-    const { head, path } = contextOf<ConfigSetContext>(record)
+    const { head, path } = contextOf(record)
     if (!head.deleted) use(head.digest, [path])
   }
   for (const record of view.list('group')) {
     if (isDone(record)) continue
-    const { committed, candidate } = contextOf<GroupContext>(record)
+    const { committed, candidate } = contextOf(record)
     for (const content of [committed, candidate])
       for (const [path, pin] of Object.entries(content?.pins ?? {})) use(pin.digest, [path])
   }
   for (const record of view.list('proposal')) {
     if (isDone(record)) continue
-    const { id, content, base } = contextOf<ProposalContext>(record)
+    const { id, content, base } = contextOf(record)
     const sets = Object.keys(base).filter(address => kindOf(address as Address) === 'configset')
     use(
       content,

@@ -1,5 +1,3 @@
-import type { GroupContext } from '../../../actors/group/context.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { StateReads } from '../../control/reads.ts'
 import type { Standing } from '../../engine/leader.ts'
@@ -38,7 +36,7 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
     ...createJobReads(standing, blobs),
     ...createConfigReads(standing, blobs, wallMs),
     ...createGroupReads(standing, now),
-    ...createEffectiveReads(blobs, name => contextOf<GroupContext>(groupRecord(standing, name))),
+    ...createEffectiveReads(blobs, name => contextOf(groupRecord(standing, name))),
     ...nodeReads(standing, version),
     ...policyReads(standing),
     ...createDocumentReads(standing),
@@ -59,7 +57,7 @@ function nodeReads(standing: Standing, version: string | undefined): Pick<StateR
       pageOf(
         {
           items: standing.view.list('node').filter(record => !isDone(record)),
-          keyOf: record => contextOf<NodeContext>(record).name,
+          keyOf: record => contextOf(record).name,
           view: record => nodeView(standing.view, record, version),
         },
         page,

@@ -1,12 +1,12 @@
+import { contextAt } from '../../kernel/actor-record.ts'
 import type { ConfigSetContext, VersionEntry } from '../../../actors/configset/chart.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { contextAt } from './context-at.ts'
 import { notFound } from './not-found.ts'
 
 export function configSetAt(view: StateView, path: string): ConfigSetContext {
-  const set = contextAt<ConfigSetContext>(view, configSetAddress(path))
+  const set = contextAt(view, configSetAddress(path))
   if (set === undefined) throw notFound('configset', path)
   return set
 }

@@ -12,11 +12,11 @@ import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
  * @param missing names the programs that are not there.
  */
 export function waitsFor(
-  run: ActorRecord,
+  run: ActorRecord<'policy-run'>,
   absent: number,
   missing: () => string | undefined,
 ): string | undefined {
-  const context = contextOf<PolicyContext>(run)
+  const context = contextOf(run)
   const states = activeStates(run)
   const need = states
     .flatMap(guardsOf)

@@ -1,5 +1,4 @@
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
-import type { JobContext } from '../../../actors/job/context.ts'
 import type { WentBackView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -16,7 +15,7 @@ export function wentBack(view: StateView, group: GroupContext, isHeld: boolean):
   if (!isHeld && newest?.kind !== 'restore' && !isUndone(newest)) return undefined
   const job = newestJob(view, group.name)
   if (job === undefined) return forgotten(group)
-  const { id, outcomes, reason: why } = contextOf<JobContext>(job)
+  const { id, outcomes, reason: why } = contextOf(job)
   const end = outcomes.find(one => one.group === group.name)
   if (!isDone(job) || end?.outcome === 'committed') return undefined
   const revision = group.revisions.find(one => one.job === id && one.kind !== 'restore')?.revision
@@ -32,11 +31,11 @@ export function wentBack(view: StateView, group: GroupContext, isHeld: boolean):
 }
 
 /** The job for a group that was accepted last, without those that had nothing to change there. */
-function newestJob(view: StateView, group: string): ActorRecord | undefined {
-  let newest: ActorRecord | undefined
+function newestJob(view: StateView, group: string): ActorRecord<'job'> | undefined {
+  let newest: ActorRecord<'job'> | undefined
   let newestSeq = -1
   for (const record of view.list('job')) {
-    const { groups, outcomes, createdSeq } = contextOf<JobContext>(record)
+    const { groups, outcomes, createdSeq } = contextOf(record)
     if (createdSeq <= newestSeq || !groups.includes(group)) continue
     const end = outcomes.find(one => one.group === group)
     if (end?.outcome === 'unchanged' || (end === undefined && stateText(record) === 'succeeded')) continue

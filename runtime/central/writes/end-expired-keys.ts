@@ -1,5 +1,4 @@
 import type { KeyContext } from '../../../actors/key/chart.ts'
-import type { ProposalContext } from '../../../actors/proposal/chart.ts'
 import { keyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Preparation } from '../../engine/leader.ts'
@@ -33,7 +32,7 @@ function keysInForce(view: StateView): readonly KeyContext[] {
   return view
     .list('key')
     .filter(record => !isDone(record))
-    .map(record => contextOf<KeyContext>(record))
+    .map(record => contextOf(record))
 }
 
 function isExpired({ expiresAtMs }: KeyContext, wallMs: number): boolean {
@@ -43,13 +42,13 @@ function isExpired({ expiresAtMs }: KeyContext, wallMs: number): boolean {
 /** What somebody approved with a key that was revoked since counts no more: these keys stay. */
 function approversOf(view: StateView): ReadonlySet<string> {
   const open = view.list('proposal').filter(record => !isDone(record))
-  return new Set(open.flatMap(record => contextOf<ProposalContext>(record).approvals.map(({ by }) => by)))
+  return new Set(open.flatMap(record => contextOf(record).approvals.map(({ by }) => by)))
 }
 
 function revocation({ view }: Preparation, { name, serial }: KeyContext) {
   const record = view.get(keyAddress(name))
   // Somebody else may have ended it meanwhile, and made a new one of its name.
-  if (record === undefined || isDone(record) || contextOf<KeyContext>(record).serial !== serial)
+  if (record === undefined || isDone(record) || contextOf(record).serial !== serial)
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `the expired key ${name} is there no more`)
   return { input: { route: 'revoke-key', by: 'system', scopes: ['admin'], body: { name } } }
 }

@@ -1,4 +1,3 @@
-import type { KeyContext } from '../../../actors/key/chart.ts'
 import { keyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isName, isPersonName } from '../../../actors/vocabulary/names.ts'
@@ -49,7 +48,7 @@ export function keyWrites(
       // An older serial when the request repeats an earlier one: the key is derived from it, so it is the same.
       const { serial } = body as { readonly serial: string }
       const record = leader.view.get(keyAddress(name))
-      const made = record === undefined ? undefined : contextOf<KeyContext>(record)
+      const made = record === undefined ? undefined : contextOf(record)
       if (made?.serial !== serial)
         throw new KonorError(
           'KONOR_ENGINE_NOT_FOUND',

@@ -32,7 +32,7 @@ export function isNews(view: StateView, vouched: Vouched): boolean {
   const { fits, issuedAtMs } = saidOf(view, vouched)
   const { name, record } = recognise(view, vouched)
   if (record === undefined) return fits.length > 0
-  const known = contextOf<PersonContext>(record)
+  const known = contextOf(record)
   const isRenamed = known.name !== name
   // Whatever their provider calls them now, somebody who was locked out stays out.
   if (isRenamed && isIn(record, 'locked')) return false
@@ -76,5 +76,5 @@ function saidOf(view: StateView, vouched: Vouched): Said {
 
 function knownOf(view: StateView, vouched: Vouched): PersonContext | undefined {
   const { record } = recognise(view, vouched)
-  return record && contextOf<PersonContext>(record)
+  return record && contextOf(record)
 }

@@ -1,3 +1,4 @@
+import { contextAt } from '../../kernel/actor-record.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { DryRunView } from '../../control/writes.ts'
 import { compileJob } from '../../engine/compile-job.ts'
@@ -24,7 +25,6 @@ import { planValue } from '../../planner/plan.ts'
 import type { Compiled } from '../../planner/planning.ts'
 import { layerEntries } from '../../planner/resolve-bundle.ts'
 import { shownAddress } from '../../sealing/sealed-address.ts'
-import { contextAt } from '../reads/context-at.ts'
 
 /**
  * What an apply of these documents would change, whether or not it would be accepted: a draft may be wrong, and people
@@ -94,7 +94,7 @@ function respecified({ view }: Preparation, document: ManifestDocument): NonNull
     )
   if (document.kind !== 'Policy') return []
   const address = policyAddress(document.name)
-  return differing(address, policySpec(contextAt<PolicyContext>(view, address)), policySpec(document))
+  return differing(address, policySpec(contextAt(view, address)), policySpec(document))
 }
 
 function groupSpec(

@@ -1,5 +1,3 @@
-import type { GroupContext } from '../../../actors/group/context.ts'
-import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
@@ -12,11 +10,11 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 export function refuseFirst(view: StateView, group: string): void {
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return
-  const { committed, candidate } = contextOf<GroupContext>(record)
+  const { committed, candidate } = contextOf(record)
   if (committed !== null || candidate === null) return
   const rollout = view.get(rolloutAddress(group, candidate.revision))
   if (rollout === undefined) return
-  const { activate, ran } = contextOf<RolloutContext>(rollout)
+  const { activate, ran } = contextOf(rollout)
   if (!activate && ran !== true) return
   const message = `group ${group} has nothing before what rolls out, and nodes may run it already: end the rollout with 'konor rollout abort ${group}', then apply what they are to run`
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { group } })

@@ -1,11 +1,10 @@
+import { contextAt } from '../../kernel/actor-record.ts'
 import { setImmediate } from 'node:timers/promises'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../manifest/manifest-document.ts'
 import { playScenarios, verifyDocuments } from '../../verify/verify-documents.ts'
-import { contextAt } from '../reads/context-at.ts'
 
 /** A central that verifies a policy goes on with everything else. */
 export const breathe = (): Promise<void> => setImmediate()
@@ -55,7 +54,7 @@ export function policyWarnings(view: StateView, documents: readonly ManifestDocu
   const used = documents.flatMap(document => (document.kind === 'Group' ? document.policy : []))
   return [...new Set([...declared.map(({ name }) => name), ...used])].flatMap(name => {
     const document = declared.find(one => one.name === name)
-    const { bounded } = document ?? contextAt<PolicyContext>(view, policyAddress(name)) ?? {}
+    const { bounded } = document ?? contextAt(view, policyAddress(name)) ?? {}
     const remarks = (document?.remarks ?? []).map(remark => `the policy ${name}: ${remark}`)
     return bounded === undefined ? remarks : [`the policy ${name} is not proved: ${bounded}`, ...remarks]
   })

@@ -1,8 +1,6 @@
-import type { DocumentContext } from '../../../actors/document/chart.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
+import { type Address, documentKind } from '../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
@@ -18,9 +16,9 @@ export function refuseUsed(view: StateView, address: Address, kinds: readonly Ki
     refersTo === undefined
       ? []
       : view
-          .list(singular)
+          .list(documentKind(singular))
           .filter(record => {
-            const { spec, head } = contextOf<DocumentContext>(record)
+            const { spec, head } = contextOf(record)
             return !head.deleted && refersTo(spec).includes(address)
           })
           .map(record => record.address),
@@ -29,7 +27,7 @@ export function refuseUsed(view: StateView, address: Address, kinds: readonly Ki
     .list('policy')
     .filter(record => !isDone(record))
     .filter(record => {
-      const { with: options } = contextOf<PolicyContext>(record)
+      const { with: options } = contextOf(record)
       const isCheck = checksNamedBy(options).some(name => `check/${name}` === address)
       return isCheck || namedBy(options).some(next => policyAddress(next) === address)
     })

@@ -1,4 +1,4 @@
-import type { DraftProblem, ProposalContext, Wording } from '../../../actors/proposal/chart.ts'
+import type { DraftProblem, Wording } from '../../../actors/proposal/chart.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { groupAddress, proposalAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -42,12 +42,12 @@ export function documentsOf(
   return [...changes.map(change => editedSet(preparation, change)), ...documents]
 }
 
-export function contentOf(preparation: Preparation, request: ActorRecord): RequestContent {
-  const { content } = contextOf<ProposalContext>(request)
+export function contentOf(preparation: Preparation, request: ActorRecord<'proposal'>): RequestContent {
+  const { content } = contextOf(request)
   return mapInBlob(preparation.blob(content)) as unknown as RequestContent
 }
 
-export function requestNamed({ view }: Pick<Preparation, 'view'>, id: string): ActorRecord {
+export function requestNamed({ view }: Pick<Preparation, 'view'>, id: string): ActorRecord<'proposal'> {
   const record = view.get(proposalAddress(id))
   if (record !== undefined) return record
   throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no request ${id}`, { details: { request: id } })
@@ -85,8 +85,12 @@ function formOf(content: RequestContent): ReturnType<typeof canonicalForm> {
 }
 
 /** Refuses (`KONOR_ENGINE_PLAN_MOVED`) a request that would do something else now than when it was submitted. */
-export function refuseMovedRequest(preparation: Preparation, read: ReadSources, request: ActorRecord): void {
-  const { plan } = contextOf<ProposalContext>(request)
+export function refuseMovedRequest(
+  preparation: Preparation,
+  read: ReadSources,
+  request: ActorRecord<'proposal'>,
+): void {
+  const { plan } = contextOf(request)
   if (plan === null) return
   const content = contentOf(preparation, request)
   // The plan must not depend on which paths the approver may see.

@@ -1,4 +1,4 @@
-import type { DraftProblem, ProposalContext } from '../../../actors/proposal/chart.ts'
+import type { DraftProblem } from '../../../actors/proposal/chart.ts'
 import { proposalAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../control/caller.ts'
@@ -119,10 +119,10 @@ async function warnedDraft(draft: RequestView): Promise<RequestView> {
 function refuseMoved(
   preparation: Preparation,
   read: ReadSources,
-  found: ActorRecord,
+  found: ActorRecord<'proposal'>,
   { principal }: Caller,
 ): void {
-  const { id } = contextOf<ProposalContext>(found)
+  const { id } = contextOf(found)
   const isReviewed = isIn(found, 'pending-review') || isIn(found, 'approved')
   // The fold says what else is in the way.
   if (!isReviewed || stepHindrances(preparation.view, principal, id).approve !== undefined) return
@@ -133,12 +133,12 @@ const SINCE_SUBMITTED = 'what it would do has changed since it was submitted'
 const SINCE_APPROVED = 'what it would do has changed since it was approved'
 
 /** Compiles what was submitted or approved. A request that gives another plan since then, or none, is stale. */
-function asAgreed<Result>(request: ActorRecord, moved: string, compile: () => Result): Result {
+function asAgreed<Result>(request: ActorRecord<'proposal'>, moved: string, compile: () => Result): Result {
   try {
     return compile()
   } catch (thrown) {
     if (!(thrown instanceof KonorError)) throw thrown
-    const { id, plan } = contextOf<ProposalContext>(request)
+    const { id, plan } = contextOf(request)
     const reason = thrown.code === 'KONOR_ENGINE_PLAN_MOVED' ? moved : thrown.message
     const details = { request: id, plan, reason }
     const message = `request ${id} is stale: ${reason}`
@@ -190,7 +190,7 @@ function preparePublish(
   const found = requestNamed(preparation, request.id)
   const isForced = request.force !== undefined
   const { principal } = asked.caller
-  const context = contextOf<ProposalContext>(found)
+  const context = contextOf(found)
   const needed = isForced ? 'admin' : 'publisher'
   const isDenied = whyNotPublishAs(preparation.view, personOf(preparation.view, principal), context, needed)
   // The fold says what is in the way.

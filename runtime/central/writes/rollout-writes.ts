@@ -1,5 +1,3 @@
-import type { GroupContext } from '../../../actors/group/context.ts'
-import type { JobInput } from '../../../actors/job/context.ts'
 import { groupAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
@@ -42,7 +40,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
     },
     undoTarget: group =>
       withBlobs(leader, preparation => {
-        const { committed, candidate, previous } = contextOf<GroupContext>(groupRecord(leader, group))
+        const { committed, candidate, previous } = contextOf(groupRecord(leader, group))
         if (candidate !== null) return committed?.revision ?? null
         return undoTarget(preparation, group) ?? previous?.revision ?? null
       }),
@@ -87,7 +85,7 @@ function isPaused({ leader }: WritesContext, group: string): boolean {
 function prepareRetryOf(preparation: Preparation, asked: JobRequest, id: string): Prepared {
   const record = preparation.view.get(jobAddress(id))
   if (record === undefined) throw notFound('job', id)
-  const { groups } = contextOf<JobInput>(record)
+  const { groups } = contextOf(record)
   const [group] = groups
   if (group === undefined || groups.length > 1) {
     throw new KonorError(

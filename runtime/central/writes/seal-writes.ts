@@ -1,5 +1,3 @@
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { DocumentContext } from '../../../actors/document/chart.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { declaredDocument } from '../../engine/documents.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
@@ -130,7 +128,7 @@ async function behindOf(context: WritesContext): Promise<readonly Behind[]> {
 async function pathsBehind({ leader }: WritesContext): Promise<readonly string[]> {
   const heads = leader.view
     .list('configset')
-    .map(record => contextOf<ConfigSetContext>(record))
+    .map(record => contextOf(record))
     .filter(({ head }) => !head.deleted)
     .map(({ path }) => path)
   const behind: string[] = []
@@ -157,7 +155,7 @@ function isRenewed(preparation: Preparation, document: ManifestDocument, otherwi
 
 /** Namespaces with webhooks whose addresses an older key sealed, or that are in plain from before they were sealed. */
 async function namespacesBehind({ leader }: WritesContext): Promise<readonly string[]> {
-  const paths = leader.view.list('namespace').map(record => contextOf<DocumentContext>(record).name)
+  const paths = leader.view.list('namespace').map(record => contextOf(record).name)
   return withBlobs(leader, preparation =>
     paths.filter(path =>
       namespaceAt(preparation, path).some(document => isRenewed(preparation, document, () => true)),

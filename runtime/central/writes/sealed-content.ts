@@ -1,5 +1,3 @@
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { DocumentContext } from '../../../actors/document/chart.ts'
 import type { RequestContent } from '../../control/writes.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
 import { withSealed } from '../../engine/edited-set.ts'
@@ -101,13 +99,13 @@ function readable(
 function sealsSomewhere(view: StateView): boolean {
   return view
     .list('schema')
-    .some(record => sealsAnything((contextOf<DocumentContext>(record).spec as unknown as SchemaSpec).schema))
+    .some(record => sealsAnything((contextOf(record).spec as unknown as SchemaSpec).schema))
 }
 
 /** Whether manifests name a path with sealed values. */
 function namesSealed(preparation: Preparation, sources: readonly ManifestSource[]): boolean {
   return preparation.view.list('configset').some(record => {
-    const { path } = contextOf<ConfigSetContext>(record)
+    const { path } = contextOf(record)
     return (
       sources.some(({ text }) => text.includes(path)) && holdsSealed(declaredSet(preparation, path).entries)
     )

@@ -1,4 +1,4 @@
-import { TOKEN_USES_MAX, type TokenContext } from '../../../actors/token/chart.ts'
+import { TOKEN_USES_MAX } from '../../../actors/token/chart.ts'
 import { tokenAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -35,7 +35,7 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
           `the token ${id} of the earlier request is no longer kept`,
         )
       }
-      const made = contextOf<TokenContext>(record)
+      const made = contextOf(record)
       const expiresAt = new Date(made.expiresAtMs).toISOString()
       return { id, token: tokens.textOf(id, made.group), uses: made.uses, expiresAt }
     },

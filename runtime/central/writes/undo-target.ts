@@ -1,4 +1,4 @@
-import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
+import type { GroupRevision } from '../../../actors/group/context.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -16,7 +16,7 @@ import { isSealed } from '../../sealing/sealed-value.ts'
 export function undoTarget(preparation: Preparation, group: string): Revision | undefined {
   const record = preparation.view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return undefined
-  const { committed, candidate, previous, revisions } = contextOf<GroupContext>(record)
+  const { committed, candidate, previous, revisions } = contextOf(record)
   if (committed === null || previous === null || candidate !== null) return undefined
   const isSame = (one: GroupRevision): boolean => hasSameValues(preparation, committed, one)
   if (!isSame(previous)) return undefined
@@ -57,7 +57,7 @@ export function refuseForgotten(
 ): void {
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return
-  const { committed, candidate, previous, revisions } = contextOf<GroupContext>(record)
+  const { committed, candidate, previous, revisions } = contextOf(record)
   const target = to === null ? previous : revisions.find(({ revision }) => revision === to)
   if (target === undefined || target === null || (to === null && candidate !== null)) return
   for (const [path, { digest }] of Object.entries(target.pins)) {

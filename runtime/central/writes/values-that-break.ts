@@ -1,4 +1,3 @@
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { declaredDocument } from '../../engine/documents.ts'
@@ -72,7 +71,7 @@ async function lookThrough(
   const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? [one.path] : [])))
   const paths = view
     .list('configset')
-    .map(record => contextOf<ConfigSetContext>(record))
+    .map(record => contextOf(record))
     .filter(({ path, head }) => !head.deleted && !declared.has(path) && reader.may('viewer', path))
     .map(({ path }) => path)
   const found = new Map<string, string[]>()

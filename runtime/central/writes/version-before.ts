@@ -1,6 +1,5 @@
-import type { ConfigSetContext, VersionEntry } from '../../../actors/configset/chart.ts'
+import type { VersionEntry } from '../../../actors/configset/chart.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
-import type { JobContext } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -21,7 +20,7 @@ export function versionBefore(view: View, path: string): number {
   const record = view.get(configSetAddress(path))
   if (record === undefined)
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ConfigSet ${path}`, { details: { path } })
-  const { head, versions } = contextOf<ConfigSetContext>(record)
+  const { head, versions } = contextOf(record)
   const isSameAsHead = (one: VersionEntry): boolean => !head.deleted && one.digest === head.digest
   const found = stepsTo(view, path, versions)
     .slice(0, -1)
@@ -55,7 +54,7 @@ function stepsTo(view: View, path: string, versions: readonly VersionEntry[]): r
 function broughtBackBy(view: View, path: string, { job }: VersionEntry): number | undefined {
   const record = view.get(jobAddress(job))
   if (record === undefined) return undefined
-  return contextOf<JobContext>(record).broughtBack?.find(one => one.path === path)?.version
+  return contextOf(record).broughtBack?.find(one => one.path === path)?.version
 }
 
 /** Whether only labels changed, or the key that seals values: the versions of keys rise with their values alone. */

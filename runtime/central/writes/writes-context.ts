@@ -3,7 +3,6 @@ import type { Control } from '../../control/control.ts'
 import type { Preparation, Prepared, Recorded, SealingLeader } from '../../engine/leader.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import { type JobRequest } from '../../engine/prepare-apply.ts'
-import type { RequestContext } from '../../../actors/request/chart.ts'
 import { type Idempotency, requestOf } from '../../engine/routes/idempotency.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -91,7 +90,7 @@ export function rememberedAs(view: StateView, caller: Caller): Idempotency | nul
   if (idempotency === null || caller.formerDigest === undefined) return idempotency
   const known = requestOf(view, caller.principal, idempotency.key)
   if (known === undefined) return idempotency
-  const isFormer = contextOf<RequestContext>(known).digest === caller.formerDigest
+  const isFormer = contextOf(known).digest === caller.formerDigest
   return isFormer ? { ...idempotency, digest: caller.formerDigest } : idempotency
 }
 

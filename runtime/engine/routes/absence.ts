@@ -1,5 +1,3 @@
-import type { GroupContext } from '../../../actors/group/context.ts'
-import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import {
   groupAddress,
@@ -43,7 +41,7 @@ export function mayBeAbsent(
 ): boolean {
   const record = view.get(subscriptionAddress(group, node))
   if (record === undefined || !isIn(record, 'following')) return false
-  const subscription = contextOf<SubscriptionContext>(record)
+  const subscription = contextOf(record)
   if (!subscription.offline) return false
   return (foldVersion >= 6 && hasLeft(view.get(nodeAddress(node)))) || !wasOffered(view, subscription)
 }
@@ -56,7 +54,7 @@ export function hasLeft(node: ActorRecord | undefined): boolean {
 export function wasOffered(view: StateView, subscription: SubscriptionContext): boolean {
   const record = view.get(groupAddress(subscription.group))
   if (record === undefined || !isIn(record, 'rolling')) return false
-  const { name, candidate, tracked } = contextOf<GroupContext>(record)
+  const { name, candidate, tracked } = contextOf(record)
   const rollout = view.get(rolloutAddress(name, candidate?.revision ?? tracked ?? 0))
-  return rollout !== undefined && phaseFor(subscription, contextOf<RolloutContext>(rollout)) !== 'pending'
+  return rollout !== undefined && phaseFor(subscription, contextOf(rollout)) !== 'pending'
 }

@@ -1,4 +1,3 @@
-import type { ClusterContext } from '../../../actors/cluster/chart.ts'
 import type { Shown } from '../../../actors/group/context.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
@@ -61,7 +60,7 @@ export const adoptRoute: Route = (view, input) => {
  */
 export function isNews(view: StateView, group: string, signed: Signed): boolean {
   const cluster = view.get(CLUSTER)
-  const takenOverSeq = cluster && contextOf<ClusterContext>(cluster).takenOverSeq
+  const takenOverSeq = cluster && contextOf(cluster).takenOverSeq
   const { committed, shown } = groupNamed(view, group) ?? {}
   return !!committed && (committed.decidedSeq ?? 0) < (takenOverSeq ?? 0) && isLater(signed, shown)
 }

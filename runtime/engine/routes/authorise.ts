@@ -1,4 +1,3 @@
-import type { KeyContext } from '../../../actors/key/chart.ts'
 import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import type { Refusal, Stamp } from '../../../actors/vocabulary/instruction.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
@@ -81,10 +80,10 @@ function whyNotPerson(view: StateView, by: string): string | undefined {
  * Undefined for the first key, which is the cluster's own, and for callers that are no keys.
  */
 function whyNotKey(view: StateView, by: string, at: Stamp): string | undefined {
-  const record = kindOf(by as Address) === 'key' ? view.get(by as Address) : undefined
+  const record = kindOf(by as Address) === 'key' ? view.get(by as Address<'key'>) : undefined
   if (record === undefined) return undefined
   if (isDone(record)) return 'was revoked'
-  const { name, person = name, readOnly, expiresAtMs } = contextOf<KeyContext>(record)
+  const { name, person = name, readOnly, expiresAtMs } = contextOf(record)
   if (isLockedOut(view, person)) return `belongs to ${person}, who was locked out`
   if (expiresAtMs !== null && at.wallMs >= expiresAtMs) return 'has expired'
   return readOnly ? 'may only read' : undefined

@@ -1,9 +1,7 @@
-import { addressNamed, configSetAddress, type Address } from '../../../actors/vocabulary/address.ts'
+import { type Address, configSetAddress, documentAddress } from '../../../actors/vocabulary/address.ts'
 import { groupAddress, jobAddress, lockAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
@@ -108,10 +106,10 @@ export function tooMany(view: StateView, audit: Audit): Routed | undefined {
 function movedBase(view: StateView, body: DeclareBody, audit: Audit): Routed | undefined {
   const sets = body.sets.map(({ path, base }) => {
     const record = view.get(configSetAddress(path))
-    return { path, base, head: record === undefined ? 0 : contextOf<ConfigSetContext>(record).head.version }
+    return { path, base, head: record === undefined ? 0 : contextOf(record).head.version }
   })
   const documents = (body.documents ?? []).map(({ kind, name, base }) => {
-    const path = addressNamed(kind, name)
+    const path = documentAddress(kind, name)
     return { path, base, head: versionOf(view, path) }
   })
   const moved = [...sets, ...documents].find(({ base, head }) => base !== head)
@@ -142,7 +140,7 @@ function stillUsed(
 
 function auditedDocument({ kind, name, base, declare }: DocumentChange) {
   const digest = declare?.digest ?? null
-  return { address: addressNamed(kind, name), before: base, after: base + 1, digest }
+  return { address: documentAddress(kind, name), before: base, after: base + 1, digest }
 }
 
 function declared(
@@ -161,7 +159,7 @@ function declareGroup(view: StateView, group: DeclareBody['groups'][number]): In
   const record = view.get(groupAddress(group.name))
   if (record !== undefined && !isDone(record))
     return tell(groupAddress(group.name), { type: 'RESPEC', ...group })
-  const lastRevision = record === undefined ? 0 : contextOf<GroupContext>(record).lastRevision
+  const lastRevision = record === undefined ? 0 : contextOf(record).lastRevision
   return spawn(groupAddress(group.name), { ...group, lastRevision })
 }
 
@@ -182,7 +180,7 @@ function resourceOf({ job, sets, groups, policies, documents, retry }: DeclareBo
   const [policy] = policies
   if (policy !== undefined) return policyAddress(policy.name)
   const [document] = documents ?? []
-  if (document !== undefined) return addressNamed(document.kind, document.name)
+  if (document !== undefined) return documentAddress(document.kind, document.name)
   const [retried] = retry
   // A change that changes nothing is about nothing but its job.
   return retried === undefined ? jobAddress(job.id) : groupAddress(retried)

@@ -1,5 +1,5 @@
-import { DOCUMENT_CHART, type DocumentContext } from '../../../actors/document/chart.ts'
-import { type Address, addressNamed } from '../../../actors/vocabulary/address.ts'
+import { DOCUMENT_CHART } from '../../../actors/document/chart.ts'
+import { type Address, documentAddress } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
@@ -21,9 +21,9 @@ export interface DocumentChange {
 }
 
 /** The newest version of a plain document; 0 when it never was. */
-export function versionOf(view: StateView, address: Address): number {
+export function versionOf(view: StateView, address: Address<'document'>): number {
   const record = view.get(address)
-  return record === undefined ? 0 : contextOf<DocumentContext>(record).head.version
+  return record === undefined ? 0 : contextOf(record).head.version
 }
 
 export function declareDocument(
@@ -32,7 +32,7 @@ export function declareDocument(
   by: string,
   job: string,
 ): Instruction {
-  const address = addressNamed(kind, name)
+  const address = documentAddress(kind, name)
   if (declare === null) return tell(address, { type: 'DELETE', by, job })
   const body = { ...declare, by, job }
   return view.get(address) === undefined

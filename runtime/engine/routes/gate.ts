@@ -1,9 +1,5 @@
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/context.ts'
-import type { JobContext, JobInput } from '../../../actors/job/context.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
-import type { TokenContext } from '../../../actors/token/chart.ts'
+import type {} from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import {
@@ -68,11 +64,11 @@ const CHECKS: Readonly<Record<string, Check>> = {
   thaw: checkEveryGroup,
   'revoke-token': (view, person, { id }: { readonly id: string }) => {
     const record = view.get(tokenAddress(id))
-    return record === undefined ? undefined : checkGroup(view, person, contextOf<TokenContext>(record).group)
+    return record === undefined ? undefined : checkGroup(view, person, contextOf(record).group)
   },
   cancel: (view, person, { job }: { readonly job: string }) => {
     const record = view.get(jobAddress(job))
-    return firstOf(record === undefined ? [] : contextOf<JobInput>(record).groups, group =>
+    return firstOf(record === undefined ? [] : contextOf(record).groups, group =>
       checkGroup(view, person, group),
     )
   },
@@ -121,7 +117,7 @@ function checkDeclared(
 /** Whether a path had this content before: then others have agreed to it already. */
 function wasPublished(view: StateView, path: string, digest: string): boolean {
   const record = view.get(configSetAddress(path))
-  const versions = record === undefined ? [] : contextOf<ConfigSetContext>(record).versions
+  const versions = record === undefined ? [] : contextOf(record).versions
   return versions.some(one => !one.deleted && one.digest === digest)
 }
 
@@ -142,7 +138,7 @@ function checkRelayered(
   foldVersion: number,
 ): Refusal | undefined {
   const record = view.get(groupAddress(group.name))
-  const before = record === undefined || isDone(record) ? undefined : contextOf<GroupContext>(record)
+  const before = record === undefined || isDone(record) ? undefined : contextOf(record)
   // A pipeline that repeats its manifests changes nothing of the group.
   const isSame = before?.policy === group.policy && before.sets.join() === group.sets.join()
   if (isSame && (foldVersion < 5 || hasSameTraits(before, group))) return undefined
@@ -171,10 +167,10 @@ function checkPolicy(
   { name, digest }: DeclareBody['policies'][number],
 ): Refusal | undefined {
   const record = view.get(policyAddress(name))
-  const isSame = record !== undefined && !isDone(record) && contextOf<PolicyContext>(record).digest === digest
+  const isSame = record !== undefined && !isDone(record) && contextOf(record).digest === digest
   if (isSame) return undefined
   const changed = new Set([name])
-  const others = view.list('policy').map(one => contextOf<PolicyContext>(one))
+  const others = view.list('policy').map(one => contextOf(one))
   // A set visits what is added to it on the way: the policies that hand over to this one, and on to those.
   for (const next of changed)
     for (const other of others) if (namedBy(other.with).includes(next)) changed.add(other.name)
@@ -186,16 +182,16 @@ function checkPolicy(
 function othersRollouts(view: StateView, person: Person, groups: readonly string[]): readonly string[] {
   return rollingGroups(view, groups).filter(name => {
     const record = view.get(groupAddress(name))
-    const holder = record === undefined ? null : contextOf<GroupContext>(record).holder
+    const holder = record === undefined ? null : contextOf(record).holder
     const job = holder === null ? undefined : view.get(jobAddress(holder))
-    return job === undefined || personOf(view, contextOf<JobContext>(job).by).identity !== person.identity
+    return job === undefined || personOf(view, contextOf(job).by).identity !== person.identity
   })
 }
 
 /** The groups of jobs of somebody else that wait, and that would be over. */
 function othersWaiting(view: StateView, person: Person, body: DeclareBody): readonly string[] {
   return replacedJobs(view, body)
-    .map(record => contextOf<JobContext>(record))
+    .map(record => contextOf(record))
     .filter(({ by }) => personOf(view, by).identity !== person.identity)
     .flatMap(({ groups }) => groups)
 }
@@ -206,12 +202,12 @@ function checkGroupOf(view: StateView, person: Person, { group }: { readonly gro
 
 function checkNode(view: StateView, person: Person, { node }: { readonly node: string }) {
   const record = view.get(nodeAddress(node))
-  const groups = record === undefined ? [] : Object.keys(contextOf<NodeContext>(record).groups)
+  const groups = record === undefined ? [] : Object.keys(contextOf(record).groups)
   return firstOf(groups, group => checkGroup(view, person, group))
 }
 
 function checkEveryGroup(view: StateView, person: Person): Refusal | undefined {
-  return firstOf(view.list('group'), record => checkGroup(view, person, contextOf<GroupContext>(record).name))
+  return firstOf(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
 }
 
 /** A person who steers what reaches the nodes of a group has to be publisher of all that it layers. */
@@ -235,7 +231,7 @@ function checkGoingBack(view: StateView, group: string): Refusal | undefined {
 
 function setsOf(view: StateView, group: string): readonly string[] {
   const record = view.get(groupAddress(group))
-  return record === undefined || isDone(record) ? [] : contextOf<GroupContext>(record).sets
+  return record === undefined || isDone(record) ? [] : contextOf(record).sets
 }
 
 function operatorsOnly(_: StateView, { principal, isOperator }: Person): Refusal | undefined {

@@ -1,4 +1,4 @@
-import { type CallerContext } from '../../../actors/caller/chart.ts'
+import {} from '../../../actors/caller/chart.ts'
 import type { RequestContext } from '../../../actors/request/chart.ts'
 import { callerAddress, requestAddress, timedRequestAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
@@ -18,7 +18,11 @@ export interface Idempotency {
 }
 
 /** What is remembered under a key of this caller. */
-export function requestOf(view: StateView, principal: string, key: string): ActorRecord | undefined {
+export function requestOf(
+  view: StateView,
+  principal: string,
+  key: string,
+): ActorRecord<'request'> | undefined {
   const generation = generationOf(view, principal)
   return (
     view.get(requestAddress(principal, generation, key)) ??
@@ -33,7 +37,7 @@ export function settledBefore(view: StateView, input: Input, { foldVersion }: Po
   if (idempotency === null) return undefined
   const record = requestOf(view, input.by, idempotency.key)
   if (record === undefined) return foldVersion < BOUND_BY_CALLER_SINCE ? fullForAll(view) : undefined
-  const { digest, answer } = contextOf<RequestContext>(record)
+  const { digest, answer } = contextOf(record)
   if (digest === idempotency.digest) return { instructions: [], reply: { ...answer } }
   return refuse('KONOR_ENGINE_IDEMPOTENCY_REUSED', 'this idempotency key was used for another request')
 }
@@ -59,7 +63,7 @@ export function remember(
 
 function generationOf(view: StateView, principal: string): number {
   const record = view.get(callerAddress(principal))
-  return record === undefined ? 1 : contextOf<CallerContext>(record).generation
+  return record === undefined ? 1 : contextOf(record).generation
 }
 
 /** Inputs from before requests were remembered have no such member. */

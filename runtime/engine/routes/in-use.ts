@@ -1,5 +1,3 @@
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Routed } from '../../kernel/input.ts'
@@ -26,7 +24,7 @@ export function refuseGroupWithNodes(view: StateView, group: string, audit: Audi
   const nodes = view
     .listBelow(`sub/${group}/`)
     .filter(record => !isDone(record))
-    .map(record => contextOf<SubscriptionContext>(record).node)
+    .map(record => contextOf(record).node)
   if (nodes.length === 0) return undefined
   const message = `group ${group} has ${named(nodes, 'node')}, whose processes would lose their configuration`
   const details = { nodes: nodes.slice(0, USERS_NAMED_MAX), count: nodes.length }
@@ -42,7 +40,7 @@ export function refuseOnlyNamespace(view: StateView, path: string, audit: Audit)
   if (namespacesOf(view, above).length > 0) return undefined
   const opened = view
     .list('configset')
-    .map(record => contextOf<ConfigSetContext>(record))
+    .map(record => contextOf(record))
     .filter(one => namespacesOf(view, one.path)[0]?.path === path)
     .map(one => one.path)
   if (opened.length === 0) return undefined

@@ -1,4 +1,4 @@
-import type { KeyringContext, KeyringPhase } from '../../../actors/keyring/chart.ts'
+import type { KeyringPhase } from '../../../actors/keyring/chart.ts'
 import { KEYRING } from '../../../actors/vocabulary/addresses.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import { contextOf, isIn, valueOf } from '../../kernel/actor-record.ts'
@@ -11,7 +11,7 @@ const FIRST_GENERATION = 1
 /** Begins a rotation of gossip's key. One at a time: two new keys at once could leave members without a common one. */
 export const rotateKeyringRoute: Route = (view, input) => {
   const record = view.get(KEYRING)
-  const generation = record === undefined ? FIRST_GENERATION : contextOf<KeyringContext>(record).generation
+  const generation = record === undefined ? FIRST_GENERATION : contextOf(record).generation
   const audit = { action: 'keyring.rotate', resource: KEYRING, detail: { generation: generation + 1 } }
   if (record !== undefined && !isIn(record, 'settled')) {
     const phase = valueOf(record)
@@ -41,8 +41,7 @@ export const advanceKeyringRoute: Route = (view, input) => {
     readonly missing: readonly string[]
   }
   const record = view.get(KEYRING)
-  const isOf =
-    record !== undefined && isIn(record, phase) && contextOf<KeyringContext>(record).generation === generation
+  const isOf = record !== undefined && isIn(record, phase) && contextOf(record).generation === generation
   if (!isOf) return { reply: null, instructions: [] }
   return {
     audit: {

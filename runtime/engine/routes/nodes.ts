@@ -6,7 +6,6 @@ import {
 } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Instruction, tell } from '../../../actors/vocabulary/instruction.ts'
-import type { IdentityContext } from '../../../actors/identity/chart.ts'
 import type { NodeContext } from '../../../actors/node/chart.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route } from '../../kernel/input.ts'
@@ -27,9 +26,9 @@ export const helloRoute: Route = (view, input, _, { foldVersion }) => {
   const { key, labels, platform, version } = input.body as unknown as HelloBody
   const identity = view.get(identityAddress(key))
   if (identity === undefined) return refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node is known by this key')
-  const { node } = contextOf<IdentityContext>(identity)
+  const { node } = contextOf(identity)
   const record = view.get(nodeAddress(node))
-  const groups = record === undefined ? [] : groupsOf(view, node, contextOf<NodeContext>(record))
+  const groups = record === undefined ? [] : groupsOf(view, node, contextOf(record))
   return {
     reply: { node, groups },
     instructions: [

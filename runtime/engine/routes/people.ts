@@ -21,7 +21,7 @@ export const meetRoute: Route = (view, input, _, { foldVersion }) => {
   const { name: called, renews, ...said } = input.body as unknown as Met
   const { subject, fits, issuedAtMs } = said
   const { name, record } = recognise(view, { name: called, ...(subject === undefined ? {} : { subject }) })
-  const known = record && contextOf<PersonContext>(record)
+  const known = record && contextOf(record)
   const hadName = known?.name ?? name
   // Of two requests that come at once, both bring the news.
   const isKnown =
@@ -69,8 +69,8 @@ export const allowPersonRoute: Route = (view, input) => {
 function roomForOne(view: StateView, foldVersion: number): readonly Instruction[] | undefined {
   if (view.count('person') - view.ended('person').length < PEOPLE_MAX) return []
   if (foldVersion < 6) return undefined
-  const isIdle = (one: ActorRecord): boolean =>
-    !isIn(one, 'locked') && (isIn(one, 'renamed') || contextOf<PersonContext>(one).fits.length === 0)
+  const isIdle = (one: ActorRecord<'person'>): boolean =>
+    !isIn(one, 'locked') && (isIn(one, 'renamed') || contextOf(one).fits.length === 0)
   const [oldest] = view
     .list('person')
     .filter(isIdle)

@@ -57,7 +57,7 @@ export const proposalRoute: Route = (view, input, _, position) => {
   if (settled !== undefined) return settled
   const person = personOf(view, input.by)
   const found = view.get(address)
-  const before = found === undefined ? undefined : contextOf<ProposalContext>(found)
+  const before = found === undefined ? undefined : contextOf(found)
   if (before === undefined && step !== 'create') return notFound('request', id, audit)
   const denied = whyNotStep(view, person, before, body, position.foldVersion)
   if (denied !== undefined) return { refuse: denied, audit }
@@ -106,8 +106,8 @@ export const proposalRoute: Route = (view, input, _, position) => {
 }
 
 /** Whether people still look at this plan: a request that was submitted anew, or ended, has not moved with it. */
-function isReviewedAs(request: ActorRecord | undefined, plan: Digest | undefined): boolean {
-  if (request === undefined || contextOf<ProposalContext>(request).plan !== plan) return false
+function isReviewedAs(request: ActorRecord<'proposal'> | undefined, plan: Digest | undefined): boolean {
+  if (request === undefined || contextOf(request).plan !== plan) return false
   return isIn(request, 'pending-review') || isIn(request, 'approved')
 }
 
@@ -131,7 +131,7 @@ function leftRequests(view: StateView): readonly Address[] {
 
 function contextAt(view: StateView, id: string): ProposalContext | undefined {
   const record = view.get(proposalAddress(id))
-  return record && contextOf<ProposalContext>(record)
+  return record && contextOf(record)
 }
 
 function worded(view: StateView, wording: ProposalBody['wording']) {
@@ -226,7 +226,7 @@ export function whyNotPublish(
     const message = `request ${id} is ${String(valueOf(record))}: it is published when it is approved`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { request: id }, audit)
   }
-  const context = contextOf<ProposalContext>(record)
+  const context = contextOf(record)
   const person = personOf(view, by)
   // A draft is compiled only now if it is published in an emergency, and may change more paths than it named.
   const declared = foldVersion < 5 ? [] : body.sets.map(({ path, base }) => [configSetAddress(path), base])
@@ -292,9 +292,9 @@ export function tellProposals(view: StateView, body: DeclareBody, by: string): r
   ])
   const stale = view
     .list('proposal')
-    .filter(record => !isDone(record) && contextOf<ProposalContext>(record).id !== request?.id)
+    .filter(record => !isDone(record) && contextOf(record).id !== request?.id)
     .flatMap(record => {
-      const moved = Object.keys(contextOf<ProposalContext>(record).base).find(one => changed.has(one))
+      const moved = Object.keys(contextOf(record).base).find(one => changed.has(one))
       const reason = `${moved} was changed by job ${job.id}`
       return moved === undefined ? [] : [tell(record.address, { type: 'MOVED', by, reason })]
     })

@@ -7,12 +7,12 @@ import type { DeclareBody } from './declare-body.ts'
  * Jobs that wait, and of which nothing is left once this one has declared its values: it sets or removes every key that
  * they name, or says all of their paths anew. One that brings another key as well goes on with that.
  */
-export function replacedJobs(view: StateView, { job, sets }: DeclareBody): readonly ActorRecord[] {
+export function replacedJobs(view: StateView, { job, sets }: DeclareBody): readonly ActorRecord<'job'>[] {
   const declared = new Set(sets.map(({ path }) => path))
   if (declared.size === 0) return []
   return view.list('job').filter(record => {
     if (isDone(record) || isIn(record, 'rolling')) return false
-    const waiting = contextOf<JobContext>(record)
+    const waiting = contextOf(record)
     const { kind, touched, relayered, documents = [] } = waiting
     if (kind !== 'apply' || touched.length === 0 || relayered.length + documents.length > 0) return false
     return touched.every(path => declared.has(path) && isSaidAnew(path, waiting, job))

@@ -21,7 +21,7 @@ export const controlRoute: Route = (view, input, at, position) => {
   if (settled !== undefined) return settled
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return notFound('group', group, audit)
-  const { candidate, committed, holder } = contextOf<GroupContext>(record)
+  const { candidate, committed, holder } = contextOf(record)
   const revision = candidate?.revision ?? committed?.revision
   const moved = movedSince(record, seen, audit)
   if (moved !== undefined) return moved
@@ -58,8 +58,12 @@ function givesUp(run: ActorRecord | undefined, at: Stamp): boolean {
 }
 
 /** Somebody decides about the revision that they saw: about another one they may decide otherwise. */
-function movedSince(record: ActorRecord, seen: number | undefined, audit: Audit): Routed | undefined {
-  const { name, candidate, committed } = contextOf<GroupContext>(record)
+function movedSince(
+  record: ActorRecord<'group'>,
+  seen: number | undefined,
+  audit: Audit,
+): Routed | undefined {
+  const { name, candidate, committed } = contextOf(record)
   const found = candidate?.revision ?? committed?.revision ?? 0
   if (seen === undefined || seen === found) return undefined
   const message = `group ${name} is at revision ${found} by now, not ${seen}: look at it again`
@@ -85,7 +89,7 @@ export const rollbackRoute: Route = (view, input, _, position) => {
   if (record === undefined || isDone(record)) return notFound('group', group, audit)
   const moved = movedSince(record, seen, audit)
   if (moved !== undefined) return moved
-  const context = contextOf<GroupContext>(record)
+  const context = contextOf(record)
   const target = to === null ? context.previous : context.revisions.find(one => one.revision === to)
   const isRolling = isIn(record, 'rolling')
   if (to !== null && target === undefined) return notFound(`revision of ${group}`, String(to), audit)

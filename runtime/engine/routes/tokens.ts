@@ -7,7 +7,6 @@ import {
 } from '../../../actors/vocabulary/addresses.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import { spawn, type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
-import type { IdentityContext } from '../../../actors/identity/chart.ts'
 import type { TokenContext } from '../../../actors/token/chart.ts'
 import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
@@ -57,7 +56,7 @@ function spentTokens(view: StateView, at: Stamp): readonly Address[] {
   return view
     .list('token')
     .filter(record => !isDone(record))
-    .filter(record => isIn(record, 'exhausted') || contextOf<TokenContext>(record).expiresAtMs < at.wallMs)
+    .filter(record => isIn(record, 'exhausted') || contextOf(record).expiresAtMs < at.wallMs)
     .sort((a, b) => a.changedSeq - b.changedSeq)
     .map(({ address }) => address)
 }
@@ -91,7 +90,7 @@ export const redeemRoute: Route = (view, input, at) => {
     detail: { node: body.name },
   }
   const record = view.get(tokenAddress(body.token))
-  const token = record === undefined ? undefined : contextOf<TokenContext>(record)
+  const token = record === undefined ? undefined : contextOf(record)
   // One refusal for an unknown id and a wrong secret: only the holder of a token learns what became of it.
   if (record === undefined || token === undefined || token.secretDigest !== body.secretDigest)
     return refused('unknown', UNKNOWN, audit)
@@ -104,7 +103,7 @@ export const redeemRoute: Route = (view, input, at) => {
       return refused('expired', `the token expired at ${new Date(token.expiresAtMs).toISOString()}`, audit)
   }
   const known = view.get(identityAddress(body.key))
-  const node = known === undefined ? body.name : contextOf<IdentityContext>(known).node
+  const node = known === undefined ? body.name : contextOf(known).node
   const existing = view.get(nodeAddress(node))
   const lives = existing !== undefined && !isDone(existing)
   if (known === undefined && lives) {

@@ -1,0 +1,53 @@
+import type { AlertContext } from '../../actors/alert/chart.ts'
+import type { CallerContext } from '../../actors/caller/chart.ts'
+import type { ClusterContext } from '../../actors/cluster/chart.ts'
+import type { ConfigSetContext } from '../../actors/configset/chart.ts'
+import type { DocumentContext } from '../../actors/document/chart.ts'
+import type { GroupContext } from '../../actors/group/context.ts'
+import type { IdentityContext } from '../../actors/identity/chart.ts'
+import type { JobContext } from '../../actors/job/context.ts'
+import type { KeyContext } from '../../actors/key/chart.ts'
+import type { KeyringContext } from '../../actors/keyring/chart.ts'
+import type { LockContext } from '../../actors/lock/chart.ts'
+import type { NodeContext } from '../../actors/node/chart.ts'
+import type { PersonContext } from '../../actors/person/chart.ts'
+import type { PolicyContext } from '../../actors/policy/chart.ts'
+import type { ProposalContext } from '../../actors/proposal/chart.ts'
+import type { RequestContext } from '../../actors/request/chart.ts'
+import type { RolloutContext } from '../../actors/rollout/context.ts'
+import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
+import type { TokenContext } from '../../actors/token/chart.ts'
+import type { PolicyContext as PolicyRunContext } from '../../policies/vocabulary/context.ts'
+
+/**
+ * The kind in an address → the context of the actor there. `contextOf` and `contextAt` take their types from this
+ * table, so `contextAt(view, groupAddress('web'))` is a `GroupContext`. A new actor adds its line.
+ */
+export interface Contexts {
+  readonly alert: AlertContext
+  readonly caller: CallerContext
+  readonly cluster: ClusterContext
+  readonly configset: ConfigSetContext
+  readonly group: GroupContext
+  readonly identity: IdentityContext
+  readonly job: JobContext
+  readonly key: KeyContext
+  readonly keyring: KeyringContext
+  readonly lock: LockContext
+  readonly node: NodeContext
+  readonly person: PersonContext
+  readonly policy: PolicyContext
+  readonly 'policy-run': PolicyRunContext
+  readonly proposal: ProposalContext
+  readonly request: RequestContext
+  readonly rollout: RolloutContext
+  readonly sub: SubscriptionContext
+  readonly token: TokenContext
+  // Plain documents of every kind share one chart.
+  readonly document: DocumentContext
+  readonly namespace: DocumentContext
+  readonly schema: DocumentContext
+  readonly team: DocumentContext
+}
+
+export type ActorKind = keyof Contexts
