@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'
-import type { ManifestSource } from '../manifest/manifest-source.ts'
+import type { ManifestSource } from '../manifest/manifest-document.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'
 import type { ThreadAnswer } from './read-in-thread.ts'
 

@@ -8,7 +8,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
 import { Rehearsals } from '../rehearsals/rehearsals.ts'
-import type { Rehearser } from '../rehearsals/rehearser.ts'
+import type { Rehearser } from '../rehearsals/rehearsal-outcome.ts'
 import { newId } from './writes/new-id.ts'
 import { rehearsalScene } from './reads/rehearsal-scene.ts'
 

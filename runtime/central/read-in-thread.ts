@@ -3,11 +3,9 @@ import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
 import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { type CanonicalForm, rememberForm } from '../manifest/canonical-entries.ts'
-import { refuseTooManyBytes } from '../manifest/manifest-bytes.ts'
-import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import type { ManifestSource } from '../manifest/manifest-source.ts'
-import { parseManifests } from '../manifest/parse-manifests.ts'
-import type { ReadManifests } from '../manifest/read-manifests.ts'
+import { refuseTooManyBytes } from '../manifest/manifest-bounds.ts'
+import type { ManifestDocument, ManifestSource } from '../manifest/manifest-document.ts'
+import { parseManifests, type ReadManifests } from '../manifest/parse-manifests.ts'
 
 /** Longer texts are read in a thread: a shorter one is read before a thread has started. */
 const THREAD_LENGTH_MIN = 256 * 1024

@@ -8,8 +8,7 @@ import type { Effect, StateView } from '../kernel/kernel-state.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
 import { createCheckStep } from './check-step.ts'
 import { probeName } from './check.ts'
-import { MeasuredStore } from './measured-store.ts'
-import { STRETCH_MS } from './stretch.ts'
+import { MeasuredStore, STRETCH_MS } from './measured-store.ts'
 
 const GROUP = 'web'
 const COMMITTED = 4

@@ -11,11 +11,10 @@ import type { Clock } from '../ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
 import { type HeartbeatName, isHeartbeatName, readHeartbeats } from './heartbeat-evidence.ts'
 import { type ComparedSides, type Evidence, judgeChecks, type Judgement } from './judge-checks.ts'
-import type { MeasuredStore } from './measured-store.ts'
+import { type MeasuredStore, stretchAt } from './measured-store.ts'
 import { checksBehind } from './named-checks.ts'
 import type { AskProbe, ProbeAnswer } from './probes/probe.ts'
 import type { AskPrometheus, PrometheusAnswer } from './prometheus/prometheus.ts'
-import { stretchAt } from './stretch.ts'
 
 export interface CheckStepOptions {
   readonly view: StateView

@@ -1,7 +1,7 @@
 import test from 'ava'
 import * as fc from 'fast-check'
 import { compareWithControl, PAIRS_MAX, PAIRS_MIN } from './compare-with-control.ts'
-import { type Stretch, STRETCH_MS } from './stretch.ts'
+import { type Stretch, STRETCH_MS } from './measured-store.ts'
 
 /** One measurement in each stretch. */
 function series(values: readonly number[]): Stretch[] {

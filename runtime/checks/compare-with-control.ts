@@ -1,4 +1,4 @@
-import { meanOf, type Stretch, STRETCH_MS } from './stretch.ts'
+import { meanOf, type Stretch, STRETCH_MS } from './measured-store.ts'
 
 /** Fewer pairs than this say nothing. */
 export const PAIRS_MIN = 5

@@ -1,7 +1,7 @@
 import type { HealthBucketView, RangeView } from '../control/analytics-views.ts'
 import type { HealthStore } from '../analytics/health-store.ts'
 import { bucketView } from '../analytics/health-views.ts'
-import { type Stretch, stretchAt } from './stretch.ts'
+import { type Stretch, stretchAt } from './measured-store.ts'
 
 /** What agents measure of themselves and a check may name: as `GET nodes/{name}` calls it in its history. */
 export const HEARTBEAT_NAMES = [

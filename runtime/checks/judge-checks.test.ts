@@ -2,7 +2,7 @@ import test from 'ava'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Check, checkOf } from './check.ts'
 import { type ComparedSides, type Evidence, judgeChecks } from './judge-checks.ts'
-import { STRETCH_MS } from './stretch.ts'
+import { STRETCH_MS } from './measured-store.ts'
 
 const NOTHING: Evidence = { metrics: {}, heartbeats: {}, prometheus: {} }
 

@@ -3,7 +3,7 @@ import { compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
 import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-evidence.ts'
 import type { ProbeAnswer } from './probes/probe.ts'
 import type { PrometheusAnswer } from './prometheus/prometheus.ts'
-import { meanOf, type Stretch } from './stretch.ts'
+import { meanOf, type Stretch } from './measured-store.ts'
 
 /** What can come of checks, the worst first. `unknown`: there was nothing to judge by, which is not healthy. */
 export const VERDICTS = ['failed', 'unknown', 'inconclusive', 'passed'] as const

@@ -1,7 +1,6 @@
 import test from 'ava'
 import { VirtualClock } from '../ports/virtual-clock.ts'
-import { MEASURED_KEPT_MS, MeasuredStore } from './measured-store.ts'
-import { stretchAt, STRETCH_MS } from './stretch.ts'
+import { MEASURED_KEPT_MS, MeasuredStore, STRETCH_MS, stretchAt } from './measured-store.ts'
 
 const asked = { group: 'g', revision: 2, metric: 'errorRate', fromMs: 0, nodes: null }
 const measured = { group: 'g', revision: 2, metric: 'errorRate', count: 2, mean: 5 }

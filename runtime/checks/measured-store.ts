@@ -1,12 +1,11 @@
 import type { Revision } from '../../actors/vocabulary/revision.ts'
 import type { MeasuredMean } from '../links/protocol.ts'
 import type { Clock } from '../ports/clock.ts'
-import { type Stretch, stretchAt } from './stretch.ts'
 
 /** How long measurements are kept: longer than a canary bakes. */
 export const MEASURED_KEPT_MS = 4 * 3_600_000
 /** Sums that are kept, some 100 bytes each; past it the oldest stretches go. */
-export const MEASURED_SUMS_MAX = 500_000
+const MEASURED_SUMS_MAX = 500_000
 
 /** Told what the processes of a node measured since `overMs` ago. */
 export type OnMeasured = (node: string, overMs: number, means: readonly MeasuredMean[]) => void
@@ -103,4 +102,29 @@ export class MeasuredStore {
 
 function keyOf(group: string, revision: Revision, metric: string): string {
   return `${group} ${revision} ${metric}`
+}
+
+/** Width of the stretches of time that measurements are summed up in: agents speak about so often. */
+export const STRETCH_MS = 10_000
+
+/** Measurements of one thing in one stretch of time. */
+export interface Stretch {
+  /** Wall milliseconds at which it begins, a multiple of `STRETCH_MS`. */
+  readonly atMs: number
+  readonly count: number
+  readonly sum: number
+}
+
+export function stretchAt(wallMs: number): number {
+  return Math.floor(wallMs / STRETCH_MS) * STRETCH_MS
+}
+
+/** The mean of all measurements; undefined when there are none. */
+export function meanOf(stretches: readonly Pick<Stretch, 'count' | 'sum'>[]): number | undefined {
+  let [count, sum] = [0, 0]
+  for (const stretch of stretches) {
+    count += stretch.count
+    sum += stretch.sum
+  }
+  return count === 0 ? undefined : sum / count
 }

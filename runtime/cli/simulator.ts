@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import type { Journal } from '../journal/journal.ts'
-import type { Rehearser } from '../rehearsals/rehearser.ts'
+import type { Rehearser } from '../rehearsals/rehearsal-outcome.ts'
 import type { Session } from './session.ts'
 
 /**

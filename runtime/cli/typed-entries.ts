@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { hasEachKeyOnce, isTooDeep } from '../manifest/each-key-once.ts'
+import { hasEachKeyOnce, isTooDeep } from '../manifest/read-json.ts'
 import { SYNTAX_DEPTH_MAX } from '../manifest/manifest-bounds.ts'
 import { readText } from './text-file.ts'
 

@@ -1,6 +1,4 @@
-import { coverLine } from '../manifest/cover-text.ts'
-import { looksSecret } from '../manifest/looks-secret.ts'
-import { isSecretName } from '../manifest/secret-name.ts'
+import { coverLine, isSecretName, looksSecret } from '../manifest/looks-secret.ts'
 import type { HunkLine } from './hunks-of.ts'
 import type { MemberChange } from './member-changes.ts'
 import type { DiffPart } from './value-diff.ts'

@@ -5,8 +5,11 @@ import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { addressOfDocument } from '../manifest/address-of-document.ts'
-import type { ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
+import {
+  addressOfDocument,
+  type ManifestDocument,
+  type PlainDocument,
+} from '../manifest/manifest-document.ts'
 import { type DocumentChange, versionOf } from './routes/documents.ts'
 
 /** A plain document as it is declared now; undefined when it is not. */

@@ -1,11 +1,13 @@
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import {
   APPEND_BYTES_MAX,
   APPEND_RECORDS_MAX,
   type AppendRequest,
-  BLOB_BYTES_MAX,
   type Blob,
+  BLOB_BYTES_MAX,
+  type Checkpoint,
+  CHECKPOINT_BYTES_MAX,
   type JournalHead,
   RECORD_BYTES_MAX,
   RECORD_ID_CHARS_MAX,
@@ -100,4 +102,20 @@ function tooLarge(what: string): KonorError {
 /** A request that no state of the journal could make right. */
 export function invalid(what: string): KonorError {
   return new KonorError('KONOR_JOURNAL_INVALID', what)
+}
+
+/** Refuses a checkpoint of a sequence that was never written, without a digest, or beyond its bound. */
+export function checkCheckpoint(head: JournalHead, checkpoint: Checkpoint): void {
+  const { seq, stateHash, state } = checkpoint
+  if (!Number.isSafeInteger(seq) || seq < 1 || seq > head.seq) {
+    throw invalid(`a checkpoint of sequence ${seq}: the journal holds 1 to ${head.seq}`)
+  }
+  if (!isDigest(stateHash))
+    throw invalid(`a checkpoint whose state hash is not a digest: ${String(stateHash)}`)
+  if (state.length > CHECKPOINT_BYTES_MAX) {
+    throw new KonorError(
+      'KONOR_JOURNAL_TOO_LARGE',
+      `a checkpoint of ${state.length} bytes; at most ${CHECKPOINT_BYTES_MAX} fit`,
+    )
+  }
 }

@@ -15,7 +15,7 @@ import { restoreJournal } from './restore.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { sqlite3 } from './sqlite/connection.ts'
-import { FORMAT_VERSION } from './sqlite/schema.ts'
+import { FORMAT_VERSION } from './sqlite/open-database.ts'
 import { temporaryDirectory } from './temporary-directory.test.kit.ts'
 import { verifyDataDirectory } from './verify-journal.ts'
 

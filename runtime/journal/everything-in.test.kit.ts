@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { readBlob } from './sqlite/blobs.ts'
-import { digestIn } from './sqlite/row.ts'
+import { digestIn } from './sqlite/connection.ts'
 
 /** All bytes of a data directory, for a search; what the journal packs is unpacked, too. No central runs on it. */
 export async function everythingIn(dataDir: string): Promise<Buffer> {

@@ -1,7 +1,7 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { journalPaths } from './journal-paths.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
-import { askStill } from './sqlite/ask-still.ts'
+import { askStill } from './sqlite/still-door.ts'
 
 /**
  * Lets `look` read the journal of a data directory, also while a central runs on it: that goes on with its writes,

@@ -1,8 +1,7 @@
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type Faults, noFaults } from '../ports/fault-points.ts'
-import { checkAppend, conflict } from './check-append.ts'
-import { checkCheckpoint } from './check-checkpoint.ts'
+import { checkAppend, checkCheckpoint, conflict } from './check-append.ts'
 import {
   type AppendRequest,
   type Checkpoint,

@@ -2,14 +2,13 @@ import { dirname } from 'node:path'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type Faults, noFaults } from '../ports/fault-points.ts'
-import { checkAppend, invalid } from './check-append.ts'
-import { checkCheckpoint } from './check-checkpoint.ts'
+import { checkAppend, checkCheckpoint, invalid } from './check-append.ts'
 import { type CopiedJournal, unfinishedCopy } from './copy-journal.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from './journal.ts'
 import { type DataPaths, type JournalPaths, journalPaths } from './journal-paths.ts'
 import { chainRecords } from './record-hash.ts'
 import { anchorGone, compacted } from './retention.ts'
-import { appendRecords } from './sqlite/append-records.ts'
+import { appendRecords, RecordWriter } from './sqlite/append-records.ts'
 import { markBlobs, readBlob } from './sqlite/blobs.ts'
 import { insertCheckpoint, readCheckpoint, storedCheckpoint, writeCheckpoint } from './sqlite/checkpoints.ts'
 import { hasCopyMark, setCopyMark } from './sqlite/copy-mark.ts'
@@ -17,10 +16,9 @@ import { hasRoom } from './sqlite/has-room.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
 import { writeMeta } from './sqlite/meta.ts'
 import { upgradeDatabase } from './sqlite/open-database.ts'
-import { readPieces } from './sqlite/read-chain.ts'
+import { readPieces, verifyTail } from './sqlite/read-chain.ts'
 import { isReadOnly } from './sqlite/read-only.ts'
 import { findRecord } from './sqlite/record-reader.ts'
-import { RecordWriter } from './sqlite/record-writer.ts'
 import {
   closeStore,
   inspectStore,
@@ -29,7 +27,6 @@ import {
   type SqliteStore,
   type StoreOptions,
 } from './sqlite/store.ts'
-import { verifyTail } from './sqlite/verify-tail.ts'
 import { settleWriteAheadLog } from './sqlite/write-ahead-log.ts'
 
 export interface SqliteJournalOptions extends StoreOptions {

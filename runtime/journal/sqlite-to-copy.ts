@@ -1,7 +1,7 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { CopySource } from './copy-journal.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
-import { digestIn, numberIn } from './sqlite/row.ts'
+import { digestIn, numberIn } from './sqlite/connection.ts'
 
 const ROWS_AT_ONCE = 1_000
 

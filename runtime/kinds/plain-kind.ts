@@ -1,6 +1,6 @@
 import { type Address, addressNamed } from '../../actors/vocabulary/address.ts'
 import type { DocumentView } from '../control/views.ts'
-import { atLeastBytes } from '../manifest/at-least-bytes.ts'
+import { atLeastBytes } from '../manifest/canonical-entries.ts'
 import type { Checks } from '../manifest/document-kind.ts'
 import { integer, mapOf, object, type Schema, text, time } from '../manifest/json-schema.ts'
 import { DOCUMENT_BYTES_MAX } from '../manifest/manifest-bounds.ts'

@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { standardSigner } from '../webhooks/sign-delivery.ts'
+import { standardSigner } from '../webhooks/delivery.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
 import type { KontaSettings } from './settings.ts'
 

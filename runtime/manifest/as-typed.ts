@@ -1,4 +1,4 @@
-import type { ManifestSource } from './manifest-source.ts'
+import type { ManifestSource } from './manifest-document.ts'
 
 /** A line that opens or closes the fence around a sample in a chat or a Markdown page. */
 const FENCE = /^(`{3,}|~{3,})[ \t]*[\w-]*[ \t]*$/

@@ -1,7 +1,7 @@
-import { pointerOf, type Step } from './json-pointer.ts'
+import { pointerOf, type Step, stepsOf } from './json-pointer.ts'
 import type { ReadDocument } from './read-document.ts'
-import { viewAsDocument } from './view-as-document.ts'
 import type { ReadValue } from './to-json.ts'
+import { API_VERSION } from './schemas.ts'
 
 /**
  * The documents that one document holds: itself, or those of a list, written as an array or as `kubectl` does, as
@@ -27,4 +27,75 @@ function itemsOf(read: ReadDocument, items: readonly ReadValue[], at: readonly S
     asides: index === 0 ? (read.asides ?? []) : [],
     lineOf: pointer => read.lineOf(pointerOf([...at, index]) + pointer),
   }))
+}
+
+type Fields = { [key: string]: ReadValue }
+
+/**
+ * What `konor get … -o yaml` and REST show of a thing, as the document that declares it: so configuration is taken from
+ * one cluster to another. Nothing for a built-in policy, which is everywhere; the document itself for all else.
+ */
+function viewAsDocument(read: ReadDocument): readonly ReadDocument[] {
+  const { value } = read
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return [read]
+  if ('kind' in value) return ['apiVersion' in value || !('updatedAt' in value) ? read : plain(read, value)]
+  if (isText(value['path']) && isWhole(value)) return [configSet(read, value, value['items'] as Fields[])]
+  if (!isText(value['name'])) return [read]
+  if (Array.isArray(value['sets']) && 'committed' in value)
+    return [named(read, 'Group', value, ['sets', 'policy', 'absentAfter', 'processes'])]
+  if (!isText(value['uses']) || typeof value['builtIn'] !== 'boolean') return [read]
+  if (value['builtIn']) return []
+  const chart = value['uses'] === 'machine' ? 'machine' : 'uses'
+  return [named(read, 'Policy', value, [chart, 'with', 'unverified'])]
+}
+
+const isText = (value: unknown): value is string => typeof value === 'string'
+
+/** All entries of a path: of a page, which names the next one, the keys that are not on it would be lost. */
+function isWhole({ items, next = null }: Fields): boolean {
+  return Array.isArray(items) && next === null && items.every(isEntry)
+}
+
+function isEntry(item: ReadValue): boolean {
+  return (
+    typeof item === 'object' &&
+    item !== null &&
+    !Array.isArray(item) &&
+    isText(item['key']) &&
+    'value' in item
+  )
+}
+
+function configSet(read: ReadDocument, view: Fields, items: readonly Fields[]): ReadDocument {
+  const entries: Fields = Object.create(null) as Fields
+  for (const { key, value = null } of items) entries[String(key)] = value
+  const metadata = { path: view['path'] ?? null, labels: view['labels'] ?? {} }
+  return {
+    value: { apiVersion: API_VERSION, kind: 'ConfigSet', metadata, spec: { entries } },
+    lineOf(pointer) {
+      const [, , key, ...rest] = stepsOf(pointer)
+      const at = items.findIndex(item => item['key'] === key)
+      return read.lineOf(at < 0 ? '' : pointerOf(['items', at, 'value', ...rest]))
+    },
+  }
+}
+
+/** A kind without behaviour shows the fields of its `spec` beside what central says of it. */
+function plain(read: ReadDocument, view: Fields): ReadDocument {
+  const { kind, name, path, labels = {}, version: _, updatedAt: __, by: ___, ...spec } = view
+  const metadata = { ...(path === undefined ? { name: name ?? null } : { path }), labels }
+  return {
+    value: { apiVersion: API_VERSION, kind: kind ?? null, metadata, spec },
+    lineOf: pointer => read.lineOf(pointerOf(stepsOf(pointer).slice(1))),
+  }
+}
+
+function named(read: ReadDocument, kind: string, view: Fields, fields: readonly string[]): ReadDocument {
+  const given = fields.filter(field => (view[field] ?? null) !== null)
+  const spec = Object.fromEntries(given.map(field => [field, view[field] ?? null]))
+  const metadata = { name: view['name'] ?? null, labels: view['labels'] ?? {} }
+  return {
+    value: { apiVersion: API_VERSION, kind, metadata, spec },
+    lineOf: pointer => read.lineOf(pointerOf(stepsOf(pointer).slice(1))),
+  }
 }

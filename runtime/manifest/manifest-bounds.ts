@@ -1,3 +1,5 @@
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+
 /** Bytes of all manifests of one job, as UTF-8. */
 export const MANIFEST_BYTES_MAX = 20 * 1024 * 1024
 /** Documents of one job, over all its files. */
@@ -34,3 +36,17 @@ export const LEXEMES_MAX = 1_000_000
 export const SYNTAX_DEPTH_MAX = 256
 /** What aliases (`*name`) of one file may add, as characters plus nodes: the bound on "billion laughs". */
 export const ALIAS_WEIGHT_MAX = 1024 * 1024
+
+/** Refuses (`KONOR_MANIFEST_TOO_LARGE`) more than one job may bring. */
+export function refuseTooManyBytes(sources: readonly { readonly text: string }[]): void {
+  let sizeBytes = 0
+  for (const { text } of sources) sizeBytes += Buffer.byteLength(text)
+  if (sizeBytes <= MANIFEST_BYTES_MAX) return
+  const mib = `${(sizeBytes / 1024 / 1024).toFixed(1)} MiB; ${MANIFEST_BYTES_MAX / 1024 / 1024} MiB`
+  throw tooLarge(`${mib} is the most`, MANIFEST_BYTES_MAX, sizeBytes)
+}
+
+export function tooLarge(what: string, bound: number, found: number): KonorError {
+  const message = `The manifests hold ${what}: split them into several jobs`
+  return new KonorError('KONOR_MANIFEST_TOO_LARGE', message, { details: { bound, found } })
+}

@@ -1,7 +1,8 @@
-import type { Address } from '../../actors/vocabulary/address.ts'
+import { type Address, addressNamed, configSetAddress } from '../../actors/vocabulary/address.ts'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Scenario } from '../../policies/vocabulary/scenario.ts'
+import { groupAddress, policyAddress } from '../../actors/vocabulary/addresses.ts'
 import type { Aside } from './read-document.ts'
 
 /**
@@ -80,3 +81,23 @@ export interface PlainDocument {
 }
 
 export type ManifestDocument = ConfigSetDocument | GroupDocument | PolicyDocument | PlainDocument
+
+/** One text that holds manifests: its name (a file, or `request`) is what errors point at. */
+export interface ManifestSource {
+  readonly file: string
+  readonly text: string
+}
+
+/** The address of what a document declares. */
+export function addressOfDocument(document: ManifestDocument): Address {
+  switch (document.kind) {
+    case 'ConfigSet':
+      return configSetAddress(document.path)
+    case 'Group':
+      return groupAddress(document.name)
+    case 'Policy':
+      return policyAddress(document.name)
+    case 'Plain':
+      return addressNamed(document.of, document.name)
+  }
+}

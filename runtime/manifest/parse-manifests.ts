@@ -1,10 +1,8 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { hintAtSpaces } from './as-typed.ts'
-import { ASIDES_MAX, DOCUMENTS_MAX } from './manifest-bounds.ts'
-import { refuseTooManyBytes, tooLarge } from './manifest-bytes.ts'
-import type { ManifestDocument } from './manifest-document.ts'
+import { ASIDES_MAX, DOCUMENTS_MAX, refuseTooManyBytes, tooLarge } from './manifest-bounds.ts'
+import type { ManifestDocument, ManifestSource } from './manifest-document.ts'
 import { Problems } from './problems.ts'
-import type { ManifestSource } from './manifest-source.ts'
 import type { ReadDocument } from './read-document.ts'
 import { readDocuments } from './read-documents.ts'
 import type { DocumentKind } from './document-kind.ts'
@@ -92,3 +90,6 @@ function refusal(problems: Problems): KonorError {
   const code = problems.onlyUnavailable ? 'KONOR_MANIFEST_KIND_UNAVAILABLE' : 'KONOR_MANIFEST_INVALID'
   return new KonorError(code, `Nothing was declared: ${place}${rest}`, { errors: problems.details })
 }
+
+/** As `parseManifests`, in a time that others need not wait for. */
+export type ReadManifests = (sources: readonly ManifestSource[]) => Promise<readonly ManifestDocument[]>

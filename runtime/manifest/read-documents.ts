@@ -1,15 +1,27 @@
-import { type CST, Composer, type Document, Lexer, LineCounter, Parser } from 'yaml'
+import {
+  Composer,
+  type CST,
+  type Document,
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  Lexer,
+  LineCounter,
+  Parser,
+  visit,
+} from 'yaml'
 import { LEXEMES_MAX, SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
-import { lineInDocument } from './line-in-document.ts'
 import { type Problem } from './problems.ts'
-import type { ManifestSource } from './manifest-source.ts'
+import type { ManifestSource } from './manifest-document.ts'
 import { asTyped } from './as-typed.ts'
 import { documentsIn } from './documents-in.ts'
-import { machineAsDocument } from './machine-as-document.ts'
-import { isCode, machineInCode } from './machine-in-code.ts'
+import { isCode, machineAsDocument, machineInCode } from './machine-in-code.ts'
 import type { Aside, ReadDocument } from './read-document.ts'
 import { readJson } from './read-json.ts'
 import { type Findings, type ReadValue, toJson } from './to-json.ts'
+import { stepsOf } from './json-pointer.ts'
 
 /** Receives what is wrong, with its line. */
 export type OnProblem = (line: number, problem: Problem) => void
@@ -131,4 +143,43 @@ function reportSyntax(
     return true
   }
   return faults.length > 0
+}
+
+/**
+ * The offset where a pointer's target stands in its document: a member's key, an element's beginning, or that
+ * of the nearest ancestor that exists. Follows aliases: the line is then where the anchored value was
+ * written.
+ */
+function lineInDocument(document: Document.Parsed, pointer: string): number {
+  let node: unknown = document.contents
+  let offset = startOf(node) ?? document.range[0]
+  for (const step of stepsOf(pointer)) {
+    const target = isAlias(node) ? anchored(document, node.source) : node
+    if (isMap(target)) {
+      const pair = target.items.findLast(({ key }) => isScalar(key) && key.value === step)
+      if (pair === undefined) return offset
+      offset = startOf(pair.key) ?? offset
+      node = pair.value
+    } else if (isSeq(target)) {
+      node = target.items[Number(step)]
+      offset = startOf(node) ?? offset
+    } else {
+      return offset
+    }
+  }
+  return offset
+}
+
+function startOf(node: unknown): number | undefined {
+  return isNode(node) ? node.range?.[0] : undefined
+}
+
+function anchored(document: Document.Parsed, name: string): unknown {
+  let found: unknown
+  visit(document, {
+    Node(_, node) {
+      if (!isAlias(node) && node.anchor === name) found ??= node
+    },
+  })
+  return found
 }

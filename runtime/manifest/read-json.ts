@@ -1,5 +1,4 @@
 import { LEXEMES_MAX, SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
-import { countMembers } from './each-key-once.ts'
 import type { ReadValue } from './to-json.ts'
 
 /**
@@ -35,4 +34,63 @@ function isPlain(value: ReadValue, depth: number, walk: { nodes: number; members
 function isExact(value: number): boolean {
   if (!Number.isFinite(value) || Object.is(value, -0)) return false
   return Number.isSafeInteger(value) || !Number.isInteger(value)
+}
+
+const QUOTE = 0x22
+const COLON = 0x3a
+const BACKSLASH = 0x5c
+const OPEN_ARRAY = 0x5b
+const CLOSE_ARRAY = 0x5d
+const OPEN_OBJECT = 0x7b
+const CLOSE_OBJECT = 0x7d
+
+/** Whether `value`, read from this JSON text, lost nothing: of equal keys JSON.parse silently keeps the last. */
+export function hasEachKeyOnce(text: string, value: unknown): boolean {
+  return countMembers(text) === membersOf(value)
+}
+
+function membersOf(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0
+  let members = Array.isArray(value) ? 0 : Object.keys(value).length
+  for (const member of Object.values(value)) members += membersOf(member)
+  return members
+}
+
+/** The colons outside strings of a valid JSON text. */
+export function countMembers(text: string): number {
+  let members = 0
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (code === COLON) members++
+    else if (code === QUOTE) at = endOfString(text, at)
+  }
+  return members
+}
+
+/**
+ * Whether a JSON text opens more arrays and objects inside each other than anything here reads. All that walks over a
+ * value recurses, so this is asked of the text, before there is a value.
+ */
+export function isTooDeep(text: string, depthMax: number = SYNTAX_DEPTH_MAX): boolean {
+  let depth = 0
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (code === QUOTE) at = endOfString(text, at)
+    else if (code === OPEN_ARRAY || code === OPEN_OBJECT) {
+      if (++depth > depthMax) return true
+    } else if (code === CLOSE_ARRAY || code === CLOSE_OBJECT) depth--
+  }
+  return false
+}
+
+/** Where the string that begins at `start` ends: at the first quote behind an even number of backslashes. */
+function endOfString(text: string, start: number): number {
+  let at = start
+  for (;;) {
+    at = text.indexOf('"', at + 1)
+    if (at < 0) return text.length
+    let slashes = 0
+    while (text.charCodeAt(at - 1 - slashes) === BACKSLASH) slashes++
+    if (slashes % 2 === 0) return at
+  }
 }

@@ -1,8 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { isMultiple } from './is-multiple.ts'
+import { isMultiple, validatorOf } from './value-validator.ts'
 import { checkValueSchema } from './value-schema.ts'
-import { validatorOf } from './value-validator.ts'
 
 /** Without the bound on time of a real check, which a busy machine would come to. */
 function fits(schema: object, value: unknown): boolean {

@@ -1,4 +1,6 @@
+import { createContext, Script } from 'node:vm'
 import type { ValidateFunction } from 'ajv/dist/2020.js'
+import { isSealed } from '../sealing/sealed-value.ts'
 import { problemsOf } from './expected.ts'
 import { pointerOf, type Step } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
@@ -6,9 +8,7 @@ import type { Entries } from './manifest-document.ts'
 import type { Problem } from './problems.ts'
 import { faultsIn } from './schema-faults.ts'
 import { ALLOWED, DEPRECATED, hasNotes, notesOf } from './schema-notes.ts'
-import { isSealed } from '../sealing/sealed-value.ts'
 import { validatorOf } from './value-validator.ts'
-import { withinTime } from './within-time.ts'
 
 /** How long the entries of one ConfigSet may take: central does nothing else meanwhile. */
 const CHECK_MS_MAX = 500
@@ -84,5 +84,24 @@ function isFitting(validate: ValidateFunction, entries: Entries): boolean | stri
   } catch (thrown) {
     if ((thrown as Error).name !== 'RangeError') throw thrown
     return ENDLESS
+  }
+}
+
+const context = createContext({ work: undefined })
+const script = new Script('work()')
+
+/**
+ * What `work` gives; undefined when it took longer than `timeoutMs`. The one way to stop a regular expression that
+ * somebody else wrote: it runs in this thread, and nothing else does until it ends.
+ */
+function withinTime<Result>(timeoutMs: number, work: () => Result): Result | undefined {
+  context['work'] = work
+  try {
+    return script.runInContext(context, { timeout: timeoutMs }) as Result
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return undefined
+    throw thrown
+  } finally {
+    context['work'] = undefined
   }
 }

@@ -1,8 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { atLeastBytes } from '../manifest/at-least-bytes.ts'
-import { canonicalForm } from '../manifest/canonical-entries.ts'
+import { atLeastBytes, canonicalForm } from '../manifest/canonical-entries.ts'
 import { BUNDLE_BYTES_MAX, BUNDLE_KEYS_MAX } from '../manifest/manifest-bounds.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 

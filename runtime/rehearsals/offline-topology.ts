@@ -2,8 +2,6 @@ import type { Amount, Reach } from '../../actors/vocabulary/cohort.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import { shapesOf } from './shapes-of.ts'
-import { namedBy } from '../../policies/resolve-policy.ts'
 import {
   type GroupShape,
   type NodeShape,
@@ -11,7 +9,9 @@ import {
   REHEARSAL_NODES_MAX,
   type RehearsalChange,
   type RehearsalTopology,
+  shapesOf,
 } from './rehearsal-spec.ts'
+import { namedBy } from '../../policies/resolve-policy.ts'
 
 export interface OfflineOptions {
   readonly nodes: number

@@ -1,3 +1,5 @@
+import type { RehearsalSpec } from './rehearsal-spec.ts'
+
 /** How a rehearsed change ended. `failed`: it was refused, or had not ended when its time was over. */
 export const REHEARSAL_ENDS = ['committed', 'paused', 'rolled-back', 'failed'] as const
 export type RehearsalEnd = (typeof REHEARSAL_ENDS)[number]
@@ -37,4 +39,19 @@ export interface RehearsalOutcome {
 /** The share of its group's nodes that rejected, 0 to 1. */
 export function shareRejected({ rejected }: Pick<RehearsalOutcome, 'rejected'>): number {
   return rejected === null ? 0 : rejected.nodes / Math.max(1, rejected.of)
+}
+
+export interface PlayOptions {
+  /** Ends it early: what was played so far has been told. */
+  readonly signal: AbortSignal
+  /** Told of each seed that was played, in no particular order. */
+  onOutcome(outcome: RehearsalOutcome): void
+}
+
+/**
+ * Plays a specification under seeds, off the thread that asks. Resolves when all are played or the signal was
+ * given; rejects with `KONOR_REHEARSAL_WORKER` when one could not be played.
+ */
+export interface Rehearser {
+  play(spec: RehearsalSpec, seeds: readonly number[], options: PlayOptions): Promise<void>
 }

@@ -1,6 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import type { PresetName } from '../gossip/core/presets.ts'
+import type { ManifestDocument } from '../manifest/manifest-document.ts'
 
 /**
  * Most nodes of one rehearsal, and most seeds of it: what a machine plays in the time that a person waits.
@@ -96,3 +97,23 @@ export interface RehearsalSpec {
   readonly slowP99Ms: number
   readonly horizonMs: number
 }
+
+/** What manifests declare, without a single value: names, layers, options and machines of policies. */
+export function shapesOf(documents: readonly ManifestDocument[]): RehearsalChange {
+  return {
+    policies: documents.flatMap(document => (document.kind === 'Policy' ? [policyShape(document)] : [])),
+    groups: documents.flatMap(document =>
+      document.kind === 'Group'
+        ? [{ name: document.name, sets: document.sets, policy: document.policy }]
+        : [],
+    ),
+    paths: documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : [])),
+  }
+}
+
+/** A declared policy as a rehearsal declares it again. */
+export function policyShape({ name, uses, with: options, machine }: Declared): PolicyShape {
+  return { name, uses, with: options, ...(machine === undefined ? {} : { machine }) }
+}
+
+type Declared = Omit<PolicyShape, 'machine'> & { readonly machine?: PolicyShape['machine'] | undefined }

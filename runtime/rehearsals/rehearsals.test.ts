@@ -1,11 +1,10 @@
 import test from 'ava'
 import { silentLogger } from '../ports/logger.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
-import type { RehearsalOutcome } from './rehearsal-outcome.ts'
+import type { RehearsalOutcome, Rehearser } from './rehearsal-outcome.ts'
 import type { RehearsalTopology } from './rehearsal-spec.ts'
 import { CENTRAL_SEEDS_MAX, REHEARSAL_WALL_MS_MAX, Rehearsals, REHEARSALS_KEPT_MAX } from './rehearsals.ts'
-import type { Rehearser } from './rehearser.ts'
-import { SCENE_NAMES_MAX } from './scene-of.ts'
+import { SCENE_NAMES_MAX } from './rehearsal-report.ts'
 
 const TOPOLOGY: RehearsalTopology = {
   policies: [],

@@ -1,5 +1,5 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { ManifestSource } from '../manifest/manifest-source.ts'
+import type { ManifestSource } from '../manifest/manifest-document.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import {
@@ -11,11 +11,9 @@ import {
   SLOW_P99_MS_DEFAULT,
 } from './rehearsal-spec.ts'
 import type { RehearsalRequest, RehearsalState, RehearsalView } from './rehearsal-view.ts'
-import type { Rehearser } from './rehearser.ts'
-import { reportOf } from './report-of.ts'
-import { defaultFaults, refuseStrayStrikes } from './strike.ts'
-import { processNotes, refuseWithoutProcesses } from './struck-processes.ts'
-import { takenAsGiven } from './taken-as-given.ts'
+import type { Rehearser } from './rehearsal-outcome.ts'
+import { reportOf, takenAsGiven } from './report-of.ts'
+import { defaultFaults, processNotes, refuseStrayStrikes, refuseWithoutProcesses } from './strike.ts'
 import { Tally } from './tally.ts'
 
 /** Rehearsals that a central plays at once, each in a thread of its own. */

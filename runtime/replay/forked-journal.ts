@@ -1,7 +1,6 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { checkAppend, conflict } from '../journal/check-append.ts'
-import { checkCheckpoint } from '../journal/check-checkpoint.ts'
+import { checkAppend, checkCheckpoint, conflict } from '../journal/check-append.ts'
 import {
   type AppendRequest,
   type Checkpoint,

@@ -3,8 +3,7 @@ import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-e
 import type { StepExecutor } from '../engine/step-runner.ts'
 import type { Effect } from '../kernel/kernel-state.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { PostDelivery } from './post-delivery.ts'
-import { signedHeaders } from './sign-delivery.ts'
+import { type PostDelivery, signedHeaders } from './delivery.ts'
 import type { Webhook } from './webhook.ts'
 
 /** How long a receiver may take to answer. */

@@ -1,5 +1,4 @@
-import type { PostDelivery } from '../../runtime/webhooks/post-delivery.ts'
-import { DELIVERY_HEADER } from '../../runtime/webhooks/sign-delivery.ts'
+import { DELIVERY_HEADER, type PostDelivery } from '../../runtime/webhooks/delivery.ts'
 import { type Webhook, webhookOf } from '../../runtime/webhooks/webhook.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { Machine } from '../world/machine.ts'

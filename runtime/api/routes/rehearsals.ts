@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ManifestSource } from '../../manifest/manifest-source.ts'
+import type { ManifestSource } from '../../manifest/manifest-document.ts'
 import type { RehearsalRequest } from '../../rehearsals/rehearsal-view.ts'
 import { FAULT_PROFILES, STRIKE_KINDS, STRIKES_MAX } from '../../rehearsals/rehearsal-spec.ts'
 import type { Rehearsals } from '../../rehearsals/rehearsals.ts'

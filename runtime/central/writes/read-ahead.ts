@@ -1,6 +1,5 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ManifestDocument } from '../../manifest/manifest-document.ts'
-import type { ManifestSource } from '../../manifest/manifest-source.ts'
+import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
 import type { WritesContext } from './writes-context.ts'
 

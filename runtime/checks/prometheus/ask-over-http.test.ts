@@ -18,8 +18,7 @@ import {
   QUERY_PAUSE_MS,
   QUERY_TIMEOUT_MS,
 } from './ask-over-http.ts'
-import type { PrometheusAnswer } from './prometheus.ts'
-import { prometheusAddressOf } from './prometheus-address.ts'
+import { prometheusAddressOf, type PrometheusAnswer } from './prometheus.ts'
 
 const testWithPrometheus = await testWith('prometheus')
 

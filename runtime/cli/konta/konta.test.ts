@@ -12,7 +12,7 @@ import { freePort } from '../../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
 import { type CommandResult, runCommand } from '../../konta/run-command.ts'
-import { signedHeaders } from '../../webhooks/sign-delivery.ts'
+import { signedHeaders } from '../../webhooks/delivery.ts'
 
 /** What needs containers is in `runtime/konta/containers.long.test.ts`: here Docker never answers. */
 const NO_DOCKER = { DOCKER_HOST: 'unix:///nowhere/docker.sock' }

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { PROBE_NAME_PATTERN } from '../../../policies/kit/check-options.ts'
 import type { CheckSettings } from '../../central/open-checks.ts'
-import { prometheusAddressOf } from '../../checks/prometheus/prometheus-address.ts'
+import { prometheusAddressOf } from '../../checks/prometheus/prometheus.ts'
 import { webAddressOf } from '../../checks/web-address.ts'
 import type { Settings } from './resolve-settings.ts'
 

@@ -5,8 +5,8 @@ import { logNames } from './log-names.ts'
 import { faultsOf, logStream } from './log-streams.ts'
 import { natsAddressOf } from './nats-address.ts'
 import { checkServer } from './open-jetstream.ts'
-import { publishFailure } from './publish-failure.ts'
-import { standingOf } from './standing-of.ts'
+import { publishFailure } from './jetstream-log-service.ts'
+import { standingOf } from './log-watch.ts'
 
 const MEBIBYTE = 1024 * 1024
 

@@ -12,7 +12,7 @@ import { connectNats } from './connect-nats.ts'
 import { JetStreamLogService } from './jetstream-log-service.ts'
 import { logNames } from './log-names.ts'
 import { natsAddressOf } from './nats-address.ts'
-import { tellRefusals } from './tell-refusals.ts'
+import { tellRefusals } from './open-jetstream.ts'
 
 const REFUSAL = "-ERR 'Authorization Violation'\r\n"
 

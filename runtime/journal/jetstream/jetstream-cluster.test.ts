@@ -7,7 +7,7 @@ import { nodeClock } from '../../ports/node/node-clock.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import { readAll, sampleDraft } from '../sample-records.test.kit.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
-import { awaitJetStream } from './await-jetstream.ts'
+import { awaitJetStream } from './open-jetstream.ts'
 import { natsAddressOf } from './nats-address.ts'
 
 const ROUNDS = process.env['KONOR_TEST'] === 'full' ? 10 : 1

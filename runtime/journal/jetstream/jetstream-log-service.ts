@@ -1,10 +1,11 @@
 import {
   type DirectStreamAPI,
+  jetstream,
+  JetStreamApiError,
   type JetStreamClient,
   type JetStreamManager,
-  jetstream,
 } from '@nats-io/jetstream'
-import type { Msg, NatsConnection } from '@nats-io/transport-node'
+import { errors, type Msg, type NatsConnection } from '@nats-io/transport-node'
 import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type {
   KeyedValue,
@@ -18,13 +19,10 @@ import type {
 import { unreachable } from '../stream/service-error.ts'
 import { LastingSubscriptions } from './lasting-subscriptions.ts'
 import { type Fill, readFills } from './log-storage.ts'
-import type { LogStanding } from './log-watch.ts'
-import { standingOf } from './standing-of.ts'
+import { type LogStanding, standingOf } from './log-watch.ts'
 import type { LogNames } from './log-names.ts'
-import { deniedIn, lackOf } from './nats-permissions.ts'
+import { deniedIn, lackOf, violationIn } from './nats-permissions.ts'
 import { PermissionWatch, type PermissionWatchOptions } from './permission-watch.ts'
-import { type PublishFailure, publishFailure } from './publish-failure.ts'
-import { readBatch } from './read-batch.ts'
 
 type DirectMsg = NonNullable<Awaited<ReturnType<DirectStreamAPI['getMessage']>>>
 
@@ -249,4 +247,84 @@ function messageOf({ seq, header, data }: DirectMsg): LogMessage {
 function repeated({ headers, data }: Msg): LogMessage {
   const seq = Number(headers?.get('Nats-Sequence'))
   return { seq, messageId: headers?.get('Nats-Msg-Id') ?? '', bytes: data }
+}
+
+const READ_TIMEOUT_MS = 5_000
+/** What a server sends at once: well below what makes it take a client for too slow. */
+const READ_BYTES_MAX = 8 * 1024 * 1024
+const NOT_FOUND = 404
+
+export interface StoredMessage extends LogMessage {
+  readonly subject: string
+}
+
+/** Messages from `fromSeq` on, of whichever replica answers. Those that were removed are passed over. */
+async function readBatch(
+  connection: NatsConnection,
+  stream: string,
+  fromSeq: number,
+  most: number,
+): Promise<readonly StoredMessage[]> {
+  const request = JSON.stringify({ seq: fromSeq, next_by_subj: '>', batch: most, max_bytes: READ_BYTES_MAX })
+  const messages: StoredMessage[] = []
+  try {
+    const answers = await connection.requestMany(`$JS.API.DIRECT.GET.${stream}`, request, {
+      strategy: 'sentinel',
+      maxWait: READ_TIMEOUT_MS,
+    })
+    for await (const { data, headers } of answers) {
+      // The end of the batch, and every refusal, has no content; a message of ours has.
+      if (data.length === 0) {
+        if (headers?.code === NOT_FOUND || messages.length > 0) return messages
+        throw new Error(`${headers?.code} ${headers?.description}`)
+      }
+      messages.push({
+        seq: Number(headers?.get('Nats-Sequence')),
+        messageId: headers?.get('Nats-Msg-Id') ?? '',
+        subject: headers?.get('Nats-Subject') ?? '',
+        bytes: data,
+      })
+    }
+  } catch (cause) {
+    throw unreachable(`no replica of the log service answers with message ${fromSeq}`, cause)
+  }
+  if (messages.length > 0) return messages
+  throw unreachable(`no replica of the log service answers with message ${fromSeq} in time`)
+}
+
+/** What a publication came to that was not acknowledged. */
+export type PublishFailure =
+  | { readonly kind: 'wrong-last'; readonly lastSeq: number }
+  | { readonly kind: 'in-flight' }
+  | { readonly kind: 'nobody' }
+  | { readonly kind: 'full' }
+  | { readonly kind: 'unknown' }
+
+const WRONG_LAST = 10_071
+/** Another one with the same expectation, or the same id, is on its way in; or the server does not know yet. */
+const IN_FLIGHT: ReadonlySet<number> = new Set([10_164, 10_158, 10_163])
+/** Limits of the account, the storage and the memory. */
+const NO_ROOM: ReadonlySet<number> = new Set([10_002, 10_023, 10_028, 10_047])
+const STORE_FAILED = 10_077
+
+/** Sorts an error of the client. What is not known to have stored nothing is `unknown`. */
+export function publishFailure(thrown: unknown): PublishFailure {
+  // Refused answers are another matter: the message itself may be stored.
+  if (isUnheard(thrown) || violationIn(thrown)?.operation === 'publish') return { kind: 'nobody' }
+  if (!(thrown instanceof JetStreamApiError)) return { kind: 'unknown' }
+  const { code, message } = thrown
+  if (code === WRONG_LAST) {
+    const [, seq] = /(\d+)\s*$/.exec(message) ?? []
+    return seq === undefined ? { kind: 'in-flight' } : { kind: 'wrong-last', lastSeq: Number(seq) }
+  }
+  if (IN_FLIGHT.has(code)) return { kind: 'in-flight' }
+  if (NO_ROOM.has(code) || (code === STORE_FAILED && /maximum|no space/.test(message)))
+    return { kind: 'full' }
+  return { kind: 'unknown' }
+}
+
+/** Nobody listens where the stream should: it has no leader now. */
+function isUnheard(thrown: unknown): boolean {
+  const cause = thrown instanceof Error ? thrown.cause : undefined
+  return cause instanceof errors.RequestError && cause.isNoResponders()
 }

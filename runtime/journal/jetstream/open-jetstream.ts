@@ -1,15 +1,22 @@
 import { jetstreamManager } from '@nats-io/jetstream'
+import {
+  AuthorizationError,
+  type NatsConnection,
+  UserAuthenticationExpiredError,
+} from '@nats-io/transport-node'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Logger } from '../../ports/logger.ts'
 import { PAYLOAD_BYTES_LEAST } from '../stream/log-service.ts'
-import { unreachable } from '../stream/service-error.ts'
+import { insist, unreachable } from '../stream/service-error.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Random } from '../../ports/random.ts'
+import { PATIENCE_MS, Waits } from '../stream/patience.ts'
 import { connectNats } from './connect-nats.ts'
 import { JetStreamLogService, PUBLISH_TIMEOUT_MS } from './jetstream-log-service.ts'
 import { logNames } from './log-names.ts'
 import { logStream, openStream, valueStream } from './log-streams.ts'
 import type { NatsAddress } from './nats-address.ts'
 import { deniedIn, permissionsMissing } from './nats-permissions.ts'
-import { tellRefusals } from './tell-refusals.ts'
 
 /** Earlier servers have lost acknowledged messages when the membership of their cluster changed. */
 const OLDEST_SERVER = [2, 12, 3] as const
@@ -67,4 +74,53 @@ export function checkServer(version: string, payloadBytesMax: number): void {
 
 function unsafe(message: string): KonorError {
   return new KonorError('KONOR_JOURNAL_UNSAFE', message)
+}
+
+interface Ports {
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/**
+ * As `openJetStream`, but goes on asking for half a minute: after a power cut all machines start at once, and the
+ * servers of the log elect their leader first.
+ */
+export function awaitJetStream(
+  address: NatsAddress,
+  clientName: string,
+  { clock, random, logger }: Ports,
+): Promise<JetStreamLogService> {
+  let isTold = false
+  return insist(new Waits(clock, random).begin(), async () => {
+    try {
+      return await openJetStream(address, clientName, logger)
+    } catch (thrown) {
+      if (!isTold && isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'))
+        logger.warn({}, `${thrown.message}; asking again for ${PATIENCE_MS / 1_000} s`)
+      isTold = true
+      throw thrown
+    }
+  })
+}
+
+/** Says once why the servers let this client in no more, though it goes on asking. Ends with the connection. */
+export async function tellRefusals(connection: NatsConnection, logger: Logger): Promise<void> {
+  let isRefused = false
+  for await (const event of connection.status()) {
+    if (event.type === 'reconnect' && isRefused) {
+      isRefused = false
+      logger.info({}, 'the log service lets this client in again')
+    }
+    if (event.type !== 'error' || isRefused || !isRefusal(event.error)) continue
+    isRefused = true
+    logger.error(
+      { reason: event.error.message },
+      'the log service refuses this client: it is asked again, with what the file of credentials holds then',
+    )
+  }
+}
+
+function isRefusal(error: Error): boolean {
+  return error instanceof AuthorizationError || error instanceof UserAuthenticationExpiredError
 }

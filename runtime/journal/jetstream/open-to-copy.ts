@@ -1,15 +1,14 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import { type CopySource, unfinishedCopy } from '../copy-journal.ts'
-import { decodeBeat } from '../stream/beat.ts'
+import { decodeBeat } from '../stream/stream-message.ts'
 import type { LogService } from '../stream/log-service.ts'
 import { BLOB_PREFIX } from '../stream/stream-blobs.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
-import { awaitJetStream } from './await-jetstream.ts'
+import { awaitJetStream } from './open-jetstream.ts'
 import type { NatsAddress } from './nats-address.ts'
 
 /** Leaders beat every two seconds. */

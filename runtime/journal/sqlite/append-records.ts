@@ -2,8 +2,13 @@ import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/kono
 import { conflict } from '../check-append.ts'
 import type { Blob, JournalHead, JournalRecord } from '../journal.ts'
 import { insertBlobs } from './blobs.ts'
-import type { Connection } from './connection.ts'
-import type { RecordWriter } from './record-writer.ts'
+import {
+  bindable,
+  type Connection,
+  digestBytes,
+  type PreparedStatement,
+  type SqlValue,
+} from './connection.ts'
 
 /**
  * Writes records with the blobs that they name as one commit; resolves when it is synced. Records alone, the
@@ -54,4 +59,60 @@ function appendError(error: unknown, head: JournalHead): unknown {
     )
   }
   return error
+}
+
+const COLUMNS = 9
+const ABSENT_ROW: readonly null[] = Array.from({ length: COLUMNS }, () => null)
+
+/**
+ * Inserts any number of records with one statement, which outside of a transaction is one job of the thread
+ * pool, one commit and one sync. Statements are compiled for powers of two, and a batch is padded with rows
+ * that are dropped: so there are eleven of them at most, and none is compiled twice.
+ */
+export class RecordWriter {
+  readonly #connection: Connection
+  readonly #statements = new Map<number, PreparedStatement>()
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  async insert(records: readonly JournalRecord[]): Promise<void> {
+    const rows = 2 ** Math.ceil(Math.log2(records.length))
+    const statement = this.#statements.get(rows) ?? (await this.#prepare(rows))
+    const values: SqlValue[] = []
+    for (const record of records) {
+      const { seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, hash } = record
+      values.push(
+        seq,
+        id,
+        timeline,
+        epoch,
+        timeMs,
+        wallMs,
+        bindable(payload),
+        bindable(outputs),
+        digestBytes(hash),
+      )
+    }
+    for (let row = records.length; row < rows; row++) values.push(...ABSENT_ROW)
+    await statement.run(values)
+  }
+
+  async close(): Promise<void> {
+    for (const statement of this.#statements.values()) await statement.finalize()
+    this.#statements.clear()
+  }
+
+  async #prepare(rows: number): Promise<PreparedStatement> {
+    const row = `(${ABSENT_ROW.map(() => '?').join(', ')})`
+    const values = Array.from({ length: rows }, () => row).join(', ')
+    const sql =
+      rows === 1
+        ? `INSERT INTO record VALUES ${values}`
+        : `INSERT INTO record SELECT * FROM (VALUES ${values}) WHERE column1 IS NOT NULL`
+    const statement = await this.#connection.prepare(sql)
+    this.#statements.set(rows, statement)
+    return statement
+  }
 }

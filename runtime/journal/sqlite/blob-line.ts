@@ -1,12 +1,12 @@
+import { promisify } from 'node:util'
+import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { BLOB_BYTES_MAX } from '../journal.ts'
-import type { Connection, SqlRow } from './connection.ts'
+import { bytesIn, type Connection, numberIn, type SqlRow } from './connection.ts'
 import { applyDifference, type Difference, differenceOf } from './difference.ts'
-import { pack, unpack } from './packed.ts'
-import { bytesIn, numberIn } from './row.ts'
 
 /** So many blobs follow from one that is stored whole, at most: what damage of that one reaches is bounded. */
 export const LINE_BLOBS_MAX = 1_024
@@ -117,4 +117,24 @@ function damaged(key: number, cause?: unknown): KonorError {
       details: { key },
     },
   )
+}
+
+const deflate = promisify(deflateRaw)
+const inflate = promisify(inflateRaw)
+
+/** What is smaller is packed at once: that takes less than a way through the thread pool. */
+const AT_ONCE_BYTES_MAX = 4_096
+
+/** Bytes as they are stored compressed. */
+export async function pack(bytes: Uint8Array): Promise<Uint8Array> {
+  return bytes.length <= AT_ONCE_BYTES_MAX ? deflateRawSync(bytes) : deflate(bytes)
+}
+
+/** Undoes `pack`. Rejects when the bytes are damaged, or come to more than `bytesMax`. */
+export async function unpack(packed: Uint8Array, bytesMax: number): Promise<Uint8Array> {
+  const options = { maxOutputLength: Math.max(1, bytesMax) }
+  const bytes =
+    packed.length <= AT_ONCE_BYTES_MAX ? inflateRawSync(packed, options) : await inflate(packed, options)
+  // A copy: what zlib gives is a part of a larger buffer, which a small blob would keep in memory.
+  return new Uint8Array(bytes)
 }

@@ -2,8 +2,7 @@ import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Blob } from '../journal.ts'
 import { type Line, PACKED_BYTES_MIN, readLine, storedDifference, storedWhole } from './blob-line.ts'
-import type { Connection, SqlRow } from './connection.ts'
-import { digestBytes, digestIn } from './row.ts'
+import { type Connection, digestBytes, digestIn, type SqlRow } from './connection.ts'
 
 const ROWS_PER_STATEMENT = 128
 /** Bytes after which a statement takes no further blob: each is in memory with its line meanwhile. */

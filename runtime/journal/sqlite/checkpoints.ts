@@ -1,9 +1,16 @@
 import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { CHECKPOINT_BYTES_MAX, type Checkpoint } from '../journal.ts'
 import { outdated } from '../retention.ts'
-import type { Connection, SqlRow, SqlValue } from './connection.ts'
-import { pack, unpack } from './packed.ts'
-import { bytesIn, digestBytes, digestIn, numberIn } from './row.ts'
+import {
+  bytesIn,
+  type Connection,
+  digestBytes,
+  digestIn,
+  numberIn,
+  type SqlRow,
+  type SqlValue,
+} from './connection.ts'
+import { pack, unpack } from './blob-line.ts'
 
 /** A checkpoint as it is stored, made before its turn comes: packing a large state takes a while. */
 export interface StoredCheckpoint {

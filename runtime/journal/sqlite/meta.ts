@@ -1,8 +1,7 @@
 import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { GENESIS, GENESIS_HASH } from '../record-hash.ts'
-import type { Connection } from './connection.ts'
-import { digestBytes, digestIn, numberIn } from './row.ts'
+import { type Connection, digestBytes, digestIn, numberIn } from './connection.ts'
 
 /** Where the kept history begins: the last record that was dropped. Sequence 0 when nothing ever was. */
 export interface Anchor {

@@ -4,9 +4,8 @@ import type { JournalRecord } from '../journal.ts'
 import { type ChainEnd, damagedLink, GENESIS, linkProblem } from '../record-hash.ts'
 import { compacted } from '../retention.ts'
 import { decodeSegment, type Segment } from '../segment-file.ts'
-import type { Connection, SqlRow } from './connection.ts'
+import { type Connection, digestIn, numberIn, type SqlRow } from './connection.ts'
 import { isInline, loadRecord, readHashAt, readPage, recordIn } from './record-reader.ts'
-import { digestIn, numberIn } from './row.ts'
 import { readSegmentBytes } from './segments.ts'
 import type { SqliteStore } from './store.ts'
 
@@ -52,7 +51,7 @@ export async function* readChain(
 }
 
 /** The segment that holds a sequence, if it is archived. */
-export function segmentOf(store: SqliteStore, seq: number): Segment | undefined {
+function segmentOf(store: SqliteStore, seq: number): Segment | undefined {
   return store.segments.find(segment => segment.fromSeq <= seq && seq <= segment.toSeq)
 }
 
@@ -127,4 +126,29 @@ function missing(seq: number): KonorError {
   return new KonorError('KONOR_JOURNAL_CORRUPT', `the journal is damaged: record ${seq} is missing`, {
     details: { seq },
   })
+}
+
+/** How many of the last records are verified whenever a journal is opened. `verifyJournal` does all. */
+const TAIL_RECORDS = 64
+
+/** Verifies the end of the chain, and the link at the newest checkpoint, where the reader will begin. */
+export async function verifyTail(store: SqliteStore): Promise<void> {
+  const { connection, head, meta, turns } = store
+  const first = Math.max(meta.anchor.seq + 1, lastArchivedSeq(store) + 1)
+  await drain(readChain(store, Math.max(first, head.seq - TAIL_RECORDS + 1), head.seq))
+  const row = await turns.take(() =>
+    connection.get('SELECT max(seq) AS seq FROM checkpoint WHERE seq >= ?', [first]),
+  )
+  if (row === undefined || row['seq'] === null) return
+  const checkpointSeq = numberIn(row, 'seq')
+  await drain(readChain(store, Math.min(checkpointSeq, head.seq), Math.min(checkpointSeq + 1, head.seq)))
+}
+
+function lastArchivedSeq(store: SqliteStore): number {
+  return store.segments.at(-1)?.toSeq ?? 0
+}
+
+async function drain(records: AsyncIterable<unknown>): Promise<void> {
+  // Reading verifies.
+  for await (const record of records) void record
 }

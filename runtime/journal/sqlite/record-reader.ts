@@ -1,6 +1,5 @@
 import type { JournalRecord } from '../journal.ts'
-import type { Connection, SqlRow } from './connection.ts'
-import { bytesIn, digestIn, numberIn, textIn } from './row.ts'
+import { bytesIn, type Connection, digestIn, numberIn, type SqlRow, textIn } from './connection.ts'
 
 /** Rows fetched at once. Those beyond `INLINE_BYTES_MAX` come without their bytes, to bound the memory of a page. */
 export const PAGE_ROWS = 256

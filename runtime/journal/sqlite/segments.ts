@@ -1,6 +1,5 @@
 import { readSegmentFile, type Segment } from '../segment-file.ts'
-import type { Connection } from './connection.ts'
-import { bytesIn, digestBytes, digestIn, numberIn } from './row.ts'
+import { bytesIn, type Connection, digestBytes, digestIn, numberIn } from './connection.ts'
 
 export async function readSegments(connection: Connection): Promise<Segment[]> {
   const rows = await connection.all('SELECT * FROM segment ORDER BY from_seq')

@@ -2,14 +2,12 @@ import { isKonorError, type KonorError } from '../../../actors/vocabulary/errors
 import type { Logger } from '../../ports/logger.ts'
 import { compacted } from '../retention.ts'
 import type { JournalFollower } from '../shared-journal.ts'
-import { decodeBeat } from './beat.ts'
-import { findMessage } from './find-message.ts'
+import { decodeBeat, decodeMessage, lastSeqOf } from './stream-message.ts'
+import { findMessage, readKnownFrom } from './read-messages.ts'
 import type { LogMessage, LogService } from './log-service.ts'
 import type { Waits } from './patience.ts'
-import { readKnownFrom } from './read-messages.ts'
 import { unlessUnreachable } from './service-error.ts'
 import { STREAM_BEGIN, type StreamEnd, takeMessage } from './stream-end.ts'
-import { decodeMessage, lastSeqOf } from './stream-message.ts'
 import type { StreamValues } from './stream-values.ts'
 
 /** How often a follower looks whether the log has gone on without it. */

@@ -4,7 +4,7 @@ import { readList, type StreamAnchor } from './checkpoint-list.ts'
 import type { LogMessage, LogService } from './log-service.ts'
 import type { Waits } from './patience.ts'
 import { unlessUnreachable, unreachable } from './service-error.ts'
-import { damagedMessage } from './stream-message.ts'
+import { damagedMessage, decodeMessage, lastSeqOf } from './stream-message.ts'
 import { MISSING_AFTER_MS } from './stream-values.ts'
 
 /** Messages asked for at one time. */
@@ -65,4 +65,31 @@ async function anchorOf(service: LogService): Promise<StreamAnchor | undefined> 
 export function gaplessLength(messages: readonly LogMessage[]): number {
   const hole = messages.findIndex(({ seq }, index) => seq !== (messages[0]?.seq ?? 0) + index)
   return hole < 0 ? messages.length : hole
+}
+
+/**
+ * The sequence of the message, up to `lastMessageSeq`, that holds record `seq`, which is known to have existed.
+ * `KONOR_JOURNAL_COMPACTED` when it is found to be below the anchor.
+ */
+export async function findMessage(
+  service: LogService,
+  seq: number,
+  lastMessageSeq: number,
+  waits: Waits,
+): Promise<number> {
+  let [low, high] = [1, lastMessageSeq]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    try {
+      const [raw] = await readKnownFrom(service, middle, 1, waits)
+      if (raw === undefined) throw damagedMessage(middle, 'it is gone')
+      if (lastSeqOf(decodeMessage(raw)) < seq) low = middle + 1
+      else high = middle
+    } catch (thrown) {
+      const anchor = anchorIn(thrown)
+      if (seq < anchor.seq) throw thrown
+      low = anchor.messageSeq
+    }
+  }
+  return low
 }

@@ -2,7 +2,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JournalRecord } from '../journal.ts'
 import { type ChainEnd, linkProblem } from '../record-hash.ts'
 import type { LogMessage } from './log-service.ts'
@@ -151,4 +151,30 @@ function isCount(value: CborValue | undefined): value is number {
 
 function arrayOf(value: CborValue | undefined): readonly CborValue[] {
   return Array.isArray(value) ? (value as readonly CborValue[]) : []
+}
+
+const BEAT_FORMAT = 1
+
+export interface Beat {
+  readonly epoch: number
+  /** In the last beat of a leader that lets go: after which record it appends nothing. */
+  readonly lastSeq?: number
+}
+
+/** A beat of the leader. Older programs ignore `lastSeq`, and wait out the silence after the last beat, too. */
+export function encodeBeat({ epoch, lastSeq }: Beat): Uint8Array {
+  return encodeCanonical(lastSeq === undefined ? [BEAT_FORMAT, epoch] : [BEAT_FORMAT, epoch, lastSeq])
+}
+
+/** The beat in a message; undefined for anything else, which is ignored. */
+export function decodeBeat(word: Uint8Array): Beat | undefined {
+  try {
+    const value = decodeCanonical(word)
+    const [format, epoch, lastSeq] = Array.isArray(value) ? (value as readonly unknown[]) : []
+    if (format !== BEAT_FORMAT || typeof epoch !== 'number') return undefined
+    return typeof lastSeq === 'number' ? { epoch, lastSeq } : { epoch }
+  } catch (thrown) {
+    if (isKonorError(thrown)) return undefined
+    throw thrown
+  }
 }

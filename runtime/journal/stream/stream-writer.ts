@@ -1,15 +1,14 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Random } from '../../ports/random.ts'
 import { conflict } from '../check-append.ts'
-import type { JournalRecord } from '../journal.ts'
+import type { JournalHead, JournalRecord } from '../journal.ts'
 import type { LogDraft, LogMessage, LogService } from './log-service.ts'
 import type { Waits } from './patience.ts'
 import { publishSettled } from './publish-settled.ts'
 import { anchorIn, gaplessLength, readKnownFrom, READ_MESSAGES_MAX } from './read-messages.ts'
 import { insist } from './service-error.ts'
-import { endAfter, STREAM_BEGIN, type StreamEnd, takeMessage } from './stream-end.ts'
+import { endAfter, STREAM_BEGIN, type StreamEnd, takeMessage, type Taken } from './stream-end.ts'
 import { encodeMessage } from './stream-message.ts'
-import { StreamTail } from './stream-tail.ts'
 import type { StreamValues } from './stream-values.ts'
 
 /** Messages that are verified, and whose records can be found, when a journal is opened. */
@@ -180,5 +179,37 @@ export class StreamWriter {
       this.tail.advance(taken)
       end = taken.end
     }
+  }
+}
+
+/** So many of the newest records are known by their ids, and at most twice as many: a doubtful append is among them. */
+const RECORD_IDS_LEAST = 32_768
+
+/** The end of the log as far as this journal has verified it. It only ever goes forward. */
+class StreamTail {
+  #end: StreamEnd = STREAM_BEGIN
+  #newest = new Map<string, number>()
+  /** Those before, dropped all at once: taking single ones out of a large map slows every append. */
+  #older: ReadonlyMap<string, number> = new Map()
+
+  get end(): StreamEnd {
+    return this.#end
+  }
+
+  get head(): JournalHead {
+    const { seq, hash, timeline, epoch, timeMs } = this.#end.chain
+    return { seq, hash, timeline, epoch, timeMs }
+  }
+
+  seqOf(recordId: string): number | undefined {
+    return this.#newest.get(recordId) ?? this.#older.get(recordId)
+  }
+
+  advance({ end, records }: Taken): void {
+    this.#end = end
+    for (const { id, seq } of records) this.#newest.set(id, seq)
+    if (this.#newest.size < RECORD_IDS_LEAST) return
+    this.#older = this.#newest
+    this.#newest = new Map()
   }
 }

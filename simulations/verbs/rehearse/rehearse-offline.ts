@@ -5,10 +5,12 @@ import { offlineTopology } from '../../../runtime/rehearsals/offline-topology.ts
 import type { RehearsalOutcome } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
 import { REHEARSAL_HORIZON_MS, type RehearsalSpec } from '../../../runtime/rehearsals/rehearsal-spec.ts'
 import type { RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
-import { reportOf } from '../../../runtime/rehearsals/report-of.ts'
-import { refuseStrayStrikes } from '../../../runtime/rehearsals/strike.ts'
-import { processNotes, refuseWithoutProcesses } from '../../../runtime/rehearsals/struck-processes.ts'
-import { takenAsGiven } from '../../../runtime/rehearsals/taken-as-given.ts'
+import { reportOf, takenAsGiven } from '../../../runtime/rehearsals/report-of.ts'
+import {
+  processNotes,
+  refuseStrayStrikes,
+  refuseWithoutProcesses,
+} from '../../../runtime/rehearsals/strike.ts'
 import { Tally } from '../../../runtime/rehearsals/tally.ts'
 import { readManifests } from '../../../runtime/cli/manifest-files.ts'
 import { programVersion } from '../../../runtime/cli/program-version.ts'

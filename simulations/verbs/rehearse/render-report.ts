@@ -3,8 +3,11 @@ import {
   type RehearsalOutcome,
   shareRejected,
 } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
-import type { RehearsalIdentity, RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
-import type { BoundedNames } from '../../../runtime/rehearsals/scene-of.ts'
+import type {
+  BoundedNames,
+  RehearsalIdentity,
+  RehearsalReport,
+} from '../../../runtime/rehearsals/rehearsal-report.ts'
 import { renderTable } from '../../../runtime/cli/output/table.ts'
 
 /** Lines of the worst run's story that a report shows; `--seed` shows all. */

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { PlayOptions, Rehearser } from '../../../runtime/rehearsals/rehearser.ts'
+import type { PlayOptions, Rehearser } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
 import type { RehearsalSpec } from '../../../runtime/rehearsals/rehearsal-spec.ts'
 import type { WorkerMessage } from './worker-messages.ts'
 

@@ -1,5 +1,4 @@
-import { looksSecret } from '../../../manifest/looks-secret.ts'
-import { isSecretName } from '../../../manifest/secret-name.ts'
+import { isSecretName, looksSecret } from '../../../manifest/looks-secret.ts'
 
 /** A value while somebody types it: its text, and what the text stands for. */
 export interface TypedText {

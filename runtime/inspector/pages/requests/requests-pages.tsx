@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { DiffView } from '../../../control/reads.ts'
 import type { RequestView } from '../../../control/request-views.ts'
-import { coverText } from '../../../manifest/cover-text.ts'
+import { coverText } from '../../../manifest/looks-secret.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'

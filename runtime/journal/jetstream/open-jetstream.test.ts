@@ -7,7 +7,7 @@ import { type Logger, silentLogger } from '../../ports/logger.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import { throwsCode } from '../throws-code.test.kit.ts'
-import { awaitJetStream } from './await-jetstream.ts'
+import { awaitJetStream } from './open-jetstream.ts'
 import { natsAddressOf } from './nats-address.ts'
 
 const testWithNats = await testWith('nats-server')
