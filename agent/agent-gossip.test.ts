@@ -13,7 +13,7 @@ import { tempDir } from '../simulations/kit/temp-dir.ts'
 import { nodeAgentHost } from './agent-host.ts'
 import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import type { GossipHost } from './membership/gossip-host.ts'
-import { groupTagsOf } from './membership/group-tags.ts'
+import { groupTagsOf } from './membership/seen-members.ts'
 import { TestCentral } from './testing/test-central.ts'
 
 const keyOf = (name: string): Uint8Array => new SeededRandom(name).bytes(32)

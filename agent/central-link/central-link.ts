@@ -1,7 +1,7 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
-import { type BlobFetcher, createBlobFetcher } from '../../runtime/links/blob-fetcher.ts'
+import { type BlobFetcher, createBlobFetcher } from '../../runtime/links/blob-transfer.ts'
 import { type KeptLink, keepLinked } from '../../runtime/links/keep-linked.ts'
 import type { Link, LinkHandler } from '../../runtime/links/link.ts'
 import { LINK_VALUE_KEYS_MAX } from '../../runtime/links/message-bounds.ts'
@@ -9,13 +9,12 @@ import type { MeasuredMessage } from '../../runtime/links/protocol.ts'
 import type { ValueKey } from '../../runtime/sealing/value-key.ts'
 import type { Backoff } from '../../runtime/ports/backoff.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
-import { centralAddresses } from './central-addresses.ts'
+import { centralAddresses, inWordsOfJoining, whyUnserved } from './joining.ts'
 import { CentralSession } from './central-session.ts'
 import { FollowedHistory } from './followed-history.ts'
 import { OutageLog } from './outage-log.ts'
 import { Reporter } from './reporter.ts'
 import { ValueKeyAsks } from './value-key-asks.ts'
-import { inWordsOfJoining, whyUnserved } from './why-unserved.ts'
 
 /** How an agent looks for central: a fleet that lost it is back within seconds and does not come as one wave. */
 export const CENTRAL_BACKOFF: Backoff = { minMs: 200, maxMs: 5_000 }

@@ -1,8 +1,7 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { BlobFetcher } from '../../runtime/links/blob-fetcher.ts'
-import { type BlobServer, createBlobServer } from '../../runtime/links/blob-server.ts'
+import { type BlobFetcher, type BlobServer, createBlobServer } from '../../runtime/links/blob-transfer.ts'
 import { type Heartbeat, createHeartbeat } from '../../runtime/links/heartbeat.ts'
 import { withinBounds } from '../../runtime/links/apps-within-bounds.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../runtime/links/link-codec.ts'
@@ -22,10 +21,8 @@ import {
   type SteerMessage,
   type Welcome,
 } from '../../runtime/links/protocol.ts'
-import { withCentrals } from './central-addresses.ts'
+import { tellKeptName, withCentrals, withTokenSettled } from './joining.ts'
 import type { FollowedHistory } from './followed-history.ts'
-import { withTokenSettled } from './join-tokens.ts'
-import { tellKeptName } from './kept-name.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyAsks } from './value-key-asks.ts'

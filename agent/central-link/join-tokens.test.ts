@@ -1,9 +1,8 @@
 import test from 'ava'
 import type { Token } from '../../actors/vocabulary/token.ts'
 import { emptyRecord } from '../store/group-record.ts'
-import { emptyNodeState } from '../store/node-state.ts'
-import { withRecord } from '../store/with-record.ts'
-import { TOKENS_MAX, withTokenSettled, withTokens } from './join-tokens.ts'
+import { emptyNodeState, withRecord } from '../store/node-state.ts'
+import { TOKENS_MAX, withTokenSettled, withTokens } from './joining.ts'
 
 const key = new Uint8Array(32).fill(1)
 const tokenOf = (group: string, fields: Partial<Token> = {}): Token => ({

@@ -1,8 +1,8 @@
 import test from 'ava'
 import { BOOT_LOOP_WINDOW_MS } from './boot-loop-guard.ts'
 import { wakeAtMs } from './group-core.ts'
-import { OBTAIN_TRIES_MAX } from './obtain.ts'
-import { digestOfActivation } from './served-state.ts'
+import { OBTAIN_TRIES_MAX } from './reconcile.ts'
+import { digestOfActivation } from './group-views.ts'
 import {
   APPLY_TIMEOUT_MS,
   GroupDriver,

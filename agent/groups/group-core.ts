@@ -1,15 +1,19 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { type Draft, change } from './draft.ts'
+import {
+  type BundleProgress,
+  candidateOf,
+  change,
+  type Draft,
+  type GroupState,
+  OVERDUE_MS,
+  toActivate,
+} from './group-state.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
-import { type BundleProgress, type GroupState, OVERDUE_MS } from './group-state.ts'
-import { programsDueAtMs } from './programs.ts'
+import { isRemembered, type Programs, programsDueAtMs, withTime } from './programs.ts'
 import { reconcile } from './reconcile.ts'
-import { standingOf } from './report-of-group.ts'
+import { isDiverged, servedState, standingOf } from './group-views.ts'
 import { dueAtMs } from './round.ts'
-import { isDiverged, servedState } from './served-state.ts'
 import { takeInput } from './take-input.ts'
-import { watchPrograms } from './watch-programs.ts'
-import { candidateOf, toActivate } from './wanted.ts'
 
 export interface GroupStep {
   readonly state: GroupState
@@ -99,4 +103,25 @@ function noteStaleness(draft: Draft): void {
 
 function differs(before: unknown, after: unknown): boolean {
   return JSON.stringify(before) !== JSON.stringify(after)
+}
+
+/** The names of programs that came or went are on disk by then: later than a program that is there for a moment. */
+const NAMES_WRITTEN_MS = 2_000
+
+/** Time passes for programs that are missed; and what a later life of the agent has to know of them is written. */
+export function watchPrograms(draft: Draft, before: Programs): void {
+  const { state, now } = draft
+  if (!state.record.member) return
+  const programs = withTime(state.programs, expectedPrograms(state), now)
+  if (programs === before && state.programs === before) return
+  const known = (state.writing?.record ?? state.record).programs
+  const isWritten = isRemembered(programs, known)
+  const namesDueMs = isWritten ? Infinity : Math.min(state.namesDueMs, now.monotonicMs + NAMES_WRITTEN_MS)
+  change(draft, { programs, namesDueMs })
+}
+
+/** Programs that should run on this node; until central has spoken, those that were missed without ever having come. */
+function expectedPrograms({ desire, programs }: GroupState): readonly string[] {
+  if (desire !== null) return desire.processes ?? []
+  return [...programs.missed.values()].filter(({ instance }) => instance === '').map(({ process }) => process)
 }

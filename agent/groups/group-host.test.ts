@@ -7,7 +7,7 @@ import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { openAgentStore } from '../store/agent-store.ts'
 import { emptyRecord } from '../store/group-record.ts'
-import { GROUPS_MAX } from './group-cells.ts'
+import { GROUPS_MAX } from './group-cell.ts'
 import { GroupHost } from './group-host.ts'
 
 test('a node that has left as many groups as it may serve joins further ones, up to the bound', async t => {

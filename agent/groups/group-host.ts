@@ -6,10 +6,9 @@ import type { GroupReport, ProgramReport } from '../../actors/vocabulary/report.
 import type { Clock } from '../../runtime/ports/clock.ts'
 import type { Faults } from '../../runtime/ports/fault-points.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
-import type { AgentStore } from '../store/agent-store.ts'
+import { type AgentStore, PatientWrites } from '../store/agent-store.ts'
 import type { BundleSource } from './bundle-source.ts'
-import { GroupCell } from './group-cell.ts'
-import { GROUPS_MAX, GroupCells } from './group-cells.ts'
+import { GroupCell, GroupCells, GROUPS_MAX } from './group-cell.ts'
 import type { GroupAction, WriteCause } from './group-input.ts'
 import { type CommittedProof, type GroupRecord, generationsOf } from '../store/group-record.ts'
 import type {
@@ -22,12 +21,10 @@ import type {
   ServedState,
 } from './group-service.ts'
 import { REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
-import { readProof, verifyProof } from './read-proof.ts'
-import { countProcesses, reportOfGroup } from './report-of-group.ts'
+import { readProof, verifyProof } from './group-proofs.ts'
+import { countProcesses, digestOfActivation, reportOfGroup, servedState } from './group-views.ts'
 import { listPrograms } from './programs.ts'
-import { PatientWrites } from './patient-writes.ts'
-import { withRecord } from '../store/with-record.ts'
-import { digestOfActivation, servedState } from './served-state.ts'
+import { withRecord } from '../store/node-state.ts'
 
 export interface GroupHostOptions {
   readonly store: AgentStore

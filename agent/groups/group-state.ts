@@ -1,13 +1,21 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Desire } from '../../actors/vocabulary/desire.ts'
-import type { Revision } from '../../actors/vocabulary/revision.ts'
-import type { Absence } from './absence.ts'
+import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
+import {
+  type ActiveGeneration,
+  type CommittedProof,
+  type GroupRecord,
+  type HeldGeneration,
+  PINNED_PROCESSES_MAX,
+  type PinnedDebts,
+  refusalOf,
+  sameGeneration,
+} from '../store/group-record.ts'
+import type { Absence, Round } from './round.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
-import type { WriteCause } from './group-input.ts'
-import type { ActiveGeneration, CommittedProof, GroupRecord, HeldGeneration } from '../store/group-record.ts'
+import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
 import type { Registration } from './group-service.ts'
-import { NO_PROGRAMS, type Programs } from './programs.ts'
-import type { Round } from './round.ts'
+import { NO_PROGRAMS, type Programs, programsToRemember } from './programs.ts'
 
 /** Connections of processes to one group that are held at once. */
 export const REGISTRATIONS_MAX = 4096
@@ -105,4 +113,112 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
 /** Tells instances apart within a group. Names hold no NUL. */
 export function instanceKey(registration: Registration): string {
   return `${registration.process}\0${registration.instance}`
+}
+
+/** What central has committed: by its last desire, or by what was stored of it before it spoke in this life. */
+export function committedOf(state: GroupState): HeldGeneration | null {
+  return state.desire === null ? state.record.committed : held(state.desire.committed, state.desire.timeline)
+}
+
+export function candidateOf(state: GroupState): HeldGeneration | null {
+  return state.desire === null ? state.record.candidate : held(state.desire.candidate, state.desire.timeline)
+}
+
+/** The candidate that is to be fetched and prepared; null when there is none, it is refused, or it runs already. */
+export function toStage(state: GroupState): HeldGeneration | null {
+  const candidate = candidateOf(state)
+  if (state.desire === null || candidate === null || refusalOf(state.record, candidate) !== undefined)
+    return null
+  return sameGeneration(state.record.active, candidate) ? null : candidate
+}
+
+/**
+ * What is to be activated next; null when the node is where it should be, or must wait. The candidate once central
+ * said `activate`, else what is committed. A candidate that runs is left only when it is withdrawn: after a rejection
+ * the node reports and waits for central's word.
+ */
+export function toActivate(state: GroupState): HeldGeneration | null {
+  if (state.desire === null) return null
+  const candidate = candidateOf(state)
+  const wantsCandidate = candidate !== null && refusalOf(state.record, candidate) === undefined
+  const runsCandidate = candidate !== null && sameGeneration(state.record.active, candidate)
+  if (wantsCandidate && state.desire.candidate?.activate === true) return unlessRunning(state, candidate)
+  if (runsCandidate) return null
+  const committed = committedOf(state)
+  if (committed === null || refusalOf(state.record, committed) !== undefined) return null
+  return unlessRunning(state, committed)
+}
+
+/** Running with a verdict that a retry has taken back is as good as not running: processes are asked again. */
+function unlessRunning(state: GroupState, goal: HeldGeneration): HeldGeneration | null {
+  const { active } = state.record
+  return sameGeneration(active, goal) && active?.outcome !== 'rejected' ? null : goal
+}
+
+function held(generation: Generation | null, timeline: number): HeldGeneration | null {
+  if (generation === null) return null
+  const { revision, digest, sizeBytes } = generation
+  return { revision, digest, sizeBytes, timeline }
+}
+
+/**
+ * What is pinned by the activation that is about to be written: whoever is registered, and what an earlier life of
+ * the agent had pinned for the same generation. Processes count, not instances: after a crash of the machine all of
+ * them are new ones.
+ */
+export function pinnedDebts(state: GroupState, goal: Generation): PinnedDebts {
+  const counts = new Map<string, number>()
+  for (const { process } of state.registrations.values()) counts.set(process, (counts.get(process) ?? 0) + 1)
+  for (const [process, instances] of inheritedFor(state.record, state, goal))
+    counts.set(process, Math.max(instances, counts.get(process) ?? 0))
+  const owed = [...counts].slice(0, PINNED_PROCESSES_MAX)
+  const { revision, digest } = goal
+  return { revision, digest, owed: owed.map(([process, instances]) => ({ process, instances })) }
+}
+
+/** The debts of an earlier life, when they are of the generation that `before` went back from. */
+export function inheritedFor(
+  before: GroupRecord,
+  { inherited, record }: GroupState,
+  goal: Generation | null = record.active,
+): ReadonlyMap<string, number> {
+  const { pinned } = before
+  const isSame = pinned?.revision === goal?.revision && pinned?.digest === goal?.digest
+  return isSame ? inherited : new Map()
+}
+
+/** One step of the core while it is being taken: the state so far and the actions it calls for. */
+export interface Draft {
+  state: GroupState
+  readonly now: Now
+  readonly actions: GroupAction[]
+}
+
+export function change(draft: Draft, changes: Partial<GroupState>): void {
+  draft.state = { ...draft.state, ...changes }
+}
+
+/** The inputs of a type. */
+export type InputOf<T extends GroupInput['type']> = Extract<GroupInput, { readonly type: T }>
+
+/**
+ * Begins to write the next record. Until PERSISTED nobody is told of it and no other is begun. What central wants is
+ * written along, for the report of a later life.
+ */
+export function write(draft: Draft, record: GroupRecord, cause: WriteCause): void {
+  const { state } = draft
+  const wanted = { committed: committedOf(state), candidate: candidateOf(state), proof: state.proof }
+  const programs = programsToRemember(state.programs)
+  const next = record.member ? { ...record, ...wanted, ...honouredRetry(state), programs } : record
+  change(draft, { writing: { record: next, cause }, namesDueMs: Infinity })
+  draft.actions.push({ do: 'persist', record: next, cause })
+}
+
+/** The retries that were honoured. A restored central counts them anew in its new timeline. */
+function honouredRetry(state: GroupState): Pick<GroupRecord, 'retry' | 'retryTimeline'> {
+  const { desire, record, isFromPeer } = state
+  const { retry, retryTimeline } = record
+  if (desire === null || isFromPeer) return { retry, retryTimeline }
+  if (desire.timeline !== retryTimeline) return { retry: desire.retry, retryTimeline: desire.timeline }
+  return { retry: Math.max(retry, desire.retry), retryTimeline }
 }

@@ -7,9 +7,8 @@ import { silentLogger } from '../../runtime/ports/logger.ts'
 import { sealValue, type ValueKey, valueKeyOf } from '../../runtime/sealing/value-key.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import { emptyRecord } from '../store/group-record.ts'
-import { emptyNodeState, type NodeState } from '../store/node-state.ts'
-import { withRecord } from '../store/with-record.ts'
-import { openBundles, openedForm } from './open-bundles.ts'
+import { emptyNodeState, type NodeState, withRecord } from '../store/node-state.ts'
+import { openBundles, openedForm } from './bundle-source.ts'
 
 const KEY = valueKeyOf(new Uint8Array(32), '/shop')
 const BUNDLE = encodeCanonical({ limit: 1, password: sealValue(KEY, 'password', 'of the shop') as CborValue })

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { PINNED_PROCESSES_MAX } from '../store/group-record.ts'
-import { RECONNECT_MS } from './absence.ts'
+import { RECONNECT_MS } from './round.ts'
 import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
-import { RECONNECT_MS } from './absence.ts'
+import { RECONNECT_MS } from './round.ts'
 import { BOOT_LOOP_DEATHS } from './boot-loop-guard.ts'
 import { GONE_AFTER_MS, PROGRAM_FORGOTTEN_MS, UNHEARD_ENDS_MAX } from './programs.ts'
 import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './testing/group-driver.ts'

@@ -2,7 +2,7 @@ import type { ProgramReport } from '../../actors/vocabulary/report.ts'
 import type { Revision } from '../../actors/vocabulary/revision.ts'
 import type { Now } from './group-input.ts'
 import type { ProgramStatus } from './group-service.ts'
-import { bounded } from './round.ts'
+import { bounded, RECONNECT_MS } from './round.ts'
 
 /** A program that broke off is called gone when it has not come back by then: most restarts are over. */
 export const GONE_AFTER_MS = 3_000
@@ -11,7 +11,7 @@ export const PROGRAM_FORGOTTEN_MS = 3_600_000
 /** Instances in a row that broke off before they said a word of what is served: then the program has refused it. */
 export const UNHEARD_ENDS_MAX = 3
 /** Names that are remembered while nobody of them is here; of more, those that left last. */
-export const PROGRAMS_MISSED_MAX = 64
+const PROGRAMS_MISSED_MAX = 64
 
 /** An instance that is connected. */
 export interface ProgramHere {
@@ -262,4 +262,38 @@ function without<T>(map: ReadonlyMap<string, T>, key: string): ReadonlyMap<strin
 
 function keyOf({ process, instance }: Instance): string {
   return `${process}\0${instance}`
+}
+
+/** One of each program, for a later life of the agent: those in trouble, and one of each that runs. */
+export function programsToRemember(programs: Programs): readonly ProgramReport[] {
+  const byName = new Map<string, ProgramReport>()
+  for (const one of listPrograms(programs)) if (!byName.has(one.process)) byName.set(one.process, one)
+  return [...byName.values()].slice(0, PROGRAMS_MISSED_MAX)
+}
+
+/**
+ * What an earlier life of the agent knew. Programs do not end because their agent does: until they have had the time to
+ * connect again, they count as they did.
+ */
+export function rememberedPrograms(known: readonly ProgramReport[], now: Now): Programs {
+  const missed = known.map(({ process, instance, revision, state, sinceMs, said }): ProgramMissed => {
+    const isMissed = state === 'gone' || state === 'refused'
+    const forgottenMs = Math.max(0, sinceMs + PROGRAM_FORGOTTEN_MS - now.wallMs)
+    const dueMs = now.monotonicMs + (isMissed ? Math.min(forgottenMs, PROGRAM_FORGOTTEN_MS) : RECONNECT_MS)
+    const program = { process, instance, revision, sinceMs, said, dueMs, unheardEnds: 0 }
+    return { ...program, state: isMissed ? state : 'away' }
+  })
+  return { here: new Map(), missed: new Map(missed.map(one => [one.process, one])) }
+}
+
+/** Whether a record is behind: who is known, and who is missed. What they run with changes with every revision. */
+export function isRemembered(programs: Programs, known: readonly ProgramReport[]): boolean {
+  return standing(programsToRemember(programs)) === standing(known)
+}
+
+function standing(programs: readonly ProgramReport[]): string {
+  return programs
+    .map(({ process, state }) => `${process}\0${state}`)
+    .toSorted()
+    .join('\0')
 }

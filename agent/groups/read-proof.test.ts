@@ -4,7 +4,7 @@ import type { Desire } from '../../actors/vocabulary/desire.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { createCommittedSigner } from '../../runtime/links/committed-proof.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
-import { readProof } from './read-proof.ts'
+import { readProof } from './group-proofs.ts'
 
 const central = keyPairOfSeed(new Uint8Array(32).fill(3))
 const cluster = { id: 'c1', address: 'central:7601', key: central.publicKey }

@@ -1,8 +1,18 @@
-import { withAbsence, withReturned } from './absence.ts'
+import {
+  answered,
+  brokeOff,
+  excused,
+  joined,
+  left,
+  type Round,
+  type RoundResult,
+  withAbsence,
+  withCount,
+  withReturned,
+} from './round.ts'
 import { withDeath, withReturn, withSurvivor } from './boot-loop-guard.ts'
-import { type Draft, type InputOf, change } from './draft.ts'
+import { change, type Draft, type InputOf, instanceKey } from './group-state.ts'
 import type { Registration } from './group-service.ts'
-import { instanceKey } from './group-state.ts'
 import {
   isRunByAnother,
   lastWords,
@@ -12,17 +22,7 @@ import {
   withFarewell,
   withStatus,
 } from './programs.ts'
-import {
-  type Round,
-  type RoundResult,
-  answered,
-  brokeOff,
-  excused,
-  joined,
-  left,
-  withCount,
-} from './round.ts'
-import { candidateState } from './served-state.ts'
+import { candidateState } from './group-views.ts'
 
 /** What local processes do. */
 type ProcessInput = InputOf<'REGISTERED' | 'ACKNOWLEDGED' | 'STATUS' | 'BYE' | 'DISCONNECTED'>

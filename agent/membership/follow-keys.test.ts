@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { createKeyring } from '../../runtime/gossip/wire/keyring.ts'
 import { KEYS_MAX } from '../../runtime/gossip/wire/wire-limits.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import { followKeys } from './follow-keys.ts'
+import { followKeys } from './gossip-host.ts'
 
 const KEYS = Array.from({ length: 2 * KEYS_MAX }, (_, n) => new SeededRandom(`key ${n}`).bytes(32))
 const some = fc

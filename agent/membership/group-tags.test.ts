@@ -1,6 +1,6 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import { groupTagsOf, mayBelongTo } from './group-tags.ts'
+import { groupTagsOf, mayBelongTo } from './seen-members.ts'
 
 const keys = fc.array(fc.uint8Array({ minLength: 32, maxLength: 32 }), { maxLength: 12 })
 const named = (list: readonly Uint8Array[]) => list.map((key, index) => ({ group: `g${index}`, key }))

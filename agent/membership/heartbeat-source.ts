@@ -1,4 +1,4 @@
-import { HEARTBEAT_BYTES_MAX } from '../../runtime/gossip/core/message-bounds.ts'
+import { HEARTBEAT_BYTES_MAX } from '../../runtime/gossip/core/messages.ts'
 import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
 

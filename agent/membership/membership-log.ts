@@ -1,4 +1,4 @@
-import type { MemberEvent } from '../../runtime/gossip/core/events.ts'
+import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
 
 /** Shorter stalls are the daily life of an event loop on a busy machine. */

@@ -1,7 +1,7 @@
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { MemberEvent } from '../../runtime/gossip/core/events.ts'
+import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
 import { isLive } from '../../runtime/gossip/core/member-record.ts'
 import { UdpHost } from '../../runtime/gossip/udp/udp-host.ts'
 import { createMemberIdentity, type MemberIdentity } from '../../runtime/gossip/wire/member-identity.ts'
@@ -12,14 +12,18 @@ import type { Logger } from '../../runtime/ports/logger.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import type { BundleKey, GossipStanding, NodeState } from '../store/node-state.ts'
-import { followKeys } from './follow-keys.ts'
-import type { GossipHost, StartGossipHost } from './gossip-host.ts'
-import { groupTagsOf } from './group-tags.ts'
+import {
+  followKeys,
+  type GossipHost,
+  hostOf,
+  type StartGossipHost,
+  startMember,
+  whereToBind,
+} from './gossip-host.ts'
+import { groupTagsOf } from './seen-members.ts'
 import { HeartbeatSource } from './heartbeat-source.ts'
 import { membersToKeep, seedsToAsk } from './known-members.ts'
 import { MembershipLog } from './membership-log.ts'
-import { startMember } from './start-member.ts'
-import { hostOf, whereToBind } from './where-to-bind.ts'
 
 /** A farewell that is not out by then is left unsaid: the others will miss this node instead. */
 export const FAREWELL_MS = 3_000

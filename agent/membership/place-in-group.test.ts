@@ -1,6 +1,5 @@
 import test from 'ava'
-import { groupTagsOf } from './group-tags.ts'
-import { placeInGroup } from './place-in-group.ts'
+import { groupTagsOf, placeInGroup } from './seen-members.ts'
 
 test('each living node of a group has a place of its own', t => {
   const key = new Uint8Array(32).fill(7)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { hostOf, whereToBind } from './where-to-bind.ts'
+import { hostOf, whereToBind } from './gossip-host.ts'
 
 const places = (chosen: string | undefined, last: string | null, localHost: string | undefined) =>
   whereToBind({ chosen, last, localHost }).map(({ bind, advertise }) =>

@@ -2,9 +2,17 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import type { CommittedProof } from '../store/group-record.ts'
-import { badPeer, decodeProof, openPiece } from './peer-answer.ts'
-import type { PeerNetwork } from './peer-network.ts'
-import { type GroupKey, PEER_REQUEST, sealQuestion } from './peer-question.ts'
+import { streamFailed } from '../../runtime/gossip/wire/stream-seal.ts'
+import { mayBelongTo, seenMembers } from '../membership/seen-members.ts'
+import type { Membership } from '../membership/membership.ts'
+import {
+  badPeer,
+  decodeProof,
+  type GroupKey,
+  openPiece,
+  PEER_REQUEST,
+  sealQuestion,
+} from './peer-messages.ts'
 
 export interface AskOptions {
   readonly network: PeerNetwork
@@ -50,4 +58,30 @@ export async function askForBundle(
   if (bytes.length !== sizeBytes || digestOfBytes(bytes) !== digest)
     throw badPeer('what it sent is not the bundle')
   return Uint8Array.from(bytes)
+}
+
+/** What peers need of gossip: who may be one, and a way to ask. */
+export interface PeerNetwork {
+  /** Addresses of living members that may belong to the group of this key, in any order. */
+  peersOf(bundleKey: Uint8Array): readonly string[]
+  /** Asks one member; its answer in pieces, none when it has none. Rejects with a coded error. */
+  request(to: string, name: string, payload: Uint8Array): AsyncIterable<Uint8Array>
+}
+
+/** Peers are the living members of the node's gossip whose tags match, asked over its streams. */
+export function createMembershipNetwork(membership: Pick<Membership, 'host'>): PeerNetwork {
+  return {
+    peersOf(bundleKey) {
+      const mayBelong = mayBelongTo(bundleKey)
+      return seenMembers(membership.host)
+        .filter(({ status, groupTags }) => status === 'alive' && mayBelong(groupTags))
+        .map(({ address }) => address)
+    },
+
+    request(to, name, payload) {
+      const answer = membership.host?.request(to, name, payload)
+      if (answer === undefined) throw streamFailed('this node takes no part in gossip')
+      return answer
+    },
+  }
 }

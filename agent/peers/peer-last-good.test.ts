@@ -1,8 +1,14 @@
 import test from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { encodeProof, sealPiece } from './peer-answer.ts'
-import { ASK_AFTER_MS, ASK_EVERY_MS, PIECE_BYTES } from './peer-limits.ts'
-import { type SealedQuestion, openQuestion } from './peer-question.ts'
+import {
+  ASK_AFTER_MS,
+  ASK_EVERY_MS,
+  encodeProof,
+  openQuestion,
+  PIECE_BYTES,
+  type SealedQuestion,
+  sealPiece,
+} from './peer-messages.ts'
 import { PeerWorld, type Signed, forged, keyOf, nothing, signed } from './peers.test.kit.ts'
 
 const one = signed(1, { limit: 1 })

@@ -4,19 +4,20 @@ import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import { type CommittedProof, compareGenerations } from '../store/group-record.ts'
-import { type AskOptions, askForBundle, askForProof } from './ask-peer.ts'
+import type { Generation } from '../../actors/vocabulary/revision.ts'
+import { askForBundle, askForProof, type AskOptions, type PeerNetwork } from './ask-peer.ts'
 import {
   ASK_AFTER_MS,
   ASK_EVERY_MS,
   ASK_JITTER_FRACTION,
+  type GroupKey,
   PEERS_ASKED_MAX,
   PEERS_TRIED_MAX,
-} from './peer-limits.ts'
-import type { PeerNetwork } from './peer-network.ts'
-import type { GroupKey } from './peer-question.ts'
-import { type PeerStats, PeerTally } from './peer-tally.ts'
+  REFUSAL_CODES_MAX,
+  TRANSFERS_IN_MAX,
+  WANTED_MAX,
+} from './peer-messages.ts'
 import { type PeerService, createPeerService } from './serve-peers.ts'
-import { type WantedBundle, WantedBundles } from './wanted-bundles.ts'
 
 export interface PeerLastGoodOptions {
   readonly network: PeerNetwork
@@ -235,4 +236,106 @@ function draw<T>(items: readonly T[], count: number, random: Random): T[] {
   while (drawn.length < count && left.length > 0)
     drawn.push(...left.splice(Math.floor(random.fraction() * left.length), 1))
   return drawn
+}
+
+/** A bundle that this node waits for. */
+export interface WantedBundle {
+  readonly group: string
+  readonly generation: Generation
+}
+
+interface Entry extends WantedBundle {
+  readonly found: (bytes: Uint8Array) => void
+  at: 'waiting' | 'running' | 'tried'
+}
+
+/**
+ * Tries to have a bundle from peers; undefined when none could give it for now. `goesOn` turns false when it is not
+ * needed any more.
+ */
+export type TryPeers = (wanted: WantedBundle, goesOn: () => boolean) => Promise<Uint8Array | undefined>
+
+/** What is asked of central and has not come: while central is away peers are tried for it, round after round. */
+class WantedBundles {
+  readonly #tryPeers: TryPeers
+  readonly #wanted = new Map<Digest, Entry>()
+  #running = 0
+
+  constructor(tryPeers: TryPeers) {
+    this.#tryPeers = tryPeers
+  }
+
+  get size(): number {
+    return this.#wanted.size
+  }
+
+  /**
+   * The bytes from `central`, or from a peer if one is faster. With `isFromPeer` the answer of central is not needed.
+   */
+  first(
+    wanted: WantedBundle,
+    central: Promise<Uint8Array>,
+  ): Promise<{ readonly bytes: Uint8Array; readonly isFromPeer: boolean }> {
+    const { digest } = wanted.generation
+    const fromCentral = central.then(bytes => ({ bytes, isFromPeer: false }))
+    if (this.#wanted.size >= WANTED_MAX || this.#wanted.has(digest)) return fromCentral
+    const fromPeer = new Promise<{ bytes: Uint8Array; isFromPeer: boolean }>(resolve => {
+      const found = (bytes: Uint8Array): void => resolve({ bytes, isFromPeer: true })
+      this.#wanted.set(digest, { ...wanted, found, at: 'waiting' })
+    })
+    return Promise.race([fromCentral, fromPeer]).finally(() => this.#wanted.delete(digest))
+  }
+
+  /** Begins a round: every bundle is tried once more. */
+  tryAll(goesOn: () => boolean): void {
+    for (const entry of this.#wanted.values()) if (entry.at === 'tried') entry.at = 'waiting'
+    this.tryNew(goesOn)
+  }
+
+  /** Tries what was not tried in this round, as far as there is room. */
+  tryNew(goesOn: () => boolean): void {
+    for (const [digest, entry] of this.#wanted) {
+      if (this.#running >= TRANSFERS_IN_MAX || !goesOn()) return
+      if (entry.at === 'waiting') void this.#try(digest, entry, goesOn)
+    }
+  }
+
+  async #try(digest: Digest, entry: Entry, goesOn: () => boolean): Promise<void> {
+    entry.at = 'running'
+    this.#running++
+    const bytes = await this.#tryPeers(entry, () => goesOn() && this.#wanted.get(digest) === entry)
+    this.#running--
+    entry.at = 'tried'
+    if (bytes !== undefined) entry.found(bytes)
+    this.tryNew(goesOn)
+  }
+}
+
+/** What this node asked of peers, gave them and took of them since it started. */
+export interface PeerStats {
+  /** Questions for a proof, and answers that held one. */
+  readonly asked: number
+  readonly answered: number
+  /** Proofs that this node followed. */
+  readonly taken: number
+  /** Bundles that came from peers. */
+  readonly fetched: number
+  /** Answers and peers that were of no use, by the code of the error. */
+  readonly refused: Readonly<Record<string, number>>
+  readonly proofsServed: number
+  readonly bundlesServed: number
+}
+
+class PeerTally {
+  readonly counts = { asked: 0, answered: 0, taken: 0, fetched: 0 }
+  readonly refused: Record<string, number> = {}
+
+  /** Counts what went wrong; answers its code. */
+  refuse(error: unknown): string {
+    const code = isKonorError(error) ? error.code : 'other'
+    const isFull = Object.keys(this.refused).length >= REFUSAL_CODES_MAX
+    const name = Object.hasOwn(this.refused, code) || !isFull ? code : 'other'
+    this.refused[name] = (this.refused[name] ?? 0) + 1
+    return code
+  }
 }

@@ -17,7 +17,7 @@ import { type AgentStore, openAgentStore } from '../store/agent-store.ts'
 import { type CommittedProof, emptyRecord } from '../store/group-record.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
 import { PeerLastGood } from './peer-last-good.ts'
-import { PEER_REQUEST } from './peer-question.ts'
+import { PEER_REQUEST } from './peer-messages.ts'
 
 const CENTRAL = keyPairOfSeed(new Uint8Array(32).fill(3))
 const STRANGER = keyPairOfSeed(new Uint8Array(32).fill(4))

@@ -5,9 +5,16 @@ import { silentLogger } from '../../runtime/ports/logger.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { decodeProof, encodeProof, openPiece } from './peer-answer.ts'
-import { PIECE_BYTES, SERVED_BYTES_PER_SECOND, TRANSFERS_OUT_MAX } from './peer-limits.ts'
-import { openQuestion, sealQuestion } from './peer-question.ts'
+import {
+  decodeProof,
+  encodeProof,
+  openPiece,
+  openQuestion,
+  PIECE_BYTES,
+  sealQuestion,
+  SERVED_BYTES_PER_SECOND,
+  TRANSFERS_OUT_MAX,
+} from './peer-messages.ts'
 import { createPeerService } from './serve-peers.ts'
 
 const random = new SeededRandom('serve')

@@ -3,11 +3,18 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/ports/clock.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
 import type { Random } from '../../runtime/ports/random.ts'
-import { maySeal } from '../../runtime/sealing/may-seal.ts'
+import { maySeal } from '../../runtime/sealing/sealed-value.ts'
 import type { CommittedProof } from '../store/group-record.ts'
-import { encodeProof, sealPiece } from './peer-answer.ts'
-import { PIECE_BYTES, SERVED_BYTES_PER_SECOND, TRANSFERS_OUT_MAX } from './peer-limits.ts'
-import { type GroupKey, type SealedQuestion, openQuestion } from './peer-question.ts'
+import {
+  encodeProof,
+  type GroupKey,
+  openQuestion,
+  PIECE_BYTES,
+  type SealedQuestion,
+  sealPiece,
+  SERVED_BYTES_PER_SECOND,
+  TRANSFERS_OUT_MAX,
+} from './peer-messages.ts'
 
 export interface ServePeersOptions {
   /** The groups that this node belongs to, with their keys. */

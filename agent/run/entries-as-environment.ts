@@ -2,7 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 
 /** What Linux takes for one `NAME=value` (MAX_ARG_STRLEN, with its NUL). */
-export const VARIABLE_MAX_BYTES = 128 * 1024 - 1
+const VARIABLE_MAX_BYTES = 128 * 1024 - 1
 /** Room for all variables: half of what Linux gives arguments and environment with the usual 8 MiB stack. */
 export const ENVIRONMENT_MAX_BYTES = 1024 * 1024
 
@@ -113,4 +113,34 @@ function sizeOf(name: string, text: string): number {
 
 function invalid(what: string): KonorError {
   return new KonorError('KONOR_RUN_ENV_INVALID', `entries cannot be variables: ${what}; use --file`)
+}
+
+/** By these a program and those that it starts are found and run: an entry called `path` is hardly meant for one. */
+const OF_THE_SYSTEM = new Set(['HOME', 'IFS', 'OLDPWD', 'PATH', 'PWD', 'SHELL'])
+/** What a program needs of its surroundings also where it is to get nothing else. */
+const NEEDED = /^(?:HOME|LANG|LC_[A-Z]+|LOGNAME|PATH|SHELL|TERM|TMPDIR|TZ|USER)$/
+
+/**
+ * Entries whose variable would replace one that the system needs. Whoever writes the key as the variable, `PATH`, means
+ * it.
+ */
+export function keysOfTheSystem(entries: Entries): string[] {
+  return Object.keys(entries).filter(key => {
+    const name = variableName(key)
+    return key !== name && OF_THE_SYSTEM.has(name)
+  })
+}
+
+/** Entries without some keys. */
+export function withoutKeys<Value>(
+  entries: Readonly<Record<string, Value>>,
+  keys: readonly string[],
+): Record<string, Value> {
+  if (keys.length === 0) return entries
+  return Object.fromEntries(Object.entries(entries).filter(([key]) => !keys.includes(key)))
+}
+
+/** The surroundings alone: no variable that this process got for itself, such as a key. */
+export function cleanEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => NEEDED.test(name)))
 }

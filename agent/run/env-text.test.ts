@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
-import { envText, isEnvReadAlike, variablesOfEnvFile } from './env-text.ts'
+import { envText, isEnvReadAlike, variablesOfEnvFile } from './render-entries.ts'
 
 const ALIKE = [
   'plain',

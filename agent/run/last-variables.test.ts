@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
 import { entriesAsEnvironment } from './entries-as-environment.ts'
-import { parseGivenFile } from './given-file.ts'
+import { parseGivenFile } from './run-command-options.ts'
 import { lastVariables } from './last-variables.ts'
 import { type EntriesFormat, renderEntries } from './render-entries.ts'
 

@@ -1,16 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs'
 import {
-  type Entries,
-  ENVIRONMENT_MAX_BYTES,
   bytesOfVariables,
+  type Entries,
   entriesAsEnvironment,
+  ENVIRONMENT_MAX_BYTES,
   keysBeyondVariables,
+  keysOfTheSystem,
+  withoutKeys,
 } from './entries-as-environment.ts'
-import { variablesOfEnvFile } from './env-text.ts'
-import { entriesOfIniFile } from './ini-text.ts'
-import type { GivenFile } from './given-file.ts'
-import { keysOfTheSystem, withoutKeys } from './program-environment.ts'
-import type { EntriesFormat } from './render-entries.ts'
+import { type EntriesFormat, entriesOfIniFile, variablesOfEnvFile } from './render-entries.ts'
+import type { GivenFile } from './run-command-options.ts'
 
 /** What was written, read again. The parsers are loaded for a start without the agent alone. */
 const READERS: Readonly<Record<Exclude<EntriesFormat, 'env'>, (text: string) => unknown>> = {

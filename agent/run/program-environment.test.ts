@@ -1,5 +1,5 @@
 import test from 'ava'
-import { cleanEnvironment, keysOfTheSystem, withoutKeys } from './program-environment.ts'
+import { cleanEnvironment, keysOfTheSystem, withoutKeys } from './entries-as-environment.ts'
 
 test('an entry does not replace what the system needs, unless its key says so', t => {
   const entries = { path: '/orders', home: 'https://shop', PATH: '/opt/bin', user: 'shop', port: 1 }

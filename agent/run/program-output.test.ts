@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { ChildProgram } from '../../simulations/kit/child-program.ts'
-import { LastLines } from './last-lines.ts'
+import { LastLines } from './program-output.ts'
 
 const MODULE = new URL('running-command.js', import.meta.url).href
 const CLOCK = new URL('../../runtime/ports/node/node-clock.js', import.meta.url).href

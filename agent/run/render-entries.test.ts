@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
-import { formatOfFile, parseGivenFile, textOfGivenFile } from './given-file.ts'
+import { formatOfFile, parseGivenFile, textOfGivenFile } from './run-command-options.ts'
 import { renderEntries } from './render-entries.ts'
 import { writeEntriesFile } from './write-entries-file.ts'
 

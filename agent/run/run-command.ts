@@ -10,15 +10,18 @@ import type { Random } from '../../runtime/ports/random.ts'
 import { NO_WORD } from '../sdk/client-core.ts'
 import { type SocketClient, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { type GivenFile, parseGivenFile } from './given-file.ts'
+import { type Delivery, deliveryOf, type RunCommandOptions } from './run-command-options.ts'
 import { lastVariables } from './last-variables.ts'
-import { type OnChange, parseOnChange } from './on-change.ts'
-import { cleanEnvironment } from './program-environment.ts'
+import { cleanEnvironment } from './entries-as-environment.ts'
 import { ReportFile } from './report-file.ts'
-import type { RunCommandOptions } from './run-command-options.ts'
-import { ENDING_SIGNALS, type SignalSource, listenForSignals, processSignals } from './run-signals.ts'
+import {
+  ENDING_SIGNALS,
+  listenForSignals,
+  processSignals,
+  type SignalSource,
+  SignalWitness,
+} from './run-signals.ts'
 import { type CommandExit, exitCodeOf, exitText, isProgramAway } from './running-command.ts'
-import { SignalWitness } from './signal-witness.ts'
 import { SupervisedCommand } from './supervised-command.ts'
 
 /** Starts after a crash, in a row; one that lived for the steady time, or took other values, begins a new row. */
@@ -51,8 +54,7 @@ export async function runCommand(options: RunCommandOptions): Promise<number> {
 
 class CommandRun {
   readonly #options: RunCommandOptions
-  readonly #files: readonly GivenFile[]
-  readonly #onChange: OnChange
+  readonly #delivery: Delivery
   readonly #clock: Clock
   readonly #random: Random
   readonly #signals: SignalSource
@@ -89,8 +91,7 @@ class CommandRun {
 
   constructor(options: RunCommandOptions) {
     this.#options = options
-    this.#files = [options.file ?? []].flat().map(parseGivenFile)
-    this.#onChange = parseOnChange(options.onChange ?? 'restart')
+    this.#delivery = deliveryOf(options)
     this.#clock = options.clock ?? nodeClock
     this.#random = options.random ?? nodeRandom
     this.#signals = options.signals ?? processSignals()
@@ -101,8 +102,7 @@ class CommandRun {
     const environment = options.cleanEnvironment === true ? cleanEnvironment(ours) : ours
     this.#command = new SupervisedCommand({
       command: options.command,
-      onChange: this.#onChange,
-      files: this.#files,
+      ...this.#delivery,
       environment: this.#reports ? { ...environment, KONOR_REPORT: this.#reports.path } : environment,
       check: options.check,
       settleMs: options.settleMs ?? 1_000,
@@ -152,7 +152,7 @@ class CommandRun {
 
   async #connect(): Promise<void> {
     const first = this.#held === undefined
-    const last = first ? await lastVariables(this.#files) : undefined
+    const last = first ? await lastVariables(this.#delivery.files) : undefined
     const patience = first && last === undefined ? FIRST_CONNECT_TIMEOUT_MS : AGAIN_CONNECT_TIMEOUT_MS
     let client: SocketClient
     let isAway = false
@@ -187,7 +187,7 @@ class CommandRun {
 
   /** One that is alone, or runs with these values already, does not wait; of several some stay up. */
   async #itsTurn(client: SocketClient, next: Snapshot): Promise<void> {
-    if (this.#onChange.does !== 'restart' || !this.#command.running) return
+    if (this.#delivery.onChange.does !== 'restart' || !this.#command.running) return
     if (next.digest === this.#given?.digest) return
     const waitMs = client.turnMs(this.#options.spreadMs ?? SPREAD_MS)
     if (waitMs === 0 || this.#endingSignal !== undefined) return

@@ -1,19 +1,18 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../../runtime/ports/clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { checkValues } from './check-values.ts'
+import { checkValues, type CommandExit, isProgramAway, RunningCommand } from './running-command.ts'
 import {
   type Entries,
-  ENVIRONMENT_MAX_BYTES,
   entriesAsEnvironment,
+  ENVIRONMENT_MAX_BYTES,
   keysBeyondVariables,
+  keysOfTheSystem,
   variableName,
+  withoutKeys,
 } from './entries-as-environment.ts'
-import { type GivenFile, textOfGivenFile } from './given-file.ts'
-import type { OnChange } from './on-change.ts'
-import { keysOfTheSystem, withoutKeys } from './program-environment.ts'
+import { type GivenFile, type OnChange, textOfGivenFile } from './run-command-options.ts'
 import { keysReadDifferently } from './render-entries.ts'
-import { type CommandExit, RunningCommand, isProgramAway } from './running-command.ts'
 import { rememberFile, writeEntriesFile } from './write-entries-file.ts'
 
 /** How long a change waits for a program whose file is being replaced, and how often it looks. */

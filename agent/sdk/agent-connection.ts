@@ -7,6 +7,8 @@ import type { Clock } from '../../runtime/ports/clock.ts'
 import type { DialLocal, LocalStream } from '../../runtime/ports/local-stream.ts'
 import { FrameReader, frameOf } from '../socket/frame.ts'
 import { dialUnixSocket } from '../socket/unix-socket.ts'
+import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 
 /** Requests of one connection that may wait for their answer at a time. */
 export const REQUESTS_WAITING_MAX = 64
@@ -178,4 +180,38 @@ function unreachable(path: string, cause: Error): KonorError {
   }
   const message = `no agent answers at ${path}: start "konor agent", or set KONOR_SOCKET to its socket`
   return new KonorError('KONOR_SOCKET_UNREACHABLE', message, { cause, details: { path } })
+}
+
+/** Largest bundle that a process takes: the 16 MiB of a group with room for its keys. */
+const BUNDLE_MAX_BYTES = 32 * 1024 * 1024
+
+/**
+ * Fetches the bundle of one activation in pieces and verifies it. Throws `KONOR_SOCKET_DIGEST_MISMATCH` when what came
+ * is not what was announced, and whatever the agent answers.
+ */
+export async function fetchBundle(
+  connection: AgentConnection,
+  group: string,
+  activation: number,
+  digest: string,
+): Promise<Readonly<Record<string, CborValue>>> {
+  const pieces: Uint8Array[] = []
+  let offset = 0
+  for (let last = false; !last;) {
+    const piece = await connection.request('snapshot', { group, activation, offset })
+    const { bytes } = piece
+    last = piece['last'] === true
+    if (!(bytes instanceof Uint8Array) || (bytes.length === 0 && !last))
+      throw mismatch('a piece without bytes')
+    pieces.push(bytes)
+    offset += bytes.length
+    if (offset > BUNDLE_MAX_BYTES) throw mismatch(`more than ${BUNDLE_MAX_BYTES} bytes`)
+  }
+  const bundle = Buffer.concat(pieces)
+  if (digestOfBytes(bundle) !== digest) throw mismatch(`not the bundle ${digest}`)
+  return inWrittenOrder(decodeCbor(bundle) as Record<string, CborValue>)
+}
+
+function mismatch(what: string): KonorError {
+  return new KonorError('KONOR_SOCKET_DIGEST_MISMATCH', `the agent sent ${what}`)
 }

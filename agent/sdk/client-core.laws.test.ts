@@ -2,10 +2,9 @@ import test from 'ava'
 import fc from 'fast-check'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
-import type { Change } from './changes.ts'
+import type { Change, Snapshot } from './snapshot.ts'
 import { CHANGES_WAITING_MAX, ClientCore, type Outcome } from './client-core.ts'
 import type { Rejection } from './konor-client.ts'
-import type { Snapshot } from './snapshot.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 200
 const SETTLE_MS = 200

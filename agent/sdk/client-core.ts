@@ -1,15 +1,20 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Clock } from '../../runtime/ports/clock.ts'
-import { type Change, changeBetween } from './changes.ts'
+import { REASON_LENGTH_MAX } from '../socket/socket-limits.ts'
+import {
+  agedSnapshot,
+  type Change,
+  changeBetween,
+  emptySnapshot,
+  frozenSnapshot,
+  type Snapshot,
+} from './snapshot.ts'
 import type { ChangeListener, PrepareListener, Rejection, StaleListener, Widened } from './konor-client.ts'
-import { type Snapshot, agedSnapshot, emptySnapshot, frozenSnapshot } from './snapshot.ts'
 
 /** Changes and candidates that may wait while a listener runs; beyond it the waiting changes become one. */
 export const CHANGES_WAITING_MAX = 16
 /** As long as a program may take to start: until then each new listener is told of all that changed since `connect`. */
 const STARTING_MS = 60_000
-/** Longest reason of a rejection that is sent. */
-const REASON_LENGTH_MAX = 1024
 
 export interface Outcome {
   readonly activation: number

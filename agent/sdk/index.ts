@@ -1,7 +1,7 @@
 /** The package `konorkestra/sdk`: configuration for a process, through the agent on its node. */
 export type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 export { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-export type { Change, KeyChange } from './changes.ts'
+export type { Change, KeyChange } from './snapshot.ts'
 export { type ConnectOptions, connect } from './connect.ts'
 export type {
   ChangeListener,

@@ -1,7 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Change } from './changes.ts'
-import type { Snapshot } from './snapshot.ts'
+import type { Change, Snapshot } from './snapshot.ts'
 
 type Widen<T> = T extends string ? string : T extends number ? number : T extends boolean ? boolean : T
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Change } from './changes.ts'
+import type { Change } from './snapshot.ts'
 import { createTestClient } from './test-client.ts'
 
 test('a push swaps first, runs the listeners, and tells what they made of it', async t => {

@@ -1,15 +1,19 @@
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { GroupService, ServedState } from '../groups/group-service.ts'
+import { encodeAsWritten, encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { GroupEvent, GroupService, ServedState } from '../groups/group-service.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { type Entries, inWrittenOrder, ORDER_KEY } from '../../actors/vocabulary/canonical/written-order.ts'
+import { INLINE_VALUES_MAX_BYTES } from './socket-limits.ts'
 
 /** Activations of a group whose revision and digest are remembered: candidate, active, the one before, one spare. */
 const ACTIVATIONS_PER_GROUP_MAX = 4
 
 /** The bundle of a group that holds nothing yet: the empty map. */
-export const EMPTY_BUNDLE: Uint8Array = encodeCanonical({})
+const EMPTY_BUNDLE: Uint8Array = encodeCanonical({})
 
 /** What a joined group shows before its first activation: revision and activation 0, no entries, stale. */
-export const EMPTY_STATE: ServedState = {
+const EMPTY_STATE: ServedState = {
   revision: 0,
   digest: digestOfBytes(EMPTY_BUNDLE) as Digest,
   activation: 0,
@@ -64,4 +68,97 @@ export class ServedStates {
     const bundle = state === undefined ? undefined : this.#service.bundle(group, activation)
     return state === undefined || bundle === undefined ? undefined : { state, bundle }
   }
+}
+
+/** STATE of the protocol without `values`. */
+export function wireState(state: ServedState, owesAck: boolean): Record<string, CborValue> {
+  return {
+    revision: state.revision,
+    digest: state.digest,
+    activation: state.activation,
+    size: state.sizeBytes,
+    stale: state.stale,
+    ...(state.sinceMs === undefined ? {} : { since: Math.floor(state.sinceMs) }),
+    owesAck,
+  }
+}
+
+/** A map that holds a STATE, encoded, with `values` where the bundle is small enough. */
+export function encodeWithValues(
+  fields: Record<string, CborValue>,
+  generation: ServedGeneration | undefined,
+): Uint8Array {
+  const encoded = encodeCanonical(fields)
+  if (generation === undefined || generation.bundle.length > INLINE_VALUES_MAX_BYTES) return encoded
+  return appendToCborMap(encoded, 'values', valuesAsWritten(generation.bundle))
+}
+
+/**
+ * The body of a push. `generation` is the one that a `prepare` or `change` announces. `turn`, from 0 to 1, is when this
+ * copy of a program restarts if all do so one after the other.
+ */
+export function encodeEvent(
+  event: GroupEvent,
+  generation: ServedGeneration | undefined,
+  turn = 0,
+): Uint8Array {
+  switch (event.event) {
+    case 'prepare':
+    case 'change':
+      return encodeWithValues(
+        {
+          event: event.event,
+          group: event.group,
+          ...wireState(event.state, true),
+          deadlineMs: Math.max(0, Math.ceil(event.deadlineMs)),
+          ...(turn === 0 ? {} : { turn }),
+        },
+        generation,
+      )
+    case 'stale':
+      return encodeCanonical({ event: 'stale', group: event.group, since: Math.floor(event.sinceMs) })
+    case 'fresh':
+      return encodeCanonical({ event: 'fresh', group: event.group })
+  }
+}
+
+const written = new WeakMap<Uint8Array, Uint8Array>()
+
+/**
+ * A bundle as the map that a process reads, with the maps in it as they were written. Most bundles are that already;
+ * others are put in order once, not for each process.
+ */
+function valuesAsWritten(bundle: Uint8Array): Uint8Array {
+  if (Buffer.from(bundle.buffer, bundle.byteOffset, bundle.length).indexOf(ORDER_KEY) < 0) return bundle
+  const known = written.get(bundle)
+  if (known !== undefined) return known
+  const values = encodeAsWritten(inWrittenOrder(decodeCbor(bundle) as Entries))
+  written.set(bundle, values)
+  return values
+}
+
+const MAP = 0xa0
+/** Counts below this stand in the head byte itself. */
+const INLINE_COUNT_MAX = 23
+
+/**
+ * A CBOR map of text keys whose values are already encoded, in the order given. A bundle is stored as the CBOR map that
+ * goes to the processes: it is put into frames as it stands instead of being decoded and encoded again for each.
+ */
+export function rawCborMap(entries: readonly (readonly [key: string, value: Uint8Array])[]): Uint8Array {
+  const parts: Uint8Array[] = [headOf(entries.length)]
+  for (const [key, value] of entries) parts.push(encodeCanonical(key), value)
+  return Buffer.concat(parts)
+}
+
+/** `map`, an encoded map with fewer than 23 entries, with one entry more at its end. */
+export function appendToCborMap(map: Uint8Array, key: string, value: Uint8Array): Uint8Array {
+  const head = map[0] ?? 0
+  const grown = Buffer.concat([map, encodeCanonical(key), value])
+  grown[0] = head + 1
+  return grown
+}
+
+function headOf(count: number): Uint8Array {
+  return count <= INLINE_COUNT_MAX ? Uint8Array.of(MAP | count) : Uint8Array.of(MAP | 24, count)
 }

@@ -2,14 +2,10 @@ import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canoni
 import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupEvent, Owed, Registration } from '../groups/group-service.ts'
-import { answerGet } from './answer-get.ts'
-import { errorBody } from './error-body.ts'
+import { answerGet, errorBody, mustBelong, ReportAnswers, SnapshotAnswers } from './answers.ts'
 import { FrameReader, frameOf } from './frame.ts'
-import { mustBelong } from './must-belong.ts'
-import { ReportAnswers } from './report-answers.ts'
-import { appendToCborMap, rawCborMap } from './raw-cbor.ts'
+import { appendToCborMap, encodeEvent, encodeWithValues, rawCborMap, wireState } from './served-states.ts'
 import type { RegistrationHolder, SessionChannel, SessionContext } from './session-context.ts'
-import { SnapshotAnswers } from './snapshot-answers.ts'
 import {
   BUFFERED_TOTAL_MAX_BYTES,
   FRAME_TIMEOUT_MS,
@@ -22,7 +18,6 @@ import {
   SWEEP_MS,
 } from './socket-limits.ts'
 import { SOCKET_PROTOCOL, type RequestId, type SocketRequest, parseRequest } from './socket-messages.ts'
-import { encodeEvent, encodeWithValues, wireState } from './wire-state.ts'
 
 type Hello = Extract<SocketRequest, { op: 'hello' }>
 type AckRequest = Extract<SocketRequest, { op: 'ack' }>

@@ -6,6 +6,8 @@ export const REGISTRATIONS_PER_CONNECTION_MAX = 64
 export const REPORTS_PER_SECOND_MAX = 20
 /** Measurements in one report. */
 export const METRICS_PER_REPORT_MAX = 64
+/** Characters of what a process says of a rejection or of itself: the SDKs cut there, and so does the agent. */
+export const REASON_LENGTH_MAX = 1024
 /** Bundles up to this size travel inside a STATE; larger ones are fetched with `snapshot`. */
 export const INLINE_VALUES_MAX_BYTES = 256 * 1024
 /** Bundle bytes in one answer to `snapshot`. */

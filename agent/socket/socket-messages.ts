@@ -2,13 +2,12 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
+import { REASON_LENGTH_MAX } from './socket-limits.ts'
 
 /** The version of the socket protocol that this agent speaks. */
 export const SOCKET_PROTOCOL = 1
 /** Longest text of a group, process, instance or id. */
 export const SOCKET_NAME_LENGTH_MAX = 128
-/** A longer reason of a rejection is cut here. */
-export const REASON_LENGTH_MAX = 1024
 
 /** Chosen by the process and given back in the answer. */
 export type RequestId = number | string

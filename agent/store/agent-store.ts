@@ -4,10 +4,16 @@ import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-e
 import type { KeyPair } from '../../runtime/links/link.ts'
 import type { Disk } from '../../runtime/ports/disk.ts'
 import type { Random } from '../../runtime/ports/random.ts'
-import { type GenerationFiles, createGenerationFiles } from './generation-files.ts'
+import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Logger } from '../../runtime/ports/logger.ts'
+import {
+  createGenerationFiles,
+  createStateFile,
+  type GenerationFiles,
+  type StateFile,
+} from './sealed-files.ts'
 import { loadIdentity, loadSealKey } from './node-keys.ts'
 import type { NodeState } from './node-state.ts'
-import { type StateFile, createStateFile } from './state-file.ts'
 
 /** What a lost newest write may have given out: numbers jump over it, so that none is ever used twice. */
 const RECOVERY_LEAP = 16
@@ -175,4 +181,52 @@ async function coded<T>(verb: string, path: string, work: () => Promise<T>): Pro
 function diskError(verb: string, what: string, cause: unknown): KonorError {
   if (isKonorError(cause)) return cause
   return new KonorError('KONOR_AGENT_DISK', `cannot ${verb} ${what}: check space and permissions`, { cause })
+}
+
+/** Between two tries to write a record that the disk did not take. */
+const WRITE_RETRY_MS = 1_000
+
+export interface PatientWritesOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Called whenever the disk did not take a write. */
+  readonly onBlocked: () => void
+}
+
+/** A disk that does not take a write is asked again: nothing goes on without it, and what is served stays. */
+export class PatientWrites {
+  readonly #options: PatientWritesOptions
+  #blocked = 0
+  #stopped = false
+
+  constructor(options: PatientWritesOptions) {
+    this.#options = options
+  }
+
+  /** Whether the disk does not take writes for now. */
+  get isBlocked(): boolean {
+    return this.#blocked > 0
+  }
+
+  /** Resolves when it is written, with false when nobody waits for it any more. */
+  async untilWritten(write: () => Promise<void>): Promise<boolean> {
+    const { clock, logger, onBlocked } = this.#options
+    while (!this.#stopped) {
+      try {
+        await write()
+        return true
+      } catch (error) {
+        logger.error({ err: error }, 'cannot write the agent state: trying again')
+        this.#blocked++
+        onBlocked()
+        await new Promise<void>(resolve => clock.startTimer(WRITE_RETRY_MS, resolve))
+        this.#blocked--
+      }
+    }
+    return false
+  }
+
+  stop(): void {
+    this.#stopped = true
+  }
 }

@@ -2,7 +2,7 @@ import test from 'ava'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Disk } from '../../runtime/ports/disk.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import { createGenerationFiles } from './generation-files.ts'
+import { createGenerationFiles } from './sealed-files.ts'
 
 const BYTES = Buffer.from('a bundle that two groups want')
 const DIGEST = digestOfBytes(BYTES)

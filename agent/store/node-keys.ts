@@ -5,7 +5,7 @@ import { privateKeyOf, publicBytesOf } from '../../actors/vocabulary/raw-keys.ts
 import type { KeyPair } from '../../runtime/links/link.ts'
 import type { Disk } from '../../runtime/ports/disk.ts'
 import type { Random } from '../../runtime/ports/random.ts'
-import { SEAL_KEY_BYTES } from './seal.ts'
+import { SEAL_KEY_BYTES } from './sealed-files.ts'
 
 const SEED_BYTES = 32
 /** Above the size of a folder, which Docker mounts where a file is missing: that is then told as a folder. */

@@ -4,7 +4,7 @@ import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canoni
 import type { HistoryMark } from '../../actors/vocabulary/history.ts'
 import type { Borrowed, GossipInvitation } from '../../runtime/links/protocol.ts'
 import type { ValueKey } from '../../runtime/sealing/value-key.ts'
-import { type GroupRecord, emptyRecord } from './group-record.ts'
+import { emptyRecord, type GroupRecord } from './group-record.ts'
 
 /** The cluster that the agent joined, as its first token named it. */
 export interface JoinedCluster {
@@ -118,4 +118,20 @@ export function decodeNodeState(bytes: Uint8Array): CountedState | undefined {
   const { counter, state } = value
   const groups = state.groups.map(group => ({ ...emptyRecord(group.group), ...group }))
   return { counter, state: { ...emptyNodeState, ...state, groups } }
+}
+
+/** Groups that were left, of which the activation number is kept; of more, those that were left last. */
+export const LEFT_GROUPS_MAX = 1_024
+
+/** The state with another record of a group. A node that has left a group needs its keys no more. */
+export function withRecord(state: NodeState, record: GroupRecord): NodeState {
+  const { group, member } = record
+  const groups = [...state.groups.filter(one => one.group !== group), record]
+  const left = member ? [] : groups.filter(one => !one.member)
+  const forgotten = left.length > LEFT_GROUPS_MAX ? left[0] : undefined
+  return {
+    ...state,
+    groups: groups.filter(one => one !== forgotten),
+    valueKeys: member ? state.valueKeys : state.valueKeys.filter(one => one.group !== group),
+  }
 }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import test from 'ava'
 import fc from 'fast-check'
 import type { Random } from '../../runtime/ports/random.ts'
-import { SEAL_OVERHEAD_BYTES, seal, unseal } from './seal.ts'
+import { SEAL_OVERHEAD_BYTES, seal, unseal } from './sealed-files.ts'
 
 const key = createHash('sha256').update('a key').digest()
 const otherKey = createHash('sha256').update('another key').digest()

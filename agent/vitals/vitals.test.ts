@@ -2,9 +2,8 @@ import test from 'ava'
 import { decodeStatistics, isRefused, type Statistics } from '../../runtime/analytics/statistics-codec.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { createNodeGauge } from './node-gauge.ts'
-import { PROBES_MAX, PROBES_WINDOW_MS, PeerProbes } from './peer-probes.ts'
-import { createVitals, VITALS_FRESH_MS } from './vitals.ts'
+import { createNodeGauge } from '../agent-host.ts'
+import { createVitals, PeerProbes, PROBES_MAX, PROBES_WINDOW_MS, VITALS_FRESH_MS } from './vitals.ts'
 
 function told(bytes: Uint8Array): Statistics {
   const decoded = decodeStatistics(bytes)

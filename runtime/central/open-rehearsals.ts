@@ -1,6 +1,6 @@
 import type { Control } from '../control/control.ts'
 import type { Leader } from '../engine/leader.ts'
-import type { PresetName } from '../gossip/core/presets.ts'
+import type { PresetName } from '../gossip/core/config.ts'
 import type { Kind } from '../kinds/kind.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'

@@ -1,7 +1,6 @@
 import type { PublicKey } from '../links/link.ts'
-import type { DhtOptions } from '../links/swarm/create-dht.ts'
-import { openSwarmDoor } from '../links/swarm/swarm-door.ts'
-import { topicOfCluster } from '../links/swarm/swarm-topic.ts'
+import type { DhtOptions } from '../links/swarm/load-hyperswarm.ts'
+import { openSwarmDoor, topicOfCluster } from '../links/swarm/swarm-door.ts'
 import type { Logger } from '../ports/logger.ts'
 
 /** With `--swarm`, lets agents find this central's links by the key of its cluster. Answers how to stop that. */

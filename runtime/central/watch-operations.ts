@@ -6,7 +6,7 @@ import type { TlsFiles, TlsPair } from '../api/renew-certificate.ts'
 import type { Clock } from '../ports/clock.ts'
 import { isoTime } from '../ports/iso-time.ts'
 import type { Logger } from '../ports/logger.ts'
-import { type DiskSpace, diskSpace } from '../ports/node/disk-space.ts'
+import { type DiskSpace, diskSpace } from '../ports/node/node-disk.ts'
 import { lastBackupMs } from './last-backup.ts'
 
 const DAY_MS = 86_400_000

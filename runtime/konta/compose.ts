@@ -1,20 +1,20 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { PASS_MARK } from './end-leftovers.ts'
+import { type CommandOptions, type CommandResult, PASS_MARK, reasonOf, runCommand } from './run-command.ts'
 import {
   type ComposeModel,
   type ComposeService,
+  givenDigests,
   modelText,
   parseModel,
   servicesToRun,
   traitsOf,
+  variablesOf,
 } from './compose-model.ts'
 import { envErrorIn } from './env-file.ts'
-import { givenDigests, variablesOf } from './given-files.ts'
 import { composeCallOf, mostOf, otherVariables, reachingDockerOr, withoutFiles } from './compose-call.ts'
 import { ownMounts } from './own-folders.ts'
-import { type CommandOptions, type CommandResult, reasonOf, runCommand } from './run-command.ts'
 import {
   isOurService,
   projectContainers,
@@ -31,7 +31,7 @@ import {
   namesIn,
   PULL_SILENCE_MS,
   WORK_TIMEOUT_MS,
-} from './service-images.ts'
+} from './images.ts'
 import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
 import { untilWell, type Waiting, whenStalled } from './until-well.ts'

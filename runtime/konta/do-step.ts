@@ -1,13 +1,12 @@
-import { againAfter } from './again-after.ts'
 import type { Compose, Outcome, Up } from './compose.ts'
 import type { LookedApp } from './look.ts'
 import { type Container, rejectedImages, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
 import { doneOf } from './seen-containers.ts'
 import type { Say } from './settings.ts'
-import type { Brought } from './service-images.ts'
-import { type AppState, type Release, withEntry } from './state.ts'
-import type { StateKeeper } from './state-keeper.ts'
+import type { Brought } from './images.ts'
+import { type Again, type AppState, type Release, withEntry } from './state.ts'
+import type { StateKeeper } from './state-file.ts'
 
 export interface StepTools {
   readonly state: StateKeeper
@@ -285,4 +284,14 @@ async function remove({ compose, state }: StepTools, app: string): Promise<StepE
   const before = state.of(app)
   await state.note(app, { ...before, state: 'blocked', reason: problem })
   return before.state === 'blocked' && before.reason === problem ? 'failed again' : 'failed'
+}
+
+const FIRST_WAIT_MS = 60_000
+const LONGEST_WAIT_MS = 60 * 60_000
+
+/** When content is tried next that could not be brought up: each wait is twice the one before. */
+function againAfter(before: Again | null | undefined, content: string, nowMs = Date.now()): Again {
+  const times = before?.content === content ? before.times + 1 : 1
+  const waitMs = Math.min(FIRST_WAIT_MS * 2 ** (times - 1), LONGEST_WAIT_MS)
+  return { content, times, at: new Date(nowMs + waitMs).toISOString() }
 }

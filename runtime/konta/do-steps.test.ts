@@ -4,8 +4,7 @@ import type { Outcome } from './compose.ts'
 import { doSteps } from './do-steps.ts'
 import { rejectedImages, type Step } from './plan-pass.ts'
 import { NEW_APP } from './state.ts'
-import { readState } from './state-file.ts'
-import { StateKeeper } from './state-keeper.ts'
+import { readState, StateKeeper } from './state-file.ts'
 
 const deploy = (app: string): Step => ({
   do: 'deploy',

@@ -3,14 +3,12 @@ import { chmod, copyFile, lstat, readFile, rm } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../actors/vocabulary/names.ts'
-import { CommitFiles, type Entry, LINK, SUBMODULE, unfit } from './commit-files.ts'
+import { CommitFiles, type Entry, largeFileIn, LINK, SUBMODULE, unfit } from './commit-files.ts'
 import { composeFilesOf } from './compose-call.ts'
 import { pathsNamedBy } from './compose-paths.ts'
-import { treeOf } from './content.ts'
 import { variablesIn } from './env-file.ts'
 import { setModes } from './folder-files.ts'
 import { GitCopy, sourceError } from './git-copy.ts'
-import { largeFileIn } from './large-files.ts'
 import { LAYOUT_FILE, type Layout, PLAIN_LAYOUT, releaseTreeOf } from './release-tree.ts'
 import { reasonOf } from './run-command.ts'
 import type { RepositorySettings } from './settings.ts'
@@ -172,4 +170,26 @@ async function groupIn(text: string): Promise<Pick<FoundApp, 'group' | 'problem'
     // The same is wrong with it: it names no group.
   }
   return { problem: `its ${GROUP_FILE} names no group: expected "group: NAME"` }
+}
+
+/**
+ * The name of what an application is made of: its tree in Git, and what its group gave it. The same name is the same
+ * release, whatever commit it is in.
+ */
+export function contentOf(tree: string, files: Readonly<Record<string, string>> | undefined): string {
+  if (files === undefined) return tree
+  const digest = createHash('sha256')
+    .update(JSON.stringify(Object.entries(files).sort(([a], [b]) => (a < b ? -1 : 1))))
+    .digest('hex')
+  return `${tree}-${digest.slice(0, 12)}`
+}
+
+export function treeOf(content: string): string {
+  return content.split('-', 1)[0] ?? content
+}
+
+/** Its folder: short enough to read, long enough to be its own. */
+export function folderNameOf(content: string): string {
+  const [tree = '', values] = content.split('-')
+  return values === undefined ? tree.slice(0, 16) : `${tree.slice(0, 16)}-${values}`
 }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { problemsOf } from './group-problems.ts'
+import { problemsOf } from './look.ts'
 import { type AppState, NEW_APP } from './state.ts'
 
 test('a change is turned down at once only when nothing is tried again', t => {

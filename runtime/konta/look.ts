@@ -1,9 +1,9 @@
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { contentOf } from './content.ts'
-import { GitSource } from './git-source.ts'
-import type { GroupReading, GroupValues } from './group-values.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { contentOf, GitSource } from './git-source.ts'
 import type { WantedApp } from './plan-pass.ts'
 import type { KontaSettings, RepositorySettings } from './settings.ts'
+import type { KontaState } from './state.ts'
 
 /** An application, with where it comes from and what its group gives it. */
 export interface LookedApp extends WantedApp {
@@ -118,4 +118,93 @@ async function commitIn(
 /** Two repositories that have an application of one name: neither wins, and what runs goes on. */
 function twin(app: LookedApp): LookedApp {
   return { ...app, problem: `two repositories have an application ${app.name}` }
+}
+
+/** What an application gets of a group of Konorkestra. */
+export interface GroupReading {
+  readonly values: Readonly<Record<string, CborValue>>
+  /** The same as files, by their names in the folder of the application. Throws when a file cannot hold them. */
+  files(): Readonly<Record<string, string>>
+}
+
+/** Why the values of a group, or the commit that it names, do not run here. */
+export interface GroupProblem {
+  readonly reason: string
+  /** As when a Git host does not answer: it is tried again, and turns a change down only when its time is over. */
+  readonly mayPass: boolean
+}
+
+/**
+ * Groups of Konorkestra as the agent of this server serves them. Each pass reads what it needs and then says what came
+ * of it: that is the acknowledgement on which the group's policy goes on, or back.
+ */
+export interface GroupValues {
+  /** Undefined while the agent has nothing of the group, or is not there. */
+  read(group: string): Promise<GroupReading | undefined>
+  /**
+   * The pass that read them has ended. `isAll`: every repository was read, so a group that no application asked for is
+   * followed no more.
+   */
+  settled(problemOf: (group: string) => GroupProblem | undefined, isAll: boolean): void
+  close(): Promise<void>
+}
+
+/** Groups whose values, or whose commit, do not run here, and why: their policy hears it. */
+export function problemsOf(
+  { repositories }: Pick<KontaSettings, 'repositories'>,
+  looked: Looked,
+  state: KontaState,
+  isPatient: boolean,
+): Map<string, GroupProblem> {
+  const problems = new Map<string, GroupProblem>()
+  for (const { name, repository, group, mayPass: isAway = false } of looked.apps) {
+    const app = state.apps[name]
+    const { state: now = 'blocked', reason = 'it was not looked at', pausedAt } = app ?? {}
+    // That somebody went back here, or works on it, is no word against what all others may have.
+    if (now === 'healthy' || now === 'pinned' || pausedAt) continue
+    const from = looked.repositories.find(one => one.name === repository)?.group
+    const problem = {
+      reason: `${name} is ${now}: ${reason}`,
+      mayPass: isPatient && (isAway || Boolean(app?.again)),
+    }
+    for (const one of [group, from])
+      // What is sure says more than what may pass.
+      if (one !== undefined && problems.get(one)?.mayPass !== false) problems.set(one, problem)
+  }
+  for (const { name, commitFrom } of repositories) {
+    const error = looked.unread.get(name)
+    if (error === undefined || commitFrom === undefined) continue
+    // Only where there is a next pass can it be over by then.
+    const mayPass = isPatient && error.details['mayPass'] === true
+    problems.set(commitFrom.group, { reason: error.message, mayPass })
+  }
+  return problems
+}
+
+type Repositories = Pick<KontaSettings, 'repositories'>
+
+/** A mistyped path has other applications, or those of another server: that is no wish to remove ours. */
+export function movedFrom({ places = {} }: KontaState, { repositories }: Repositories): readonly string[] {
+  return repositories
+    .filter(one => (places[one.name] ?? placeOf(one)) !== placeOf(one))
+    .map(({ name }) => name)
+}
+
+/** A new place is remembered only when nothing is left of the one before: the pass after this one asks again. */
+export function placesOf(
+  { places = {}, apps }: KontaState,
+  { repositories }: Repositories,
+  looked: Pick<Looked, 'apps'>,
+): Readonly<Record<string, string>> {
+  const left = Object.entries(apps).filter(([app]) => looked.apps.every(({ name }) => name !== app))
+  const kept = repositories.flatMap(one => {
+    const isOpen = left.some(([, { repository = '' }]) => repository === one.name)
+    const place = isOpen ? places[one.name] : placeOf(one)
+    return place === undefined ? [] : [[one.name, place] as const]
+  })
+  return Object.fromEntries(kept)
+}
+
+function placeOf({ url, branch, path }: RepositorySettings): string {
+  return [url, branch, path].join(' ')
 }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { movedFrom, placesOf } from './places.ts'
+import { movedFrom, placesOf } from './look.ts'
 import { type KontaState, NEW_APP } from './state.ts'
 
 test('another place is asked about in each pass, until nothing is left of the one before', t => {

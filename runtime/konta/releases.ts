@@ -12,10 +12,9 @@ import {
 } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { folderNameOf, treeOf } from './content.ts'
+import { folderNameOf, type GitSource, treeOf } from './git-source.ts'
 import { layeredEnv } from './env-file.ts'
 import { LIST, setModes, walk, writeOwnFile } from './folder-files.ts'
-import type { GitSource } from './git-source.ts'
 import { dropSecrets, openSecrets } from './open-secrets.ts'
 import type { KontaState } from './state.ts'
 

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import type { GroupProblem } from './group-values.ts'
+import type { GroupProblem } from './look.ts'
 import { runPass } from './run-pass.ts'
 import { readState } from './state-file.ts'
 

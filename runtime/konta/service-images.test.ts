@@ -1,5 +1,5 @@
 import test from 'ava'
-import { bringImages } from './service-images.ts'
+import { bringImages } from './images.ts'
 
 test('an image that one service builds and another one uses is asked of no registry', async t => {
   const calls: (readonly string[])[] = []

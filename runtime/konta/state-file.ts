@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto'
-import { open, readFile, rename } from 'node:fs/promises'
+import { mkdir, open, readFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { KontaState } from './state.ts'
+import { claimDirectory } from '../ports/node/claim-directory.ts'
+import { type AppState, type KontaState, NEW_APP } from './state.ts'
 
 /** The state as it was written last; a new one where there is none. A damaged one is told, never begun anew. */
 export async function readState(dataDir: string): Promise<KontaState> {
@@ -65,4 +66,67 @@ export async function writeWhole(path: string, text: string): Promise<void> {
     await file.close()
   }
   await rename(`${path}.draft`, path)
+}
+
+/** The state of a pass under way: each change is on the disk before the next step begins. */
+export class StateKeeper {
+  #state: KontaState
+  readonly #dataDir: string
+  readonly #onChanged: () => void
+
+  constructor(dataDir: string, state: KontaState, onChanged: () => void) {
+    this.#dataDir = dataDir
+    this.#state = state
+    this.#onChanged = onChanged
+  }
+
+  get now(): KontaState {
+    return this.#state
+  }
+
+  of(app: string): AppState {
+    return this.#state.apps[app] ?? NEW_APP
+  }
+
+  note(app: string, state: AppState): Promise<void> {
+    return this.save({ apps: { ...this.#state.apps, [app]: state } })
+  }
+
+  forget(app: string): Promise<void> {
+    const { [app]: _, ...apps } = this.#state.apps
+    return this.save({ apps })
+  }
+
+  async save(changes: Partial<KontaState>): Promise<void> {
+    this.#state = { ...this.#state, ...changes }
+    await writeState(this.#dataDir, this.#state)
+    this.#onChanged()
+  }
+}
+
+const POLL_MS = 250
+
+/**
+ * One program at a time works in a data directory; the claim ends with the process, however that ends. `patienceMs`:
+ * how long to wait for another one to end.
+ */
+export async function withClaim<Result>(
+  dataDir: string,
+  work: () => Promise<Result>,
+  patienceMs = 0,
+): Promise<Result> {
+  await mkdir(dataDir, { recursive: true, mode: 0o700 })
+  const untilMs = performance.now() + patienceMs
+  let release = await claimDirectory(dataDir)
+  while (release === undefined && performance.now() < untilMs) {
+    await new Promise(resolve => setTimeout(resolve, POLL_MS))
+    release = await claimDirectory(dataDir)
+  }
+  if (release === undefined)
+    throw new KonorError('KONOR_APPS_BUSY', `another konta works in ${dataDir} at the moment`)
+  try {
+    return await work()
+  } finally {
+    await release()
+  }
 }

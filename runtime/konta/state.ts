@@ -1,5 +1,3 @@
-import type { Troubles } from './troubles.ts'
-
 /** What konta knows of this server: `state.json`. */
 export interface KontaState {
   readonly version: string
@@ -115,7 +113,7 @@ export interface HistoryEntry {
 export type Reason = 'commit' | 'drift' | 'manual' | 'rollback' | 'image' | 'repository'
 
 /** Entries that an application keeps: as far as one can go back. */
-export const HISTORY_MAX = 20
+const HISTORY_MAX = 20
 
 export const NEW_APP: AppState = {
   state: 'deploying',
@@ -129,4 +127,23 @@ export const NEW_APP: AppState = {
 
 export function withEntry(app: AppState, entry: HistoryEntry): AppState {
   return { ...app, history: [entry, ...app.history].slice(0, HISTORY_MAX) }
+}
+
+/** Why a repository is not followed at the moment. */
+export interface Trouble {
+  readonly reason: string
+  readonly since: string
+}
+
+export type Troubles = Readonly<Record<string, Trouble>>
+
+/** Troubles by the names of repositories; one that was there before keeps its beginning. */
+export function troublesWith(
+  before: Troubles,
+  reasons: Iterable<readonly [repository: string, reason: string]>,
+  at: string,
+): Troubles {
+  return Object.fromEntries(
+    [...reasons].map(([name, reason]) => [name, { reason, since: before[name]?.since ?? at }]),
+  )
 }

@@ -1,11 +1,10 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { NEW_APP } from './state.ts'
+import { NEW_APP, troublesWith } from './state.ts'
 import { readState, writeState } from './state-file.ts'
 import { readStatus } from './status.ts'
 import { steerApp, takeAsked } from './steer-app.ts'
-import { troublesWith } from './troubles.ts'
 
 /** Without containers nothing drifts, as no service is missed. */
 const standing = { content: 'c', commit: 'c'.repeat(40), images: {} }

@@ -4,9 +4,8 @@ import { Compose } from './compose.ts'
 import { driftOf } from './plan-pass.ts'
 import type { SeenContainer } from './seen-containers.ts'
 import type { KontaSettings } from './settings.ts'
-import type { AppState, KontaState } from './state.ts'
+import type { AppState, KontaState, Trouble } from './state.ts'
 import { readState } from './state-file.ts'
-import type { Trouble } from './troubles.ts'
 
 /** A Git host that is away for a moment changes the state of no application; one that stays away does. */
 const PASSING_MS = 10 * 60_000

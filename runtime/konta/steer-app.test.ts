@@ -1,9 +1,8 @@
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { withAsked } from './asked.ts'
+import { steerApp, withAsked } from './steer-app.ts'
 import { NEW_APP, withEntry, type Release } from './state.ts'
 import { readState, writeState } from './state-file.ts'
-import { steerApp } from './steer-app.ts'
 
 test('what is asked for is kept before it is answered, whatever a pass writes meanwhile, and counts once', async t => {
   const dataDir = tempDir(t)

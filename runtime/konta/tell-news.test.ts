@@ -12,9 +12,8 @@ import type { LookedRepository } from './look.ts'
 import type { Step } from './plan-pass.ts'
 import type { Receiver } from './settings.ts'
 import { type AppState, NEW_APP } from './state.ts'
-import { readState } from './state-file.ts'
-import { StateKeeper } from './state-keeper.ts'
-import { tellNews } from './tell-news.ts'
+import { readState, StateKeeper } from './state-file.ts'
+import { tellNews } from './news.ts'
 
 const SECRET = 'sixteen characters or more'
 const good = { content: '1', commit: 'c', images: {} }

@@ -2,8 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { withClaim } from './claim.ts'
-import { readState } from './state-file.ts'
+import { readState, withClaim } from './state-file.ts'
 import { watchRepository } from './watch.ts'
 
 const SETTINGS = {

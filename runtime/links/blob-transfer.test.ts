@@ -6,8 +6,9 @@ import {
   BLOB_TRANSFERS_WAITING_MAX,
   BLOB_WINDOW_CHUNKS,
   createBlobFetcher,
-} from './blob-fetcher.ts'
-import { createBlobServer, LINK_FETCHES_MAX } from './blob-server.ts'
+  createBlobServer,
+  LINK_FETCHES_MAX,
+} from './blob-transfer.ts'
 import { LINK_CHUNK_BYTES, type Link } from './link.ts'
 import { decodeAgentMessage, decodeCentralMessage } from './link-codec.ts'
 import { createMemoryTransport } from './memory-link.ts'

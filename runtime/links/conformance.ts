@@ -10,8 +10,8 @@ import {
   type LinkServer,
   type LinkTransport,
   type ListenOptions,
+  parseLinkAddress,
 } from './link.ts'
-import { parseLinkAddress } from './link-address.ts'
 import { createKeyPair } from './secret-stream.ts'
 
 /** What an adapter gives to be tested: a fresh transport and an address on which it finds a free place. */

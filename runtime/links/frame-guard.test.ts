@@ -1,6 +1,6 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import { FrameGuard } from './frame-guard.ts'
+import { FrameGuard } from './guarded-socket.ts'
 import { LINK_MESSAGE_BYTES_MAX } from './link.ts'
 
 const REQUEST = 96

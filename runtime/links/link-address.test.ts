@@ -1,5 +1,5 @@
 import test from 'ava'
-import { formatLinkAddress, parseLinkAddress } from './link-address.ts'
+import { formatLinkAddress, parseLinkAddress } from './link.ts'
 
 test('host and port, also of IPv6, are read and written back', t => {
   const cases = {

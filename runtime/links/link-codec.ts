@@ -5,10 +5,18 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isMetricName, METRIC_NAME_LENGTH_MAX } from '../../actors/vocabulary/measurement.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import { VALUE_KEY_BYTES } from '../sealing/value-key.ts'
-import { decodeApps, decodeSteer, decodeSteered } from './decode-apps.ts'
-import { decodeDesire } from './decode-desire.ts'
-import { decodeGroupReport } from './decode-group-report.ts'
-import { decodeClaim, decodeFollowed, decodeHistory, decodeRuns } from './decode-history.ts'
+import {
+  decodeApps,
+  decodeClaim,
+  decodeDesire,
+  decodeFollowed,
+  decodeGroupReport,
+  decodeHistory,
+  decodeRuns,
+  decodeSteer,
+  decodeSteered,
+  MessageFields,
+} from './message-fields.ts'
 import { LINK_CHUNK_BYTES } from './link.ts'
 import {
   clipReason,
@@ -28,7 +36,6 @@ import {
   LINK_TEXT_LENGTH_MAX,
   LINK_VALUE_KEYS_MAX,
 } from './message-bounds.ts'
-import { MessageFields } from './message-fields.ts'
 import type {
   AgentMessage,
   CentralMessage,

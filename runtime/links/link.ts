@@ -1,3 +1,5 @@
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+
 /** Longest single message on a link; larger things go in chunks of `LINK_CHUNK_BYTES`. */
 export const LINK_MESSAGE_BYTES_MAX = 256 * 1024
 export const LINK_CHUNK_BYTES = 64 * 1024
@@ -89,4 +91,32 @@ export interface DialOptions {
 export interface LinkTransport {
   listen(options: ListenOptions): Promise<LinkServer>
   dial(options: DialOptions): Promise<Link>
+}
+
+export interface LinkAddress {
+  readonly host: string
+  readonly port: number
+}
+
+const ADDRESS = /^(?:\[([0-9a-fA-F:.]+(?:%[\w.-]+)?)\]|([^\s:[\]/]+)):(\d{1,5})$/
+
+/** Reads `HOST:PORT`, with an IPv6 host in brackets. Throws `KONOR_LINK_ADDRESS`. */
+export function parseLinkAddress(text: string): LinkAddress {
+  const match = ADDRESS.exec(text)
+  const host = match?.[1] ?? match?.[2]
+  const port = Number(match?.[3])
+  if (host === undefined || port > 65_535)
+    throw new KonorError('KONOR_LINK_ADDRESS', `${JSON.stringify(text)} is no link address: write HOST:PORT`)
+  return { host, port }
+}
+
+/** The text form of an address. */
+export function formatLinkAddress({ host, port }: LinkAddress): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+/** Why a link is closed whose handler threw. */
+export function handlerFailed(thrown: unknown): Error {
+  if (isKonorError(thrown)) return thrown
+  return new KonorError('KONOR_LINK_HANDLER', 'a message of the peer could not be handled', { cause: thrown })
 }

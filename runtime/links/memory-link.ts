@@ -1,8 +1,8 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../ports/clock.ts'
-import { handlerFailed } from './handler-failed.ts'
 import {
   type DialOptions,
+  handlerFailed,
   type Link,
   LINK_MESSAGE_BYTES_MAX,
   LINK_QUEUE_BYTES_MAX,

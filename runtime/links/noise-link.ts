@@ -1,8 +1,16 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { FRAME_HEADER_BYTES, FRAME_SEAL_BYTES, KIND_BYTES } from './frame-guard.ts'
-import { GuardedSocket, type UnfinishedBudget } from './guarded-socket.ts'
-import { handlerFailed } from './handler-failed.ts'
 import {
+  FRAME_HEADER_BYTES,
+  FRAME_SEAL_BYTES,
+  GuardedSocket,
+  KIND_BYTES,
+  type UnfinishedBudget,
+  type WireSocket,
+} from './guarded-socket.ts'
+import {
+  type DialOptions,
+  formatLinkAddress,
+  handlerFailed,
   type KeyPair,
   type Link,
   LINK_FLUSH_TIMEOUT_MS,
@@ -11,9 +19,8 @@ import {
   type LinkHandler,
   type PublicKey,
 } from './link.ts'
-import { formatLinkAddress } from './link-address.ts'
 import { createSecretStream, type SecretStream } from './secret-stream.ts'
-import type { WireSocket } from './wire-socket.ts'
+import type { TcpLimits } from './tcp-limits.ts'
 
 export interface NoiseLinkOptions {
   readonly keyPair: KeyPair
@@ -240,5 +247,31 @@ function tooLong(sizeBytes: number): KonorError {
 function wrongPeer(cause: Error): KonorError {
   return new KonorError('KONOR_LINK_WRONG_PEER', 'the peer answered without proof of the pinned key', {
     cause,
+  })
+}
+
+/**
+ * The dialler's side of a link on a connection that stands: the peer must prove the pinned key. One of the two
+ * callbacks is called; `onFailed` also when a link that was established is over, when it means nothing any more.
+ */
+export function shakeHands(
+  socket: WireSocket,
+  options: DialOptions,
+  limits: TcpLimits,
+  onLink: (link: Link) => void,
+  onFailed: (reason: Error | undefined) => void,
+): NoiseLink {
+  return new NoiseLink(socket, {
+    keyPair: options.keyPair,
+    remotePublicKey: options.remotePublicKey,
+    // Each dialled peer is one that we chose: its unfinished message is the only one counted here.
+    budget: { usedBytes: 0, maxBytes: limits.unfinishedBytesMax },
+    frameTimeoutMs: limits.frameTimeoutMs,
+    onOpen: link => {
+      const handler = options.handler(link)
+      onLink(link)
+      return handler
+    },
+    onClosed: (_link, reason) => onFailed(reason),
   })
 }

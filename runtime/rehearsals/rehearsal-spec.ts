@@ -1,6 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
-import type { PresetName } from '../gossip/core/presets.ts'
+import type { PresetName } from '../gossip/core/config.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 
 /**

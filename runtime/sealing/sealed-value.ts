@@ -48,3 +48,8 @@ export function keyIdsIn(bytes: Uint8Array): readonly string[] {
   if (!text.includes(SEALED_KEY)) return []
   return [...text.toString('latin1').matchAll(ANYWHERE)].map(([, id = '']) => id)
 }
+
+/** Whether an encoded bundle may hold sealed values: quick, and sometimes wrong where there are none. */
+export function maySeal(bytes: Uint8Array): boolean {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(SEALED_KEY)
+}

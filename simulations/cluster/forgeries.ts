@@ -1,6 +1,6 @@
 import type { MemberRecord } from '../../runtime/gossip/core/member-record.ts'
 import type { Update } from '../../runtime/gossip/core/messages.ts'
-import type { Output } from '../../runtime/gossip/core/outputs.ts'
+import type { Output } from '../../runtime/gossip/core/step.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { MemberLife } from './gossip-log.ts'
 

@@ -1,4 +1,4 @@
-import type { MemberEvent } from '../../runtime/gossip/core/events.ts'
+import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
 import type { Member } from '../../runtime/gossip/core/member.ts'
 import type { UdpHost } from '../../runtime/gossip/udp/udp-host.ts'
 import type { Program } from '../world/program.ts'

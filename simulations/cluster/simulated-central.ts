@@ -5,7 +5,7 @@ import { composeReplica, type Replica } from '../../runtime/central/compose-repl
 import type { ClusterKeys } from '../../runtime/central/keys/cluster-keys.ts'
 import type { Caller } from '../../runtime/control/caller.ts'
 import type { Control } from '../../runtime/control/control.ts'
-import type { PresetName } from '../../runtime/gossip/core/presets.ts'
+import type { PresetName } from '../../runtime/gossip/core/config.ts'
 import type { StateView } from '../../runtime/kernel/kernel-state.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Network } from '../world/network.ts'

@@ -1,8 +1,7 @@
 import { openSync, writeSync } from 'node:fs'
 import process from 'node:process'
-import type { Change } from '../../agent/sdk/changes.ts'
+import type { Change, Snapshot } from '../../agent/sdk/snapshot.ts'
 import { connectClient } from '../../agent/sdk/connect.ts'
-import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import { createEnvFaults } from '../../runtime/ports/node/env-faults.ts'
 import type { Sighting } from './sighting.ts'
 

@@ -1,4 +1,4 @@
-import type { MemberEvent } from '../../runtime/gossip/core/events.ts'
+import type { MemberEvent } from '../../runtime/gossip/core/step.ts'
 import { createMember, type Member } from '../../runtime/gossip/core/member.ts'
 import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
 import { UdpHost } from '../../runtime/gossip/udp/udp-host.ts'

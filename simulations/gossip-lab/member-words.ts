@@ -1,7 +1,6 @@
-import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
-import type { PresetName } from '../../runtime/gossip/core/presets.ts'
+import type { GossipConfig, PresetName } from '../../runtime/gossip/core/config.ts'
 import type { MemberAddress, MemberId } from '../../runtime/gossip/core/messages.ts'
-import type { Rotation } from '../../runtime/gossip/wire/rotation.ts'
+import type { Rotation } from '../../runtime/gossip/wire/keyring.ts'
 import type { HostStats } from '../../runtime/gossip/udp/udp-host.ts'
 
 /** How a process of members is started: the words on its command line, as JSON. */

@@ -1,6 +1,5 @@
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
-import { PRESETS } from '../../runtime/gossip/core/presets.ts'
+import { type GossipConfig, PRESETS } from '../../runtime/gossip/core/config.ts'
 import { Network } from './network.ts'
 import { addressOf, type OurMessage, OurParticipant, simulatedSeal } from './our-participant.ts'
 import { World } from './world.ts'

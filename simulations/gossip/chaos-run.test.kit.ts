@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
-import { PRESETS } from '../../runtime/gossip/core/presets.ts'
+import { type GossipConfig, PRESETS } from '../../runtime/gossip/core/config.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { Invariants } from './invariants.test.kit.ts'
 import { Network } from './network.ts'

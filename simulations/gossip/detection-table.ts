@@ -1,4 +1,4 @@
-import { PRESETS, type PresetName } from '../../runtime/gossip/core/presets.ts'
+import { PRESETS, type PresetName } from '../../runtime/gossip/core/config.ts'
 import type { Protocol } from './cluster.ts'
 import { type CrashRun, runCrash } from './crash-run.ts'
 import { mean, quantile } from './distribution.ts'

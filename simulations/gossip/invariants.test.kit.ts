@@ -1,12 +1,8 @@
-import type { MemberEvent } from '../../runtime/gossip/core/events.ts'
-import type { Input } from '../../runtime/gossip/core/inputs.ts'
+import type { Input, MemberEvent, StepResult } from '../../runtime/gossip/core/step.ts'
 import type { Member } from '../../runtime/gossip/core/member.ts'
-import type { MemberRecord } from '../../runtime/gossip/core/member-record.ts'
+import { compareLives, type Life, type MemberRecord } from '../../runtime/gossip/core/member-record.ts'
 import type { Update } from '../../runtime/gossip/core/messages.ts'
-import type { StepResult } from '../../runtime/gossip/core/outputs.ts'
-import { compareLives, type Life } from '../../runtime/gossip/core/precedence.ts'
-import { PRESETS } from '../../runtime/gossip/core/presets.ts'
-import { suspicionMinMs } from '../../runtime/gossip/core/scale.ts'
+import { PRESETS, suspicionMinMs } from '../../runtime/gossip/core/config.ts'
 
 interface Seen {
   readonly records: Map<string, MemberRecord>

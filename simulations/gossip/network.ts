@@ -1,5 +1,5 @@
 import { onGrid } from './time-grid.ts'
-import type { GossipRandom } from '../../runtime/gossip/core/gossip-random.ts'
+import type { GossipRandom } from '../../runtime/gossip/core/config.ts'
 
 /** What the network does to datagrams. Streams repeat what is lost and take longer; partitions cut both. */
 export interface NetworkOptions {

@@ -1,14 +1,16 @@
-import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
-import type { MemberEvent } from '../../runtime/gossip/core/events.ts'
-import type { GossipRandom } from '../../runtime/gossip/core/gossip-random.ts'
-import type { Input } from '../../runtime/gossip/core/inputs.ts'
+import type { GossipConfig, GossipRandom } from '../../runtime/gossip/core/config.ts'
+import type { Input, MemberEvent, StepResult } from '../../runtime/gossip/core/step.ts'
 import { createMember, type Member } from '../../runtime/gossip/core/member.ts'
 import { TableBase } from '../../runtime/gossip/core/member-table.ts'
-import { DATAGRAM_BYTES_MAX } from '../../runtime/gossip/core/message-bounds.ts'
+import {
+  DATAGRAM_BYTES_MAX,
+  type MemberAddress,
+  type MemberId,
+  type Message,
+  type RecordSeal,
+  type Sender,
+} from '../../runtime/gossip/core/messages.ts'
 import { messageSizeBytes } from '../../runtime/gossip/core/message-size.ts'
-import type { MemberAddress, MemberId, Message, Sender } from '../../runtime/gossip/core/messages.ts'
-import type { StepResult } from '../../runtime/gossip/core/outputs.ts'
-import type { RecordSeal } from '../../runtime/gossip/core/record-seal.ts'
 import { onGrid } from './time-grid.ts'
 import type { Participant, Wire } from './world.ts'
 

@@ -1,6 +1,5 @@
 import type { Sighting } from '../../runtime/central/membership/link-membership.ts'
-import type { GossipConfig } from '../../runtime/gossip/core/config.ts'
-import { confirmationsAmong, suspicionMinMs } from '../../runtime/gossip/core/scale.ts'
+import { confirmationsAmong, type GossipConfig, suspicionMinMs } from '../../runtime/gossip/core/config.ts'
 import { Suspicion } from '../../runtime/gossip/core/suspicion.ts'
 import type { CancelTimer } from '../../runtime/ports/clock.ts'
 import type { Program } from '../world/program.ts'

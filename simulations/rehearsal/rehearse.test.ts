@@ -1,7 +1,7 @@
 import test from 'ava'
 import { SETTLE_MS } from '../../agent/sdk/connect.ts'
 import { gossipDetectionBoundMs } from '../../runtime/central/membership/detection-bound.ts'
-import { type PresetName, PRESETS } from '../../runtime/gossip/core/presets.ts'
+import { type PresetName, PRESETS } from '../../runtime/gossip/core/config.ts'
 import type { RehearsalOutcome } from '../../runtime/rehearsals/rehearsal-outcome.ts'
 import type {
   PolicyShape,

@@ -2,7 +2,7 @@ import { type Address, hasKind, restOf } from '../../actors/vocabulary/address.t
 import { awaitsPromotion } from '../../runtime/engine/awaits-person.ts'
 import type { Folded } from '../../runtime/engine/leader.ts'
 import { prepareApply } from '../../runtime/engine/prepare-apply.ts'
-import { PRESETS } from '../../runtime/gossip/core/presets.ts'
+import { PRESETS } from '../../runtime/gossip/core/config.ts'
 import { ForkedDisk } from '../../runtime/replay/forked-journal.ts'
 import { type RehearsalOutcome, STORY_LINES_KEPT_MAX } from '../../runtime/rehearsals/rehearsal-outcome.ts'
 import type { RehearsalSpec } from '../../runtime/rehearsals/rehearsal-spec.ts'

@@ -1,5 +1,5 @@
 import { CHECKPOINT_RECORDS } from '../../runtime/central/checkpointer.ts'
-import type { PresetName } from '../../runtime/gossip/core/presets.ts'
+import type { PresetName } from '../../runtime/gossip/core/config.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/fault.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'

@@ -43,11 +43,10 @@ const WORLD_MODULES =
  * run.
  */
 export const ADAPTERS: Readonly<Record<string, string>> = {
-  'agent/agent-host.ts': 'the machine of an agent: its name, its platform, its directory',
+  'agent/agent-host.ts': 'the machine of an agent: its name, its platform, its directory, its load',
   'agent/metrics/serve-metrics.ts': 'the HTTP server for the metrics of an agent',
   'agent/run': 'starts and signals the command of `konor run`',
   'agent/sdk': 'runs in the processes of users: connects to the socket, reads KONOR_SOCKET',
-  'agent/vitals/node-gauge.ts': 'what a process measures of itself and its machine',
   'agent/socket': 'the Unix socket of a node',
   'docs/examples': 'programs of users',
   'runtime/analytics/sqlite': 'the history of health on a disk',
@@ -70,8 +69,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/links/guarded-socket.ts': 'TCP sockets',
   'runtime/links/noise-link.ts': 'a secret stream over a TCP socket',
   'runtime/links/swarm': 'the network of hyperswarm',
-  'runtime/links/tcp-dial.ts': 'TCP sockets',
-  'runtime/links/tcp-server.ts': 'TCP sockets',
+  'runtime/links/tcp-link.ts': 'TCP sockets',
   'runtime/ports/node': 'the ports as Node gives them',
   'simulations/verbs': 'programs that people start',
   'simulations/world/drain-microtasks.ts': 'lets the event loop turn between two events of a simulation',

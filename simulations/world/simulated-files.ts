@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import type { FileSystem, OpenFile } from '../../runtime/ports/file-system.ts'
+import type { FileSystem, OpenFile } from '../../runtime/ports/disk-on-files.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { Program } from './program.ts'
 import type { World } from './world.ts'

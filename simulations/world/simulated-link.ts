@@ -1,6 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { handlerFailed } from '../../runtime/links/handler-failed.ts'
 import {
+  handlerFailed,
   type Link,
   LINK_MESSAGE_BYTES_MAX,
   LINK_QUEUE_BYTES_MAX,

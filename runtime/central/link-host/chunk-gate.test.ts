@@ -1,6 +1,6 @@
 import test from 'ava'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { BlobServer } from '../../links/blob-server.ts'
+import type { BlobServer } from '../../links/blob-transfer.ts'
 import type { Link } from '../../links/link.ts'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
 import { ChunkGate } from './chunk-gate.ts'

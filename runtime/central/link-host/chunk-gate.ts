@@ -1,4 +1,4 @@
-import type { BlobServer, Withhold } from '../../links/blob-server.ts'
+import type { BlobServer, Withhold } from '../../links/blob-transfer.ts'
 import type { Link } from '../../links/link.ts'
 import type { FetchMessage } from '../../links/protocol.ts'
 import type { Clock } from '../../ports/clock.ts'

@@ -2,7 +2,7 @@ import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import { compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import type { ErrorCode } from '../../../actors/vocabulary/errors/index.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { LINK_FETCHES_MAX } from '../../links/blob-server.ts'
+import { LINK_FETCHES_MAX } from '../../links/blob-transfer.ts'
 import { decodeAgentMessage, encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link, LinkHandler } from '../../links/link.ts'
 import {

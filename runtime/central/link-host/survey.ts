@@ -1,6 +1,6 @@
 import type { Generation } from '../../../actors/vocabulary/revision.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { createBlobFetcher } from '../../links/blob-fetcher.ts'
+import { createBlobFetcher } from '../../links/blob-transfer.ts'
 import { encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link } from '../../links/link.ts'
 import { LINK_GROUPS_MAX } from '../../links/message-bounds.ts'

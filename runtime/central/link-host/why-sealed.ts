@@ -1,7 +1,6 @@
 import { mapInBlob } from '../../manifest/canonical-entries.ts'
-import type { Withhold } from '../../links/blob-server.ts'
-import { maySeal } from '../../sealing/may-seal.ts'
-import { holdsSealed } from '../../sealing/sealed-value.ts'
+import type { Withhold } from '../../links/blob-transfer.ts'
+import { holdsSealed, maySeal } from '../../sealing/sealed-value.ts'
 
 const REFUSAL = {
   code: 'KONOR_SEAL_AGENT_OLD',

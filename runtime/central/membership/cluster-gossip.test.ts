@@ -1,7 +1,6 @@
 import test from 'ava'
 import { declare, TestEngine } from '../../engine/engine.test.kit.ts'
-import { createMemberIdentity, memberIdOf } from '../../gossip/wire/member-identity.ts'
-import { createRecordSeal } from '../../gossip/wire/record-proof.ts'
+import { createMemberIdentity, createRecordSeal, memberIdOf } from '../../gossip/wire/member-identity.ts'
 import { silentLogger } from '../../ports/logger.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import { keyPairOf, TestHost } from '../link-host/link-host.test.kit.ts'

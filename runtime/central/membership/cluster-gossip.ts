@@ -1,7 +1,7 @@
 import { kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { KEYRING, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Folded, Leader } from '../../engine/leader.ts'
-import type { MemberEvent } from '../../gossip/core/events.ts'
+import type { MemberEvent } from '../../gossip/core/step.ts'
 import { isLive, type MemberRecord } from '../../gossip/core/member-record.ts'
 import type { MemberId } from '../../gossip/core/messages.ts'
 import type { GossipInvitation } from '../../links/protocol.ts'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { PRESETS, type PresetName } from '../../gossip/core/presets.ts'
+import { PRESETS, type PresetName } from '../../gossip/core/config.ts'
 import { gossipDetectionBoundMs } from './detection-bound.ts'
 
 const NAMES: readonly PresetName[] = ['fast', 'lan', 'safe', 'wan']

@@ -1,6 +1,5 @@
 import type { StateView } from '../../kernel/kernel-state.ts'
-import type { GossipConfig } from '../../gossip/core/config.ts'
-import { suspicionMinMs } from '../../gossip/core/scale.ts'
+import { type GossipConfig, suspicionMinMs } from '../../gossip/core/config.ts'
 
 /** How a link tells of its node, unless the host is told otherwise: see `LivenessOptions`. */
 export const HEARTBEAT_MS = 2_000

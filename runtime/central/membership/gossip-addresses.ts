@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises'
 import { isIP, isIPv6 } from 'node:net'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { formatGossipAddress, isWildcard, parseGossipAddress } from '../../gossip/udp/gossip-address.ts'
-import { parseLinkAddress } from '../../links/link-address.ts'
+import { parseLinkAddress } from '../../links/link.ts'
 import { isLoopback } from '../../control/rest-terms.ts'
 import { ownAddresses, ownNetwork } from './own-address.ts'
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
-import { formatLinkAddress, parseLinkAddress } from '../../links/link-address.ts'
+import { formatLinkAddress, parseLinkAddress } from '../../links/link.ts'
 import { createMemoryTransport } from '../../links/memory-link.ts'
 import { createKeyPair } from '../../links/secret-stream.ts'
 import { LinkRelay } from './link-relay.ts'

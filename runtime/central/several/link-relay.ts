@@ -1,8 +1,13 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { LinkServer, LinkTransport, ListenOptions } from '../../links/link.ts'
-import { formatLinkAddress, parseLinkAddress } from '../../links/link-address.ts'
+import {
+  formatLinkAddress,
+  type LinkServer,
+  type LinkTransport,
+  type ListenOptions,
+  parseLinkAddress,
+} from '../../links/link.ts'
 
 /** As many as a leader takes. */
 const CONNECTIONS_MAX = 20_000

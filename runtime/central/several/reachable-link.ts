@@ -1,5 +1,5 @@
 import { isWildcard } from '../../gossip/udp/gossip-address.ts'
-import { formatLinkAddress, parseLinkAddress } from '../../links/link-address.ts'
+import { formatLinkAddress, parseLinkAddress } from '../../links/link.ts'
 
 /**
  * Where other centrals reach the link port of this one when agents are told a name that it shares with them: what was

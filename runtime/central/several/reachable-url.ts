@@ -1,4 +1,4 @@
-import { parseLinkAddress } from '../../links/link-address.ts'
+import { parseLinkAddress } from '../../links/link.ts'
 
 const WILDCARDS = new Set(['0.0.0.0', '::'])
 

@@ -1,4 +1,4 @@
-import { textOfIniValue, WHOLE_VALUES } from '../../../agent/run/ini-text.ts'
+import { textOfIniValue, WHOLE_VALUES } from '../../../agent/run/render-entries.ts'
 import type { FileFindings } from './file-findings.ts'
 
 /** How the comments of an `.ini` file stand: also behind a value, or on lines of their own alone. */

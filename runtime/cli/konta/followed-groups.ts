@@ -1,7 +1,7 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { renderAppEnv, renderEntries } from '../../../agent/run/render-entries.ts'
 import { connectClient, type SocketClient } from '../../../agent/sdk/connect.ts'
-import type { GroupProblem, GroupReading, GroupValues } from '../../konta/group-values.ts'
+import type { GroupProblem, GroupReading, GroupValues } from '../../konta/look.ts'
 
 /** How long the agent waits for a change when it has not said so: it was there before konta was. */
 const USUAL_DEADLINE_MS = 60_000

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { DhtOptions } from '../../links/swarm/create-dht.ts'
+import type { DhtOptions } from '../../links/swarm/load-hyperswarm.ts'
 import type { Settings } from './resolve-settings.ts'
 
 /** How this program takes part in hyperswarm; undefined: it does not. */

@@ -1,10 +1,20 @@
-import { hearOfSelf } from './hear-of-self.ts'
-import type { MemberRecord } from './member-record.ts'
+import { hearOfSelf } from './own-record.ts'
+import { compareLives, endsEpoch, isBeyond, type MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { MemberId, Update } from './messages.ts'
-import { compareLives, endsEpoch, isBeyond } from './precedence.ts'
-import { becomeAlive, becomeCandidate, becomeDead, becomeLeft, becomeSuspect } from './transitions.ts'
-import { announceChange, confirmSuspect, type Living, reportConflict, store, tell } from './transitions.ts'
+import {
+  announceChange,
+  becomeAlive,
+  becomeCandidate,
+  becomeDead,
+  becomeLeft,
+  becomeSuspect,
+  confirmSuspect,
+  type Living,
+  reportConflict,
+  store,
+  tell,
+} from './transitions.ts'
 
 /** How an update came here: from its subject, as news, or in a comparison of views, which may be old. */
 export type Via = 'subject' | 'news' | 'sync'

@@ -36,3 +36,100 @@ export interface GossipConfig {
   /** A member that dies twice within this time is announced alive only after it was well for as long. */
   readonly flapDampingMs: number
 }
+
+export type PresetName = 'lan' | 'safe' | 'fast' | 'wan'
+
+const HOUR_MS = 3_600_000
+
+const lan: GossipConfig = {
+  probeIntervalMs: 1_000,
+  directTimeoutMinMs: 100,
+  directTimeoutMaxMs: 400,
+  probeTail: 0.8,
+  helpers: 3,
+  suspicionMinFactor: 3,
+  suspicionMaxFactor: 6,
+  confirmations: 2,
+  gossipIntervalMs: 200,
+  fanout: 3,
+  retransmitFactor: 4,
+  earlyForwardMs: 20,
+  digestIntervalMs: 30_000,
+  healthMax: 8,
+  gossipToDeadMs: 30_000,
+  tombstoneMs: 24 * HOUR_MS,
+  healIntervalMs: 30_000,
+  flapDampingMs: 60_000,
+}
+
+/**
+ * `lan`: machines of one site. `safe`: as patient as memberlist, a member may stand still a third longer. `fast`: twice
+ * the traffic for half the time. `wan`: sites apart, slow and lossy links.
+ */
+export const PRESETS: Readonly<Record<PresetName, GossipConfig>> = {
+  lan,
+  safe: {
+    ...lan,
+    directTimeoutMinMs: 500,
+    directTimeoutMaxMs: 500,
+    probeTail: 1,
+    suspicionMinFactor: 4,
+    earlyForwardMs: 0,
+  },
+  fast: {
+    ...lan,
+    probeIntervalMs: 500,
+    directTimeoutMinMs: 50,
+    directTimeoutMaxMs: 200,
+    // A direct wait and one repetition by TCP (200 ms) fit; where round trips are longer the tail grows with them.
+    probeTail: 0.6,
+    suspicionMinFactor: 4,
+    gossipIntervalMs: 100,
+    digestIntervalMs: 15_000,
+  },
+  wan: {
+    ...lan,
+    probeIntervalMs: 5_000,
+    directTimeoutMinMs: 3_000,
+    directTimeoutMaxMs: 3_000,
+    probeTail: 1,
+    suspicionMinFactor: 6,
+    confirmations: 4,
+    gossipIntervalMs: 500,
+    fanout: 4,
+    earlyForwardMs: 50,
+    digestIntervalMs: 60_000,
+    gossipToDeadMs: 60_000,
+  },
+}
+
+/** Members up to which digests are compared at the base interval. */
+const DIGEST_SCALE_THRESHOLD = 32
+
+/** Shortest suspicion among `members`, in ms. It grows as news takes longer to come round. */
+export function suspicionMinMs(config: GossipConfig, members: number): number {
+  return config.suspicionMinFactor * Math.max(1, Math.log10(Math.max(1, members))) * config.probeIntervalMs
+}
+
+/** Accusers beside the first that a suspicion waits for. Where too few are left to confirm, nobody is waited for. */
+export function confirmationsAmong({ confirmations }: GossipConfig, members: number): number {
+  return members - 2 < confirmations ? 0 : confirmations
+}
+
+/** Copies of one update that a member sends among `members` before it falls silent about it. */
+export function retransmitLimit(config: GossipConfig, members: number): number {
+  return config.retransmitFactor * Math.ceil(Math.log10(members + 1))
+}
+
+/** Time between two digests, in ms: the load of a large cluster stays flat. */
+export function digestIntervalMs(config: GossipConfig, members: number): number {
+  if (members <= DIGEST_SCALE_THRESHOLD) return config.digestIntervalMs
+  const doublings = Math.ceil(Math.log2(members) - Math.log2(DIGEST_SCALE_THRESHOLD))
+  return config.digestIntervalMs * (doublings + 1)
+}
+
+/** The only source of chance: the host gives a real one, a simulation a seeded stream. */
+export interface GossipRandom {
+  /** A number in [0, 1). */
+  fraction(): number
+}

@@ -1,5 +1,5 @@
 import { applyUpdate } from './apply-update.ts'
-import { announceSelf, ownUpdate } from './announce-self.ts'
+import { announceSelf, ownUpdate } from './own-record.ts'
 import { isLive } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { JoinMessage, MemberAddress, Sender, WelcomeMessage } from './messages.ts'

@@ -1,23 +1,14 @@
-import type { Awareness } from './awareness.ts'
+import type { Awareness, HelperPings, Probe, RoundTrip } from './probe.ts'
 import type { BroadcastQueue } from './broadcast-queue.ts'
 import type { Candidates } from './candidates.ts'
-import type { GossipConfig } from './config.ts'
-import type { EarlyAccusations } from './early-accusations.ts'
+import type { GossipConfig, GossipRandom } from './config.ts'
+import type { EarlyAccusations, Suspicions } from './suspicion.ts'
 import type { EventLog } from './event-log.ts'
 import type { FlapDamper } from './flap-damper.ts'
-import type { GossipRandom } from './gossip-random.ts'
-import type { HelperPings } from './helper-pings.ts'
 import type { MemberTable } from './member-table.ts'
-import type { Notices } from './notices.ts'
-import type { MemberEvent } from './events.ts'
-import type { MemberAddress } from './messages.ts'
-import type { Output } from './outputs.ts'
-import type { Probe } from './probe.ts'
+import type { MemberEvent, Output } from './step.ts'
+import type { MemberAddress, MemberId, RecordSeal } from './messages.ts'
 import type { ProbeOrder } from './probe-order.ts'
-import type { RecordSeal } from './record-seal.ts'
-import type { RoundTrip } from './round-trip.ts'
-import type { Self } from './self.ts'
-import type { Suspicions } from './suspicions.ts'
 
 /** When the member does next what no input asks of it, by its monotonic clock; `Infinity`: never. */
 export interface Schedule {
@@ -80,4 +71,50 @@ export interface MemberState {
 /** Whether it takes part: probes, gossips, compares. */
 export function isRunning(state: MemberState): boolean {
   return state.self.phase === 'running'
+}
+
+/** What a member knows about itself when it starts. */
+export interface SelfDescription {
+  readonly id: MemberId
+  /** Rises with every start of the member: the host persists it. */
+  readonly epoch: number
+  /** Where others reach it. */
+  readonly address: MemberAddress
+  readonly metaHash?: string
+  /** Statistics that ride on its pings and acks. */
+  readonly heartbeat?: Uint8Array
+}
+
+/** The same while it runs. */
+export interface Self {
+  readonly id: MemberId
+  readonly epoch: number
+  incarnation: number
+  address: MemberAddress
+  metaHash: string | undefined
+  heartbeat: Uint8Array | undefined
+  phase: 'running' | 'leaving' | 'left'
+}
+
+/** Things said lately, at most. The oldest make room. */
+const NOTICES_MAX = 1_024
+
+/** Remembers what was said, so that a conflict or an accusation is not repeated with every packet. */
+export class Notices {
+  readonly #saidAtMs = new Map<string, number>()
+
+  /** Whether `what` was not said within the last `quietMs`; if so, it counts as said now. */
+  mayRepeat(what: string, nowMs: number, quietMs: number): boolean {
+    const saidAtMs = this.#saidAtMs.get(what)
+    if (saidAtMs !== undefined && nowMs - saidAtMs < quietMs) return false
+    this.#saidAtMs.delete(what)
+    this.#saidAtMs.set(what, nowMs)
+    if (this.#saidAtMs.size > NOTICES_MAX) {
+      for (const oldest of this.#saidAtMs.keys()) {
+        this.#saidAtMs.delete(oldest)
+        break
+      }
+    }
+    return true
+  }
 }

@@ -1,7 +1,5 @@
-import { DIGEST_BUCKETS } from './message-bounds.ts'
-import { isLive, type MemberRecord } from './member-record.ts'
-import type { MemberId } from './messages.ts'
-import { bucketOf, recordHash } from './record-hash.ts'
+import { DIGEST_BUCKETS, type MemberId } from './messages.ts'
+import { bucketOf, isLive, type MemberRecord, recordHash } from './member-record.ts'
 
 /**
  * A view that many members start from. A simulation of 10,000 members holds it once and each member's differences

@@ -1,10 +1,9 @@
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import { createMember, type Member } from './member.ts'
 import { TableBase } from './member-table.ts'
-import type { Message, Sender, Update } from './messages.ts'
-import type { StepResult } from './outputs.ts'
-import { PRESETS } from './presets.ts'
-import type { RecordSeal } from './record-seal.ts'
+import type { Message, RecordSeal, Sender, Update } from './messages.ts'
+import type { StepResult } from './step.ts'
+import { PRESETS } from './config.ts'
 
 export const ID = {
   self: 'aa'.repeat(16),

@@ -2,8 +2,8 @@ import test from 'ava'
 import fc from 'fast-check'
 import type { Member } from './member.ts'
 import type { Message, Sender, Update } from './messages.ts'
-import type { StepResult } from './outputs.ts'
-import { PRESETS } from './presets.ts'
+import type { StepResult } from './step.ts'
+import { PRESETS } from './config.ts'
 import { addressOf, from, gossip, hear, ID, memberAmong, PROOF, says } from './member.test.kit.ts'
 
 /** Every day a tenth of the inputs; the long sweeps try them all. */

@@ -1,9 +1,8 @@
 import test from 'ava'
 import { encode } from 'cbor-x'
 import fc from 'fast-check'
-import { DATAGRAM_OVERHEAD_BYTES } from './message-bounds.ts'
+import { DATAGRAM_OVERHEAD_BYTES, type Update } from './messages.ts'
 import { messageSizeBytes, updateSizeBytes } from './message-size.ts'
-import type { Update } from './messages.ts'
 
 const ids = fc.stringMatching(/^[0-9a-f]{32}$/)
 const numbers = fc.oneof(fc.nat(30), fc.nat(70_000), fc.maxSafeNat())

@@ -1,5 +1,4 @@
-import type { Message, MemberId, Update } from './messages.ts'
-import { DATAGRAM_OVERHEAD_BYTES } from './message-bounds.ts'
+import { DATAGRAM_OVERHEAD_BYTES, type MemberId, type Message, type Update } from './messages.ts'
 
 /** The head of an array of up to twenty-three fields, and the kind, which is one of them. */
 const ENVELOPE_BYTES = 2

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { DIGEST_BUCKETS } from './message-bounds.ts'
+import { DIGEST_BUCKETS } from './messages.ts'
 import { addressOf, from, gossip, hear, ID, memberAmong, PROOF, says } from './member.test.kit.ts'
 
 test('a member that accused a former life is no witness of the death of a later one', t => {

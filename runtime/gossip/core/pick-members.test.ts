@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import { MemberTable } from './member-table.ts'
-import { pickMembers } from './pick-members.ts'
+import { pickMembers } from './send.ts'
 
 function recordOf(id: string, status: MemberRecord['status']): MemberRecord {
   const common = { epoch: 0, incarnation: 0, accusers: [], address: `${id}:1`, joined: true, sinceMs: 0 }

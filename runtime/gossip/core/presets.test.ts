@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import test from 'ava'
-import { PRESETS } from './presets.ts'
+import { PRESETS } from './config.ts'
 
 // From the compiled test back to the README of the sources.
 const README = fileURLToPath(new URL('../../../../runtime/gossip/README.md', import.meta.url))

@@ -1,8 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { SeededRandom } from '../../ports/seeded-random.ts'
-import { Feistel } from './feistel.ts'
-import { ProbeOrder } from './probe-order.ts'
+import { Feistel, ProbeOrder } from './probe-order.ts'
 
 test('the shuffle is a permutation, whatever the size and the tweak', t => {
   t.notThrows(() =>

@@ -1,10 +1,8 @@
-import { isLive, type MemberRecord } from './member-record.ts'
+import { compareLives, isLive, type MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { MemberId } from './messages.ts'
-import { pickMembers } from './pick-members.ts'
-import { compareLives } from './precedence.ts'
+import { pickMembers, sendDatagram, sendWithNews } from './send.ts'
 import { isExhausted, type Probe } from './probe.ts'
-import { sendDatagram, sendWithNews } from './send.ts'
 import { becomeSuspect, confirmSuspect } from './transitions.ts'
 
 /** Begins the probe of this period, unless the one before is still open. */
@@ -93,7 +91,7 @@ export function succeedProbe(
 }
 
 /** No way to the member had an answer. Where helpers did not answer either, the fault may be on our side. */
-export function failProbe(state: MemberState, probe: Probe): void {
+function failProbe(state: MemberState, probe: Probe): void {
   state.probe = undefined
   state.awareness.adjust(probe.helpersAsked > 0 ? Math.max(0, probe.helpersAsked - probe.nacks) : 1)
   state.events.push({ type: 'PROBE_ENDED', id: probe.targetId })
@@ -129,7 +127,7 @@ export function pingOnce(state: MemberState, record: MemberRecord): void {
 }
 
 /** Asks whoever is at an address. */
-export function pingAddress(state: MemberState, to: string): void {
+function pingAddress(state: MemberState, to: string): void {
   const { score: localHealth } = state.awareness
   sendDatagram(state, to, { kind: 'ping', seq: state.nextSeq++, localHealth, updates: [] })
 }
@@ -152,4 +150,28 @@ function takeWanted(state: MemberState): MemberRecord | undefined {
   state.probeNext = undefined
   const record = id === undefined ? undefined : state.table.get(id)
   return record?.status === 'suspect' ? record : undefined
+}
+
+/** Members that try, of all together, in one interval. */
+const HEALERS = 3
+
+/**
+ * Looks for members that a partition took away: now and then someone asks one that is believed dead, or a seed that
+ * no living member answers for. Whoever answers hears what is said of it, begins a later life, and views are compared.
+ */
+export function heal(state: MemberState): void {
+  const { config, nowMs, random, schedule, seeds, self, table } = state
+  schedule.healAtMs = nowMs + config.healIntervalMs
+  if (random.fraction() >= HEALERS / table.live) return
+  const dead = []
+  const livingAddresses = new Set([self.address])
+  for (const record of table.records()) {
+    if (record.status === 'dead' && record.address !== '') dead.push(record)
+    else if (isLive(record)) livingAddresses.add(record.address)
+  }
+  const lost = [...dead, ...seeds.filter(seed => !livingAddresses.has(seed))]
+  const choice = lost[Math.floor(random.fraction() * lost.length)]
+  if (choice === undefined) return
+  if (typeof choice === 'string') pingAddress(state, choice)
+  else pingOnce(state, choice)
 }

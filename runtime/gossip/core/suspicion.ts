@@ -1,4 +1,5 @@
-import type { MemberId } from './messages.ts'
+import { ACCUSERS_MAX, type MemberId, type Update } from './messages.ts'
+import { compareLives, type Life } from './member-record.ts'
 
 export interface SuspicionOptions {
   readonly startedAtMs: number
@@ -61,4 +62,98 @@ export class Suspicion {
     this.#shiftMs = 0
     this.heardAtMs = undefined
   }
+}
+
+/** The suspicions of one member about others, and when the first of them runs out. */
+export class Suspicions {
+  readonly #byId = new Map<MemberId, Suspicion>()
+  #nextMs = Infinity
+  #stale = false
+
+  get(id: MemberId): Suspicion | undefined {
+    return this.#byId.get(id)
+  }
+
+  start(id: MemberId, suspicion: Suspicion): void {
+    this.#byId.set(id, suspicion)
+    this.touch()
+  }
+
+  stop(id: MemberId): void {
+    if (this.#byId.delete(id)) this.touch()
+  }
+
+  /** A deadline may have moved. */
+  touch(): void {
+    this.#stale = true
+  }
+
+  get nextMs(): number {
+    if (this.#stale) {
+      this.#nextMs = Infinity
+      for (const { deadlineMs } of this.#byId.values()) this.#nextMs = Math.min(this.#nextMs, deadlineMs)
+      this.#stale = false
+    }
+    return this.#nextMs
+  }
+
+  /** Those that have run out. */
+  due(nowMs: number): (readonly [MemberId, Suspicion])[] {
+    return this.nextMs > nowMs ? [] : [...this.#byId].filter(([, { deadlineMs }]) => deadlineMs <= nowMs)
+  }
+
+  shiftAll(lagMs: number, nowMs: number): void {
+    for (const suspicion of this.#byId.values()) suspicion.shift(lagMs, nowMs)
+    this.touch()
+  }
+
+  restartAll(nowMs: number): void {
+    for (const suspicion of this.#byId.values()) suspicion.restart(nowMs)
+    this.touch()
+  }
+}
+
+/** Accusations that wait for their subject, at most; the oldest make room. */
+const EARLY_ACCUSATIONS_MAX = 1_024
+
+/**
+ * Accusations of lives that their subjects have not begun, as far as we know. Accusations are not signed: were they
+ * believed, one member could bury another in a life that it will never reach, where it cannot object. So they wait
+ * until the subject itself speaks of that life, which those do that were overtaken by what is said of them.
+ */
+export class EarlyAccusations {
+  readonly #bySubject = new Map<MemberId, Update>()
+
+  get size(): number {
+    return this.#bySubject.size
+  }
+
+  hold(update: Update): void {
+    const held = this.#bySubject.get(update.id)
+    const later = held === undefined ? 1 : compareLives(update, held)
+    if (held !== undefined && later < 0) return
+    const others = held !== undefined && later === 0 ? (held.accusers ?? []) : []
+    this.#bySubject.delete(update.id)
+    this.#bySubject.set(update.id, { ...update, accusers: mergeAccusers(others, update.accusers ?? []) })
+    const eldest = this.#bySubject.keys().next()
+    if (this.#bySubject.size > EARLY_ACCUSATIONS_MAX && eldest.done !== true)
+      this.#bySubject.delete(eldest.value)
+  }
+
+  /** What is held against the life that the subject has now begun; what is about a former one is forgotten. */
+  take(id: MemberId, life: Life): Update | undefined {
+    const held = this.#bySubject.get(id)
+    if (held === undefined || held.epoch > life.epoch) return undefined
+    this.#bySubject.delete(id)
+    return compareLives(held, life) < 0 ? undefined : held
+  }
+}
+
+/**
+ * The union, sorted, cut to the lowest `ACCUSERS_MAX`. Sorting first makes the cut independent of the order in which
+ * accusations arrive, so that members who heard the same hold the same.
+ */
+export function mergeAccusers(a: readonly MemberId[], b: readonly MemberId[]): readonly MemberId[] {
+  if (b.every(id => a.includes(id)) && a.length <= ACCUSERS_MAX) return a
+  return [...new Set([...a, ...b])].sort().slice(0, ACCUSERS_MAX)
 }

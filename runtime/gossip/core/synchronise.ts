@@ -1,12 +1,18 @@
 import { applyUpdate } from './apply-update.ts'
-import { DIGEST_BUCKETS, SYNC_RECORDS_MAX } from './message-bounds.ts'
-import { isLive } from './member-record.ts'
+import {
+  type AckMessage,
+  DIGEST_BUCKETS,
+  type DigestMessage,
+  type MemberAddress,
+  type Sender,
+  SYNC_RECORDS_MAX,
+  type SyncMessage,
+  type Update,
+} from './messages.ts'
+import { bucketOf, isLive } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
-import type { AckMessage, DigestMessage, MemberAddress, Sender, SyncMessage, Update } from './messages.ts'
-import { pickMembers } from './pick-members.ts'
-import { bucketOf } from './record-hash.ts'
-import { digestIntervalMs } from './scale.ts'
-import { sendDatagram } from './send.ts'
+import { pickMembers, sendDatagram } from './send.ts'
+import { digestIntervalMs } from './config.ts'
 import { newsOf } from './transitions.ts'
 
 /** Acks in a row with another view than ours after which we do not wait for the schedule. */

@@ -1,11 +1,9 @@
-import type { ConflictReason } from './events.ts'
-import { isLive, type MemberRecord, toUpdate, toView } from './member-record.ts'
+import type { ConflictReason } from './step.ts'
+import { compareLives, isLive, type Life, type MemberRecord, toUpdate, toView } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
-import { mergeAccusers } from './merge-accusers.ts'
+import { mergeAccusers, Suspicion } from './suspicion.ts'
 import type { MemberAddress, MemberId, Update } from './messages.ts'
-import { compareLives, type Life } from './precedence.ts'
-import { confirmationsAmong, suspicionMinMs } from './scale.ts'
-import { Suspicion } from './suspicion.ts'
+import { confirmationsAmong, suspicionMinMs } from './config.ts'
 
 /** What is known of a member that is proven to live. */
 export interface Living extends Life {

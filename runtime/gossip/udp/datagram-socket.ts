@@ -1,7 +1,6 @@
 import { formatGossipAddress, type GossipAddress, readGossipAddress } from './gossip-address.ts'
 import type { DatagramPort, GossipSockets } from './gossip-sockets.ts'
-import { SendBudget } from './send-budget.ts'
-import { SEND_DATAGRAMS_PER_SECOND, SENDS_UNDER_WAY_MAX } from './udp-limits.ts'
+import { SEND_DATAGRAMS_PER_SECOND, SendBudget, SENDS_UNDER_WAY_MAX } from './udp-limits.ts'
 
 export interface DatagramStats {
   readonly datagramsIn: number

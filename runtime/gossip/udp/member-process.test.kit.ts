@@ -1,4 +1,4 @@
-import { PRESETS, type PresetName } from '../core/presets.ts'
+import { PRESETS, type PresetName } from '../core/config.ts'
 import { startHost } from './host-cluster.test.kit.ts'
 
 /**

@@ -1,12 +1,12 @@
 import type { MemberId } from '../core/messages.ts'
 import type { Speaker } from '../wire/packet-body.ts'
-import { SendBudget } from './send-budget.ts'
 import {
   REQUESTERS_MAX,
   REQUESTS_IN_MAX,
   REQUESTS_IN_OF_ONE_MAX,
   REQUESTS_OF_ONE_PER_SECOND,
   REQUESTS_PER_SECOND,
+  SendBudget,
 } from './udp-limits.ts'
 
 /**

@@ -2,24 +2,19 @@ import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { type Logger, silentLogger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
-import type { MemberEvent } from '../core/events.ts'
-import type { Input } from '../core/inputs.ts'
-import type { MemberAddress, Message } from '../core/messages.ts'
-import type { Output } from '../core/outputs.ts'
+import type { Input, MemberEvent, Output, StepResult } from '../core/step.ts'
+import type { MemberAddress, MemberId, Message, RecordSeal } from '../core/messages.ts'
 import type { ChannelStats } from '../wire/channel-stats.ts'
-import type { Keyring } from '../wire/keyring.ts'
-import type { MemberIdentity } from '../wire/member-identity.ts'
+import { type Keyring, type PeerKeys, peerKeysOf, type Rotation, rotationOf } from '../wire/keyring.ts'
+import { createRecordSeal, type MemberIdentity } from '../wire/member-identity.ts'
 import type { Speaker } from '../wire/packet-body.ts'
 import { PacketChannel } from '../wire/packet-channel.ts'
-import { createRecordSeal } from '../wire/record-proof.ts'
-import { type PeerKeys, peerKeysOf, type Rotation, rotationOf } from '../wire/rotation.ts'
 import { bindBoth, type BoundSockets } from './bind-both.ts'
 import { DatagramSocket, type DatagramStats } from './datagram-socket.ts'
 import { formatGossipAddress, parseGossipAddress } from './gossip-address.ts'
 import { GossipStreams, type StreamStats } from './gossip-streams.ts'
 import type { GossipSockets } from './gossip-sockets.ts'
 import { HonestDeadline } from './honest-deadline.ts'
-import type { MemberBoot, MemberPort } from './member-port.ts'
 import { nodeSockets } from './node-sockets.ts'
 import { ParcelDesk, type ParcelKeeper } from './parcel-desk.ts'
 import { RequestDesk, type RequestHandler } from './request-desk.ts'
@@ -328,4 +323,21 @@ interface HostParts {
   readonly address: MemberAddress
   readonly begin: (side: HostSide) => void
   readonly nextTurn: GossipSockets['nextTurn']
+}
+
+/** What the host needs of the membership core: one pure step, and who it says that it is. */
+export interface MemberPort {
+  readonly self: { readonly id: MemberId; readonly epoch: number; readonly incarnation: number }
+  /** When it next wants a tick. */
+  readonly nextWakeMs: number
+  step(input: Input): StepResult
+}
+
+/** What is known only when the sockets are bound. */
+export interface MemberBoot {
+  readonly id: MemberId
+  /** Where others reach this member. */
+  readonly address: string
+  readonly nowMs: number
+  readonly seal: RecordSeal
 }

@@ -40,3 +40,26 @@ export const REQUESTS_OF_ONE_PER_SECOND = 8
 export const REQUESTERS_MAX = 1_024
 /** From one piece of an answer to the next, either way. Not a bound on the whole: that is of its pieces. */
 export const REQUEST_PROGRESS_TIMEOUT_MS = 10_000
+
+/** A bound on what is sent a second: tokens that come back with time, one second's worth at most. */
+export class SendBudget {
+  readonly #perSecond: number
+  #tokens: number
+  #filledAtMs: number
+
+  constructor(perSecond: number, nowMs: number) {
+    this.#perSecond = perSecond
+    this.#tokens = perSecond
+    this.#filledAtMs = nowMs
+  }
+
+  /** Whether one more may go now. */
+  take(nowMs: number): boolean {
+    const gained = ((nowMs - this.#filledAtMs) / 1_000) * this.#perSecond
+    this.#tokens = Math.min(this.#perSecond, this.#tokens + gained)
+    this.#filledAtMs = nowMs
+    if (this.#tokens < 1) return false
+    this.#tokens--
+    return true
+  }
+}

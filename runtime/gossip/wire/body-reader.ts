@@ -1,7 +1,6 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { ADDRESS_LENGTH_MAX } from '../core/message-bounds.ts'
-import type { MemberId } from '../core/messages.ts'
+import { ADDRESS_LENGTH_MAX, type MemberId } from '../core/messages.ts'
 
 const ID_BYTES = 16
 const UINT32_MAX = 2 ** 32 - 1

@@ -11,7 +11,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import test from 'ava'
 import { decode } from 'cbor-x'
-import { DATAGRAM_BYTES_MAX } from '../core/message-bounds.ts'
+import { DATAGRAM_BYTES_MAX } from '../core/messages.ts'
 import { decodeBody } from './packet-body.ts'
 import {
   GOLDEN_CLUSTER,

@@ -3,12 +3,10 @@ import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Message, Update } from '../core/messages.ts'
 import { createKeyring } from './keyring.ts'
-import { createMemberIdentity } from './member-identity.ts'
+import { createMemberIdentity, signRecord } from './member-identity.ts'
 import { encodeBody, type Handshake } from './packet-body.ts'
 import { PacketSealer } from './packet-sealer.ts'
-import { signRecord } from './record-proof.ts'
-import { createSessionKey } from './session-key.ts'
-import { askedBy, proveSession } from './session-proof.ts'
+import { askedBy, createSessionKey, proveSession } from './session-keys.ts'
 
 /** One packet whose every byte is given by the protocol and the constants below. */
 export interface GoldenPacket {

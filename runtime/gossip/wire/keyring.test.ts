@@ -2,9 +2,8 @@ import test from 'ava'
 import fc from 'fast-check'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import { GROUP_KEY, OTHER_KEY, PING, type Station, station, talk } from './channel-world.test.kit.ts'
-import { createKeyring, keyringDigest } from './keyring.ts'
-import { rotationOf } from './rotation.ts'
-import { keyIdOf } from './packet-keys.ts'
+import { createKeyring, keyringDigest, rotationOf } from './keyring.ts'
+import { keyIdOf } from './packet-cipher.ts'
 import { KEYS_MAX } from './wire-limits.ts'
 
 test('keys are installed, used and removed, in this order only', t => {

@@ -6,7 +6,7 @@ import { MESSAGE_KIND_NUMBERS, type MemberId, type Message, type MessageKind } f
 import { BodyReader } from './body-reader.ts'
 import { PROOF_BYTES } from './member-identity.ts'
 import { fieldsOf, readFields } from './message-fields.ts'
-import { SESSION_KEY_BYTES } from './session-key.ts'
+import { SESSION_KEY_BYTES } from './session-keys.ts'
 import { COOKIE_BYTES } from './wire-limits.ts'
 
 /** The number of the kind that two hosts settle between them; the core never sees it. */

@@ -12,7 +12,7 @@ import {
   station,
   talk,
 } from './channel-world.test.kit.ts'
-import { DATAGRAM_BYTES_MAX } from '../core/message-bounds.ts'
+import { DATAGRAM_BYTES_MAX } from '../core/messages.ts'
 import { createKeyring } from './keyring.ts'
 import { encodeBody } from './packet-body.ts'
 import { PacketSealer } from './packet-sealer.ts'

@@ -1,22 +1,28 @@
 import { KonorError, isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Random } from '../../ports/random.ts'
-import { DATAGRAM_BYTES_MAX } from '../core/message-bounds.ts'
-import type { MemberAddress, MemberId, Message, Sender } from '../core/messages.ts'
+import {
+  DATAGRAM_BYTES_MAX,
+  type MemberAddress,
+  type MemberId,
+  type Message,
+  type Sender,
+} from '../core/messages.ts'
 import { type ChannelStats, noRefusals, type Refusal } from './channel-stats.ts'
-import { type Cookies, createCookies } from './cookies.ts'
-import { HeldRequests } from './held-requests.ts'
+import {
+  type Cookies,
+  createCookies,
+  createSourceLimiter,
+  HeldRequests,
+  Knocks,
+  type SourceLimiter,
+} from './strangers.ts'
 import { type Keyring, keyringDigest } from './keyring.ts'
-import { Knocks } from './knocks.ts'
 import type { MemberIdentity } from './member-identity.ts'
 import { decodeBody, encodeBody, type Handshake, type PacketBody, type Speaker } from './packet-body.ts'
-import { openPacket } from './packet-cipher.ts'
-import { type PacketHeader, readHeader } from './packet-header.ts'
-import { packetKeyOf } from './packet-keys.ts'
+import { openPacket, type PacketHeader, packetKeyOf, readHeader } from './packet-cipher.ts'
 import { FLAG_KEYRING_DIGEST, FLAG_PAIR_KEY, PacketSealer } from './packet-sealer.ts'
-import { askedBy, proveSession, type SessionClaim, verifySession } from './session-proof.ts'
-import type { PairKeys } from './pair-keys.ts'
+import { askedBy, type PairKeys, proveSession, type SessionClaim, verifySession } from './session-keys.ts'
 import { type PeerSession, SessionTable } from './session-table.ts'
-import { createSourceLimiter, type SourceLimiter } from './source-limiter.ts'
 import { AMPLIFICATION_MAX, BODY_BYTES_MAX, COUNTER_MAX, KEY_ID_BYTES, WIRE_VERSION } from './wire-limits.ts'
 
 export interface PacketChannelOptions {

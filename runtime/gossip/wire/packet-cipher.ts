@@ -1,6 +1,12 @@
-import { createCipheriv, createDecipheriv } from 'node:crypto'
-import { readHeader, type PacketHeader, writeHeader } from './packet-header.ts'
-import { HEADER_BYTES, PACKET_OVERHEAD_BYTES, TAG_BYTES } from './wire-limits.ts'
+import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
+import {
+  GROUP_KEY_BYTES,
+  HEADER_BYTES,
+  KEY_ID_BYTES,
+  PACKET_OVERHEAD_BYTES,
+  SESSION_BYTES,
+  TAG_BYTES,
+} from './wire-limits.ts'
 
 const ALGORITHM = 'aes-256-gcm'
 const NONCE_BYTES = 12
@@ -52,4 +58,83 @@ function nonceOf(packet: Buffer): Uint8Array {
   const nonce = Buffer.alloc(NONCE_BYTES)
   packet.copy(nonce, 4, HEADER_BYTES - 8, HEADER_BYTES)
   return nonce
+}
+
+const MAGIC = 0x4b4f
+const VERSION_AT = 2
+const FLAGS_AT = 3
+const KEY_ID_AT = 4
+const SESSION_AT = KEY_ID_AT + KEY_ID_BYTES
+const COUNTER_AT = SESSION_AT + SESSION_BYTES
+const HIGH_WORD = 2 ** 32
+
+/**
+ * The 24 bytes before every ciphertext: `KO`, version, flags, key id (4), session (8), counter (8), numbers
+ * big-endian. Magic, version, flags and key id keep their places in every version of the protocol.
+ */
+export interface PacketHeader {
+  readonly version: number
+  readonly flags: number
+  /** 8 hexadecimal digits. */
+  readonly keyId: string
+  /** 16 hexadecimal digits. */
+  readonly session: string
+  readonly counter: number
+}
+
+/** Reads the header; undefined for what cannot be a packet of ours, whatever its version. */
+export function readHeader(datagram: Uint8Array): PacketHeader | undefined {
+  if (datagram.length < PACKET_OVERHEAD_BYTES) return undefined
+  const bytes = Buffer.from(datagram.buffer, datagram.byteOffset, HEADER_BYTES)
+  if (bytes.readUInt16BE(0) !== MAGIC) return undefined
+  return {
+    version: bytes.readUInt8(VERSION_AT),
+    flags: bytes.readUInt8(FLAGS_AT),
+    keyId: bytes.toString('hex', KEY_ID_AT, SESSION_AT),
+    session: bytes.toString('hex', SESSION_AT, COUNTER_AT),
+    counter: bytes.readUInt32BE(COUNTER_AT) * HIGH_WORD + bytes.readUInt32BE(COUNTER_AT + 4),
+  }
+}
+
+/** Writes the header into the first 24 bytes of `packet`. */
+function writeHeader(packet: Buffer, header: PacketHeader): void {
+  packet.writeUInt16BE(MAGIC, 0)
+  packet.writeUInt8(header.version, VERSION_AT)
+  packet.writeUInt8(header.flags, FLAGS_AT)
+  packet.write(header.keyId, KEY_ID_AT, 'hex')
+  packet.write(header.session, SESSION_AT, 'hex')
+  packet.writeUInt32BE(Math.floor(header.counter / HIGH_WORD), COUNTER_AT)
+  packet.writeUInt32BE(header.counter % HIGH_WORD, COUNTER_AT + 4)
+}
+
+const NO_SALT = Buffer.alloc(0)
+
+/** The name of a group key on the wire: 8 hexadecimal digits of HKDF-SHA256(key, no salt, "kid"). */
+export function keyIdOf(groupKey: Uint8Array): string {
+  return Buffer.from(hkdfSync('sha256', groupKey, NO_SALT, 'kid', KEY_ID_BYTES)).toString('hex')
+}
+
+/**
+ * The key of what a sender says to whom it has not met: HKDF-SHA256(group key, salt = session, "pkt v1"). Each session
+ * has its own, so that counters can be nonces: under one shared key with random nonces a large group reaches the limit
+ * of AES-GCM in days. Every member can derive it, so it proves no more than membership.
+ */
+export function packetKeyOf(groupKey: Uint8Array, session: string): Uint8Array {
+  const salt = Buffer.from(session, 'hex')
+  return Buffer.from(hkdfSync('sha256', groupKey, salt, 'pkt v1', GROUP_KEY_BYTES))
+}
+
+/**
+ * The key of what one session says to another that it has met: HKDF-SHA256(X25519 of both || group key, salt = session
+ * of the sender || session of the receiver, "konorkestra/gossip/pair/v1").
+ */
+export function pairKeyOf(
+  shared: Uint8Array,
+  groupKey: Uint8Array,
+  sender: string,
+  receiver: string,
+): Uint8Array {
+  const secret = Buffer.concat([shared, groupKey])
+  const salt = Buffer.from(sender + receiver, 'hex')
+  return Buffer.from(hkdfSync('sha256', secret, salt, 'konorkestra/gossip/pair/v1', GROUP_KEY_BYTES))
 }

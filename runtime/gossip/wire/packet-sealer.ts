@@ -1,10 +1,8 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Keyring } from './keyring.ts'
-import { sealPacket } from './packet-cipher.ts'
-import { packetKeyOf } from './packet-keys.ts'
-import { PairKeys } from './pair-keys.ts'
-import { createSessionKey, SESSION_KEY_BYTES, type SessionKey } from './session-key.ts'
+import { packetKeyOf, sealPacket } from './packet-cipher.ts'
+import { createSessionKey, PairKeys, SESSION_KEY_BYTES, type SessionKey } from './session-keys.ts'
 import { COUNTER_MAX, KEY_ID_BYTES, KEYS_MAX, SESSION_BYTES, WIRE_VERSION } from './wire-limits.ts'
 
 /** Flag: the body begins with the 4-byte digest of the sender's keyring. */

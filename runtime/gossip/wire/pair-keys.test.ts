@@ -14,8 +14,8 @@ import {
   station,
   talk,
 } from './channel-world.test.kit.ts'
-import { keyIdOf } from './packet-keys.ts'
-import { createSessionKey } from './session-key.ts'
+import { keyIdOf } from './packet-cipher.ts'
+import { createSessionKey } from './session-keys.ts'
 import { AMPLIFICATION_MAX, COUNTER_MAX } from './wire-limits.ts'
 
 const ACK: Message = {

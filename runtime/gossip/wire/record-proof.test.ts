@@ -1,7 +1,6 @@
 import test from 'ava'
 import type { Update } from '../core/messages.ts'
-import { createMemberIdentity } from './member-identity.ts'
-import { signRecord, verifyRecord } from './record-proof.ts'
+import { createMemberIdentity, signRecord, verifyRecord } from './member-identity.ts'
 
 const identity = createMemberIdentity(new Uint8Array(32).fill(1))
 const other = createMemberIdentity(new Uint8Array(32).fill(2))

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { ReplayWindow } from './replay-window.ts'
+import { ReplayWindow } from './session-table.ts'
 import { REPLAY_WINDOW_PACKETS } from './wire-limits.ts'
 
 /** Every day a tenth of the inputs; the long sweeps try them all. */

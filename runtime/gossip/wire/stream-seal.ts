@@ -3,12 +3,9 @@ import type { Message } from '../core/messages.ts'
 import type { Keyring } from './keyring.ts'
 import type { MemberIdentity } from './member-identity.ts'
 import { decodeBody, encodeBody, type Handshake, type PacketBody, type Speaker } from './packet-body.ts'
-import { openPacket } from './packet-cipher.ts'
-import { readHeader } from './packet-header.ts'
-import { packetKeyOf } from './packet-keys.ts'
+import { openPacket, packetKeyOf, readHeader } from './packet-cipher.ts'
 import { FLAG_KEYRING_DIGEST, FLAG_PAIR_KEY, type PacketSealer } from './packet-sealer.ts'
-import type { PairKeys } from './pair-keys.ts'
-import { proveSession, verifySession } from './session-proof.ts'
+import { type PairKeys, proveSession, verifySession } from './session-keys.ts'
 import {
   type StreamReply,
   type StreamRequest,

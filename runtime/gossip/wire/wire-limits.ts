@@ -1,4 +1,4 @@
-import { DATAGRAM_BYTES_MAX } from '../core/message-bounds.ts'
+import { DATAGRAM_BYTES_MAX } from '../core/messages.ts'
 
 /** The protocol version in every packet's header. */
 export const WIRE_VERSION = 1

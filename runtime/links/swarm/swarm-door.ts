@@ -1,13 +1,20 @@
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { createHash } from 'node:crypto'
 import type { Logger } from '../../ports/logger.ts'
-import { parseLinkAddress } from '../link-address.ts'
-import { createDht, type DhtOptions } from './create-dht.ts'
-import { type Hyperswarm, loadHyperswarm, type SwarmLibrary, type SwarmStream } from './load-hyperswarm.ts'
+import { parseLinkAddress, type PublicKey } from '../link.ts'
+import {
+  createDht,
+  type DhtOptions,
+  type Hyperswarm,
+  loadHyperswarm,
+  type SwarmLibrary,
+  type SwarmStream,
+} from './load-hyperswarm.ts'
 import { SwarmSocket } from './swarm-socket.ts'
 
 /** Past it a new connection is closed; the links that are there go on. */
-export const SWARM_CONNECTIONS_MAX = 10_000
+const SWARM_CONNECTIONS_MAX = 10_000
 const AGAIN_MS = 5_000
 const WILDCARDS = new Map([
   ['0.0.0.0', '127.0.0.1'],
@@ -82,4 +89,12 @@ function carryOn(stream: SwarmStream, link: string): void {
   remote.pipe(server).pipe(remote)
   remote.once('close', () => server.destroy())
   server.once('close', () => remote.destroySoon())
+}
+
+/**
+ * Where agents and centrals of a cluster meet. It follows from the cluster's key, which every token holds and no link
+ * shows, so that nobody else knows where to look; whoever comes there has to prove its key nevertheless.
+ */
+export function topicOfCluster(key: PublicKey): Uint8Array {
+  return createHash('sha256').update('konorkestra/swarm/1').update(key).digest()
 }

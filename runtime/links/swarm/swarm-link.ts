@@ -1,11 +1,9 @@
 import type { Logger } from '../../ports/logger.ts'
 import type { LinkTransport, PublicKey } from '../link.ts'
 import { createTcpTransport } from '../tcp-link.ts'
-import type { DhtOptions } from './create-dht.ts'
-import { loadHyperswarm } from './load-hyperswarm.ts'
-import { openSwarmDoor } from './swarm-door.ts'
+import { type DhtOptions, loadHyperswarm } from './load-hyperswarm.ts'
+import { openSwarmDoor, topicOfCluster } from './swarm-door.ts'
 import { SwarmDialler } from './swarm-dialler.ts'
-import { topicOfCluster } from './swarm-topic.ts'
 
 export interface SwarmTransportOptions extends DhtOptions {
   readonly logger: Logger

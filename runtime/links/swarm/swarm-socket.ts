@@ -1,6 +1,6 @@
 import { Duplex } from 'node:stream'
 import { LINK_FLUSH_TIMEOUT_MS } from '../link.ts'
-import type { WireSocket } from '../wire-socket.ts'
+import type { WireSocket } from '../guarded-socket.ts'
 import type { SwarmStream } from './load-hyperswarm.ts'
 
 export interface SwarmEnds {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { classifyPlatform, type PlatformSigns } from './classify-platform.ts'
+import { classifyPlatform, type PlatformSigns } from './platform-facts.ts'
 
 const NOTHING: PlatformSigns = {
   dmi: {},

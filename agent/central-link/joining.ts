@@ -1,0 +1,164 @@
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Token } from '../../actors/vocabulary/token.ts'
+import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'
+import type { Logger } from '../../runtime/ports/logger.ts'
+
+/** Tokens that one agent keeps. */
+export const TOKENS_MAX = 1_024
+
+/**
+ * The state with new tokens in it, to be redeemed. The first token that is redeemed settles the cluster; each newer
+ * one brings the address where central is now. A redeemed token that is given again is fine; a refused one is tried
+ * again.
+ * Past the bound those of groups that the node has left make room. Throws `KONOR_AGENT_OTHER_CLUSTER` for a token of
+ * another cluster, `KONOR_AGENT_TOO_MANY_GROUPS` when there is no room for one.
+ */
+export function withTokens(state: NodeState, tokens: readonly Token[]): NodeState {
+  const [first] = tokens
+  return tokens.reduce(withToken, first === undefined ? state : withoutFalseStart(state, first))
+}
+
+/** A token that never let the node in does not tie its data directory to that cluster. */
+function withoutFalseStart(state: NodeState, token: Token): NodeState {
+  const hasJoined = state.epoch > 0 || state.tokens.some(one => one.state === 'redeemed')
+  if (hasJoined || state.cluster === null || isSameCluster(state.cluster, token)) return state
+  return { ...state, cluster: null, tokens: [], bundleKeys: [] }
+}
+
+/** Throws `KONOR_AGENT_NOT_JOINED` unless the node has joined, or has a token to try. */
+export function mustHaveToken({ cluster, tokens }: NodeState): void {
+  if (cluster !== null && tokens.some(token => token.state !== 'refused')) return
+  const last = tokens.at(-1)
+  const message =
+    last === undefined
+      ? 'this agent was never given a token: start it with --token'
+      : `this agent has no token left. Central refused token ${last.id}: ${last.refusal ?? 'create a new one'}`
+  throw new KonorError('KONOR_AGENT_NOT_JOINED', message)
+}
+
+function withToken(state: NodeState, token: Token): NodeState {
+  const { id, group, secret, address, key } = token
+  if (state.cluster !== null && !isSameCluster(state.cluster, token))
+    throw new KonorError(
+      'KONOR_AGENT_OTHER_CLUSTER',
+      `token ${id} is of cluster ${token.cluster}, but this data directory belongs to ${state.cluster.id}`,
+    )
+  const held: HeldToken = { id, group, secret, state: 'pending' }
+  const before = state.tokens.find(one => one.id === id)
+  const others = withRoom(
+    state,
+    state.tokens.filter(one => one.id !== id),
+  )
+  const tokens = before?.state === 'redeemed' ? state.tokens : [...others, held]
+  return {
+    ...state,
+    // What central said of others beside it is out of date when the token names another place.
+    cluster: {
+      ...(state.cluster?.address === address ? state.cluster : {}),
+      id: token.cluster,
+      address,
+      key,
+    },
+    tokens,
+    bundleKeys: withBundleKey(state, token),
+  }
+}
+
+/**
+ * A token of a group that was left is kept while there is room: given again at each start, it would have the node join
+ * once more.
+ */
+function withRoom({ groups }: NodeState, tokens: readonly HeldToken[]): readonly HeldToken[] {
+  if (tokens.length < TOKENS_MAX) return tokens
+  const left = new Set(groups.filter(({ member }) => !member).map(({ group }) => group))
+  const oldest = tokens.findIndex(
+    ({ state, group }) => state === 'refused' || (state === 'redeemed' && left.has(group)),
+  )
+  if (oldest >= 0) return tokens.toSpliced(oldest, 1)
+  throw new KonorError('KONOR_AGENT_TOO_MANY_GROUPS', `this agent holds ${TOKENS_MAX} tokens already`)
+}
+
+/** The key of its group that a token brings; the next welcome says which groups, and so which keys, the node has. */
+function withBundleKey({ bundleKeys }: NodeState, { group, bundleKey: key }: Token): readonly BundleKey[] {
+  if (key === undefined) return bundleKeys
+  return [...bundleKeys.filter(one => one.group !== group), { group, key }]
+}
+
+function isSameCluster(cluster: NonNullable<NodeState['cluster']>, token: Token): boolean {
+  return cluster.id === token.cluster && Buffer.compare(cluster.key, token.key) === 0
+}
+
+/** The state once central said what became of a token; the secret has done its work and is forgotten. */
+export function withTokenSettled(
+  state: NodeState,
+  id: string,
+  outcome: 'redeemed' | 'refused',
+  refusal?: string,
+): NodeState {
+  const why = refusal === undefined ? {} : { refusal }
+  const tokens = state.tokens.map(token =>
+    token.id === id ? { ...token, secret: null, state: outcome, ...why } : token,
+  )
+  return { ...state, tokens }
+}
+
+/**
+ * The state with the addresses that central announced: of centrals that are new, or where it is about to move. Until
+ * then it is where it was found (`linkedAt`), which may be in no token.
+ */
+export function withCentrals(state: NodeState, announced: readonly string[], linkedAt: string): NodeState {
+  if (state.cluster === null) return state
+  const isKnown = [...state.cluster.address.split(','), ...announced].includes(linkedAt)
+  const centrals = isKnown ? announced : [...announced, linkedAt]
+  return { ...state, cluster: { ...state.cluster, centrals } }
+}
+
+/**
+ * Where to look for central, with commas between. What the token says stays among them: it was good once, and central
+ * may be told of addresses that do not lead there from here. Its pinned key says who it is, wherever it is found.
+ */
+export function centralAddresses({ cluster }: NodeState): string {
+  return [...new Set([...(cluster?.address ?? '').split(','), ...(cluster?.centrals ?? [])])].join(',')
+}
+
+/** A machine was renamed, and its node was not: somebody who asked for the new name hears what gives it. */
+export function tellKeptName(logger: Logger, wish: string | undefined, name: string): void {
+  if (wish === undefined || wish === name) return
+  logger.warn(
+    { node: name, wish },
+    `this node stays ${name}, as central knows it: to call it ${wish}, run "konor node remove ${name}", and start the agent ` +
+      `with --name ${wish} and a new token`,
+  )
+}
+
+/**
+ * Why a group that the agent has a token for is not served, in words for a local program; undefined when joining is not
+ * what it waits for. `trouble` is why the last link to central failed, while there is none that works.
+ */
+export function whyUnserved(
+  state: NodeState,
+  { group, isMember }: { readonly group: string; readonly isMember: boolean },
+  trouble: Error | undefined,
+): string | undefined {
+  const tokens = state.tokens.filter(token => token.group === group)
+  // The first welcome raises the epoch.
+  const isNew = state.epoch === 0
+  if (isMember && !isNew) return undefined
+  if (tokens.some(token => token.state === 'pending' || (isNew && token.state === 'redeemed'))) {
+    const waits = isNew ? 'central has not welcomed this agent yet' : 'central has not taken its token yet'
+    const why = trouble?.message ?? 'no answer has come so far'
+    return `${waits}: ${why}. The agent goes on trying`
+  }
+  const newest = tokens.at(-1)
+  if (newest?.state !== 'refused') return undefined
+  return `central refused token ${newest.id}: ${newest.refusal ?? 'create a new one'}`
+}
+
+/** A link knows only that the key is wrong. To the operator that means: this central is of another cluster. */
+export function inWordsOfJoining(reason: Error | undefined, { cluster }: NodeState): Error | undefined {
+  if (cluster === null || !isKonorError(reason, 'KONOR_LINK_WRONG_PEER')) return reason
+  const message =
+    `the token is of cluster ${cluster.id}, and what answers at ${cluster.address} has not its key: it is of another ` +
+    'cluster, or was set up anew since, and needs a token of its own'
+  return new KonorError(reason.code, message, { cause: reason })
+}
