@@ -92,7 +92,7 @@ async function clusterOf(t: ExecutionContext, names: readonly string[]) {
     nodes.push(node)
     await node.start()
     await pollUntil(`${name} takes part`, () => node.agent.gossipAddress !== undefined)
-    // As central does: the next one is told of who is there.
+    // As central does: the next one is told of the members that are there.
     central.gossip = { ...central.gossip, seeds: [nodes[0]?.address ?? ''] }
   }
   await allAlive(nodes)

@@ -115,7 +115,7 @@ export function withCentrals(state: NodeState, announced: readonly string[], lin
 
 /**
  * Where to look for central, with commas between. What the token says stays among them: it was good once, and central
- * may be told of addresses that do not lead there from here. Its pinned key says who it is, wherever it is found.
+ * may be told of addresses that do not lead there from here. Its pinned key identifies it, wherever it is found.
  */
 export function centralAddresses({ cluster }: NodeState): string {
   return [...new Set([...(cluster?.address ?? '').split(','), ...(cluster?.centrals ?? [])])].join(',')

@@ -162,7 +162,7 @@ function held(generation: Generation | null, timeline: number): HeldGeneration |
 }
 
 /**
- * What is pinned by the activation that is about to be written: whoever is registered, and what an earlier life of
+ * What is pinned by the activation that is about to be written: every registered process, and what an earlier life of
  * the agent had pinned for the same generation. Processes count, not instances: after a crash of the machine all of
  * them are new ones.
  */

@@ -286,7 +286,10 @@ export function rememberedPrograms(known: readonly ProgramReport[], now: Now): P
   return { here: new Map(), missed: new Map(missed.map(one => [one.process, one])) }
 }
 
-/** Whether a record is behind: who is known, and who is missed. What they run with changes with every revision. */
+/**
+ * Whether a record is behind: which programs are known, and which are missed. What they run with changes with every
+ * revision.
+ */
 export function isRemembered(programs: Programs, known: readonly ProgramReport[]): boolean {
   return standing(programsToRemember(programs)) === standing(known)
 }

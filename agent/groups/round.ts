@@ -126,7 +126,10 @@ export function dueAtMs(round: Round): number {
   return round.away.reduce((soonestMs, { untilMs }) => Math.min(soonestMs, untilMs), round.deadlineMs)
 }
 
-/** Time passes: silence until the deadline is a rejection. It names who was silent, and quotes those that are gone. */
+/**
+ * Time passes: silence until the deadline is a rejection. It names the silent processes, and quotes those that are
+ * gone.
+ */
 export function ticked(
   before: Round,
   nowMs: number,

@@ -164,7 +164,7 @@ function wakingWaiters(draft: Draft): GroupState['bundles'] {
 /** How long processes may take to apply what central names no time for. */
 const APPLY_TIMEOUT_DEFAULT_MS = 30_000
 
-/** The record is on disk: it is the truth now, and whoever it concerns is told. */
+/** The record is on disk: it is the truth now, and the processes that it concerns are told. */
 function takePersisted(draft: Draft): void {
   const { writing, record: before } = draft.state
   if (writing === null) return

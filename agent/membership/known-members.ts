@@ -8,8 +8,8 @@ export const MEMBERS_KEPT_MAX = 32
 const INVITED_FIRST = SEEDS_MAX / 2
 
 /**
- * The addresses worth keeping: those kept before that still live, then others that live, then those that are away, who
- * may be back when they are needed. Each agent draws its own.
+ * The addresses worth keeping: those kept before that still live, then others that live, then those that are away,
+ * which may be back when they are needed. Each agent draws its own.
  */
 export function membersToKeep(
   former: readonly string[],

@@ -15,7 +15,7 @@ export interface SeenMember {
   readonly groupTags?: string
 }
 
-/** Everyone but the node itself and those whom it knows from hearsay alone. */
+/** Everyone but the node itself and members that it knows from hearsay alone. */
 export function seenMembers(host: GossipHost | undefined): readonly SeenMember[] {
   if (host === undefined) return []
   return [...host.member.records()].flatMap(({ id, status, address, metaHash }) => {
@@ -49,8 +49,8 @@ const LABEL = 'konorkestra/group-tag/v1'
 
 /**
  * The groups of a member as its gossip record tells them, 32 hexadecimal digits: a Bloom filter of 128 bits, two of
- * them for each group, from HMAC-SHA256 (RFC 2104) under the group's bundle key. Whoever has the key of a group finds
- * its members; to anyone else the bits are noise.
+ * them for each group, from HMAC-SHA256 (RFC 2104) under the group's bundle key. A node that has the key of a group
+ * finds its members; to anyone else the bits are noise.
  */
 export function groupTagsOf(bundleKeys: readonly BundleKey[]): string {
   const filter = Buffer.alloc(TAG_BITS / 8)

@@ -60,7 +60,7 @@ export async function askForBundle(
   return Uint8Array.from(bytes)
 }
 
-/** What peers need of gossip: who may be one, and a way to ask. */
+/** What peers need of gossip: the members that may be one, and a way to ask. */
 export interface PeerNetwork {
   /** Addresses of living members that may belong to the group of this key, in any order. */
   peersOf(bundleKey: Uint8Array): readonly string[]

@@ -53,7 +53,7 @@ export interface GroupKey {
   readonly key: Uint8Array
 }
 
-/** One question with what seals its answer: a key of its own, which whoever has the group's key derives too. */
+/** One question with what seals its answer: a key of its own, which each node with the group's key derives too. */
 export interface SealedQuestion {
   readonly question: PeerQuestion
   readonly group: string

@@ -56,7 +56,7 @@ function signedWith(
 
 type Answer = (payload: Uint8Array) => AsyncIterable<Uint8Array>
 
-/** Nodes and whoever else may be asked, in memory, on virtual time; the disks are real. */
+/** Nodes and other members that may be asked, in memory, on virtual time; the disks are real. */
 export class PeerWorld {
   readonly clock = new VirtualClock()
   readonly random = new SeededRandom('peers')

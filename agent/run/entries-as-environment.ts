@@ -121,8 +121,8 @@ const OF_THE_SYSTEM = new Set(['HOME', 'IFS', 'OLDPWD', 'PATH', 'PWD', 'SHELL'])
 const NEEDED = /^(?:HOME|LANG|LC_[A-Z]+|LOGNAME|PATH|SHELL|TERM|TMPDIR|TZ|USER)$/
 
 /**
- * Entries whose variable would replace one that the system needs. Whoever writes the key as the variable, `PATH`, means
- * it.
+ * Entries whose variable would replace one that the system needs. A person who writes the key as the variable, `PATH`,
+ * means it.
  */
 export function keysOfTheSystem(entries: Entries): string[] {
   return Object.keys(entries).filter(key => {

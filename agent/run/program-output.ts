@@ -61,7 +61,7 @@ export class ProgramOutput {
     for (const writeEnd of this.#writeEnds) closeSync(writeEnd)
   }
 
-  /** Resolves when all that the program wrote was passed on, and soon when somebody whom it left behind writes on. */
+  /** Resolves when all that the program wrote was passed on, and soon when a child that it left behind writes on. */
   async passed(): Promise<void> {
     let cancel = (): void => undefined
     const late = new Promise<void>(resolve => (cancel = this.#clock.startTimer(REST_MS, resolve)))
@@ -76,7 +76,7 @@ export class ProgramOutput {
 
   async #pass({ readEnd }: Pipe, stream: typeof OUT | typeof ERR): Promise<void> {
     const reader = new Socket({ fd: readEnd, readable: true, writable: false })
-    // Whom a program leaves behind keeps a pipe, and not us.
+    // A child that the program leaves behind may hold the pipe open: that must not keep us alive.
     reader.unref()
     try {
       for await (const chunk of reader as AsyncIterable<Buffer>) {

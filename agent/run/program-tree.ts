@@ -17,8 +17,8 @@ export function newMark(): string {
 }
 
 /**
- * All that a program has started: `npm start` is npm, a shell and the server. A member is who descends from one, or was
- * started with the mark; so a server counts whose shell has ended already.
+ * All that a program has started: `npm start` is npm, a shell and the server. A member is a process that descends from
+ * one, or was started with the mark; so a server counts whose shell has ended already.
  */
 export class ProgramTree {
   readonly #leader: SeenProcess
@@ -33,7 +33,7 @@ export class ProgramTree {
     this.#known = new Map([[leader, began]])
   }
 
-  /** Looks who lives now. It remembers them, for the time when their parents have ended. */
+  /** Looks which processes live now. It remembers them, for the time when their parents have ended. */
   look(): readonly SeenProcess[] {
     const listed = listProcesses(this.#mark)
     const all = listed.length === 0 ? this.#leaderAlone() : listed.filter(({ pid }) => pid !== process.pid)
@@ -61,8 +61,9 @@ export class ProgramTree {
   }
 
   /**
-   * Who is to hear a signal that is meant for a member: itself, or what it waits for when it is a shell without a trap
-   * for the signal, or npm. Those would die, or pass it on to a shell that dies, and leave the server behind.
+   * The processes that are to get a signal that is meant for a member: itself, or what it waits for when it is a shell
+   * without a trap for the signal, or npm. Those would die, or pass it on to a shell that dies, and leave the server
+   * behind.
    */
   hearers(pid: number, signal: NodeJS.Signals): number[] {
     const children = this.#childrenOf(pid)

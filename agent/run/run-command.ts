@@ -390,7 +390,7 @@ class CommandRun {
     this.#endingMs = this.#clock.monotonicMs()
     this.#command.stopStarting()
     this.#stopWaiting?.()
-    // Whoever ends the command does not judge its values by that.
+    // An end that was ordered says nothing about the values.
     void this.#client?.close()
     this.#ending = told.then(isTold => this.#command.end(signal, isTold))
     if (!this.#command.running) this.#finish(128 + constants.signals[signal])

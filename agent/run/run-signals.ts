@@ -86,7 +86,7 @@ export class SignalWitness {
         resolve()
       })
     })
-    // Without a shell, as in the smallest containers, there is no witness, and nobody who signals everybody.
+    // Without a shell, as in the smallest containers, there is no witness, and nothing that signals all processes.
     child.once('error', () => (this.#child = undefined))
     child.stdin?.on('error', () => undefined)
     child.unref()

@@ -5,9 +5,9 @@ import type { Clock } from '../../runtime/ports/clock.ts'
 import { ProgramOutput } from './program-output.ts'
 import { MARK, newMark, ProgramTree } from './program-tree.ts'
 
-/** Between two looks at who is still there of a program that was told to end. */
+/** Between two looks at what is left of a program that was told to end. */
 const LOOKS = { minMs: 10, maxMs: 250 }
-/** Looks after everybody was killed; who is still there then waits for a disk, and no signal reaches it. */
+/** Looks after all were killed; a process that is left then waits for a disk, and no signal reaches it. */
 const LAST_LOOKS = 10
 
 /** No file, one that may not be run yet, and one that is open for writing. */
@@ -116,7 +116,8 @@ export class RunningCommand {
     let lastLooks = 0
     for (let pauseMs = LOOKS.minMs; ; pauseMs = Math.min(2 * pauseMs, LOOKS.maxMs)) {
       if (this.#tree.look().length === 0 || (this.#killed && ++lastLooks > LAST_LOOKS)) break
-      // Each hears of it once: who passes it on is told alone, who leaves others behind has them told after its end.
+      // Each process gets the signal once: a parent first, since it may pass it on; what it leaves behind after its
+      // end.
       for (const top of isTold ? [] : this.#tree.tops()) {
         const all = this.#tree.below(top)
         if (all.some(pid => told.has(pid))) idleMs = 0
@@ -173,7 +174,7 @@ function signalProcess(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)
   } catch {
-    // It ended in this moment, or runs as another user, whom we may not signal.
+    // It ended in this moment, or runs as another user, which we may not signal.
   }
 }
 

@@ -58,7 +58,7 @@ export class SupervisedCommand {
   readonly #told = new Set<string>()
   /** Aborted when the command is not to be started any more. */
   readonly #ending = new AbortController()
-  /** Starts and stops come one after the other, whoever asks for them: there is never a second command. */
+  /** Starts and stops come one after the other, from any caller: there is never a second command. */
   #work: Promise<void> = Promise.resolve()
 
   constructor(options: SupervisedCommandOptions) {
@@ -131,7 +131,7 @@ export class SupervisedCommand {
 
   #next(act: () => Promise<void>): Promise<void> {
     const done = this.#work.then(act)
-    // Whoever asked hears of the failure; the next in line begins all the same.
+    // The caller hears of the failure; the next in line begins all the same.
     this.#work = done.catch(() => undefined)
     return done
   }
@@ -218,7 +218,7 @@ export class SupervisedCommand {
   /** The old command has ended, with all that it started, before the new one begins. */
   async #start(variables: Readonly<Record<string, string>>): Promise<void> {
     const { environment, graceMs, clock } = this.#options
-    // Its end is awaited by whoever asked for it.
+    // Its end is awaited by the caller that ordered it.
     if (this.#ending.signal.aborted) return
     this.#running = undefined
     await this.#latest?.stop({ graceMs, clock })

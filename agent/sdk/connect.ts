@@ -141,7 +141,7 @@ export async function connectClient(
   feed.start()
   const cancel = clock.startTimer(options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, () => {
     const refused = isKonorError(refusal, 'KONOR_SOCKET_GROUP_UNKNOWN') || options.require === true
-    // Whoever brings its own way to warn says so itself.
+    // A caller with its own `warn` tells of the absent agent itself.
     if (!refused && awaited && internals.warn === undefined) warnOfAbsence(refusal ?? noAnswer())
     settle(refused ? (refusal ?? noAnswer()) : undefined)
   })

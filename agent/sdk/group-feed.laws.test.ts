@@ -97,7 +97,7 @@ class Node {
     this.#serve()
   }
 
-  /** Everybody goes on; answers who holds something else than what is served, or has not said that he does. */
+  /** All go on; answers the programs that hold something else than what is served, or have not acknowledged it. */
   async calm(): Promise<readonly string[]> {
     for (const program of this.#programs) program.resume()
     await this.#world.run(CALM_MS)

@@ -146,7 +146,7 @@ export class GroupFeed {
     })
   }
 
-  /** Says `bye`, as far as the agent listens, and ends. Whoever calls it again waits for the same end. */
+  /** Says `bye`, as far as the agent listens, and ends. A second call waits for the same end. */
   close(): Promise<void> {
     this.#parting ??= this.#part('bye')
     return this.#parting

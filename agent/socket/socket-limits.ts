@@ -2,7 +2,7 @@
 export const CONNECTIONS_MAX = 512
 /** Groups of one connection. */
 export const REGISTRATIONS_PER_CONNECTION_MAX = 64
-/** Reports of measurements of one connection in a second: whoever measures more often sums up first. */
+/** Reports of measurements of one connection in a second: a process that measures more often sums up first. */
 export const REPORTS_PER_SECOND_MAX = 20
 /** Measurements in one report. */
 export const METRICS_PER_REPORT_MAX = 64

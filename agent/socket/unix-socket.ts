@@ -12,7 +12,7 @@ const BACKLOG = 4_096
 
 export const dialUnixSocket: DialLocal = path => connect(path)
 
-/** Who may use the socket. */
+/** Which users may use the socket. */
 export interface SocketAccess {
   /** Default 0660. */
   readonly mode?: number

@@ -139,7 +139,7 @@ test('what a store called durable is there after every crash, and nothing that n
               () => isOver || void bundles.add(digest),
               () => {},
             )
-          // What it shows is durable, also to who reads it before the change is answered.
+          // What it shows is durable, also to a caller that reads it before the change is answered.
           if (random.integer(2) === 0) await new Promise(resolve => setImmediate(resolve))
           for (const token of store.state.tokens) durable.add(token.id)
         }

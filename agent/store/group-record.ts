@@ -95,7 +95,7 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
   }
 }
 
-/** Whether two generations are one: the same number and the same content, whoever announced them. */
+/** Whether two generations are one: the same number and the same content, whichever timeline announced them. */
 export function sameGeneration(one: Generation | null, other: Generation | null): boolean {
   if (one === null || other === null) return one === other
   return one.revision === other.revision && one.digest === other.digest

@@ -21,7 +21,7 @@ export interface GossipStanding {
   readonly invitation: GossipInvitation
   /** Where others reached this member when it ran last, `IP:PORT`; null before it was ever bound. */
   readonly address: string | null
-  /** Where other members were: whom to ask while central is away. */
+  /** Where other members were: the addresses to ask while central is away. */
   readonly members: readonly string[]
 }
 

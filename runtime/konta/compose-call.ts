@@ -38,8 +38,8 @@ export function composeFilesOf(names: readonly string[], variables: Variables): 
 }
 
 /**
- * How Compose is called for the application in `folder`, the same whoever runs konta; undefined where it has no compose
- * file. The files are named, because konta adds one, and Compose looks for none by itself then.
+ * How Compose is called for the application in `folder`, the same whichever user runs konta; undefined where it has no
+ * compose file. The files are named, because konta adds one, and Compose looks for none by itself then.
  */
 export async function composeCallOf(app: string, folder: string): Promise<ComposeCall | undefined> {
   const own = join(folder, '.env')

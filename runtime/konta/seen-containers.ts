@@ -54,7 +54,7 @@ export interface Owner {
   readonly dataDir: string
 }
 
-/** Containers of Compose, whoever made them, the ended ones included; without a name those of all projects. */
+/** Containers of Compose, ours or not, the ended ones included; without a name those of all projects. */
 export async function projectContainers(owner: Owner, app?: string): Promise<readonly SeenContainer[]> {
   const all = await listed('--filter', `label=${PROJECT}${app === undefined ? '' : `=${app}`}`)
   return Promise.all(
@@ -66,7 +66,7 @@ export function isOurService({ kind, maker }: SeenContainer): boolean {
   return kind === 'service' && (maker === 'konta' || maker === 'hand')
 }
 
-/** Why a project is not ours to touch, and what helps. Containers of hooks do not say who made them. */
+/** Why a project is not ours to touch, and what helps. Containers of hooks do not say which konta made them. */
 export function strangerIn(containers: readonly SeenContainer[]): string | undefined {
   const foreign = containers.filter(
     ({ kind, maker }) => maker === 'other' || (maker === 'unknown' && kind !== 'hook'),

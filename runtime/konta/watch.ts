@@ -23,7 +23,7 @@ export interface WatchOptions extends Omit<PassRequest, 'settings'> {
   /** `HOST:PORT` for webhooks and metrics; left out: none. */
   readonly listen?: { readonly host: string; readonly port: number }
   readonly signal: AbortSignal
-  /** Rung by whoever has something new; left out: webhooks alone ring. */
+  /** Rung by any part that has something new; left out: webhooks alone ring. */
   readonly bell?: Bell
 }
 
@@ -48,7 +48,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
         await bell.wait(BUSY_PAUSE_MS)
         continue
       }
-      // A full disk too is over some day, and until then there is nobody else who keeps the applications.
+      // A full disk too is over some day, and until then there is nothing else that keeps the applications.
       failures++
       told.failures++
       say(

@@ -7,7 +7,7 @@ import type { DialOptions, Link, LinkHandler, LinkTransport } from './link.ts'
 export interface KeepLinkedOptions {
   readonly transport: LinkTransport
   /**
-   * Its `address` may be several, with commas between: whoever has the peer's key at any of them is the peer. It is
+   * Its `address` may be several, with commas between: the holder of the peer's key at any of them is the peer. It is
    * read for each attempt.
    */
   readonly dial: Omit<DialOptions, 'handler'>

@@ -6,9 +6,9 @@ export interface Backoff {
 }
 
 /**
- * How long to wait after so many failures in a row, one at least. `fraction` is drawn from [0, 1), so that many who
- * failed together do not return together ("full jitter", Brooker, "Exponential Backoff and Jitter", AWS 2015); 1 gives
- * the longest wait. A tenth of that is always waited: no wait at all would hammer whoever refuses at once.
+ * How long to wait after so many failures in a row, one at least. `fraction` is drawn from [0, 1), so that many clients
+ * that failed together do not return together ("full jitter", Brooker, "Exponential Backoff and Jitter", AWS 2015); 1
+ * gives the longest wait. A tenth of that is always waited: no wait at all would hammer a server that refuses at once.
  */
 export function backoffMs({ minMs, maxMs }: Backoff, failures: number, fraction: number): number {
   return Math.min(maxMs, minMs * 2 ** (failures - 1)) * (0.1 + 0.9 * fraction)

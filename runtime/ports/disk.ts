@@ -5,7 +5,7 @@
 export interface Disk {
   /**
    * Makes the directory and its parents when missing, and gives the last one `mode`. Durable when it resolves, with
-   * every name that is in it by then, whoever put it there.
+   * every name that is in it by then, whichever process put it there.
    */
   ensureDir(path: string, mode: number): Promise<void>
   /** The whole file; undefined when there is none. A file longer than `sizeBytesMax` throws. */

@@ -25,7 +25,7 @@ export interface LocalStream {
   off(event: 'error', listener: (error: Error) => void): void
 }
 
-/** Begins to connect to whoever listens at `path`; `connect` or `error` follows. */
+/** Begins to connect to the server that listens at `path`; `connect` or `error` follows. */
 export type DialLocal = (path: string) => LocalStream
 
 export interface LocalListener {

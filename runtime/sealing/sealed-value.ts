@@ -4,7 +4,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 export const SEALED_KEY = '$sealed'
 
 /**
- * A value that only who has the key can read: `{ $sealed: "1.KEY.BYTES" }`, where KEY tells which value key opens
+ * A value that only a holder of the key can read: `{ $sealed: "1.KEY.BYTES" }`, where KEY tells which value key opens
  * it. People see it in place of the value, and may give it back: it stands for the value then.
  */
 export type SealedValue = Readonly<Record<typeof SEALED_KEY, string>>

@@ -19,7 +19,7 @@ import {
 /** How an update came here: from its subject, as news, or in a comparison of views, which may be old. */
 export type Via = 'subject' | 'news' | 'sync'
 
-/** Accusers on whose word a member is dead for those who did not wait themselves. */
+/** Accusers on whose word a member is dead for members that did not wait themselves. */
 const DECLARERS_WANTED = 2
 
 /**
@@ -157,7 +157,7 @@ function proofOf(
     reportConflict(state, update.id, 'forged')
     return 'forged'
   }
-  // Members sign what they say of themselves. Without that anybody who has the group key may have said it.
+  // Members sign what they say of themselves. Without that any holder of the group key may have said it.
   return via === 'subject' && state.seal === undefined ? 'first-hand' : 'hearsay'
 }
 

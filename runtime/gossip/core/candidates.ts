@@ -13,7 +13,7 @@ interface Waiting {
   tries: number
 }
 
-/** Members of whom we have heard only from others, waiting for a direct answer. */
+/** Members of which we have heard only from others, waiting for a direct answer. */
 export class Candidates {
   readonly #waiting = new Map<MemberId, Waiting>()
   #nextMs = Infinity

@@ -14,7 +14,7 @@ export interface GossipConfig {
   readonly helpers: number
   /** Shortest suspicion: this × max(1, log10 N) × T. */
   readonly suspicionMinFactor: number
-  /** Longest suspicion, of an accuser whom nobody confirms: this × the shortest. */
+  /** Longest suspicion, of an accuser that nobody confirms: this × the shortest. */
   readonly suspicionMaxFactor: number
   /** K: accusers beside the first one that bring a suspicion down to its shortest. */
   readonly confirmations: number

@@ -1,6 +1,6 @@
 import type { MemberId } from './messages.ts'
 
-/** Members whose deaths are remembered, at most; who dies most lately stays. */
+/** Members whose deaths are remembered, at most; those that died last stay. */
 const REMEMBERED_MAX = 4_096
 /** Doublings of the wait that repeated deaths bring. */
 const DOUBLINGS_MAX = 5

@@ -21,7 +21,7 @@ export interface MemberRecord {
   readonly signature?: Uint8Array
   /** Whether it was ever announced as a member: what returns has joined before. */
   readonly joined: boolean
-  /** When the status began, in time of the member who holds the record. */
+  /** When the status began, in time of the member that holds the record. */
   readonly sinceMs: number
 }
 
@@ -29,7 +29,7 @@ export function isLive(record: MemberRecord): boolean {
   return record.status === 'alive' || record.status === 'suspect'
 }
 
-/** What the record says to others; undefined of a candidate, whom we do not vouch for, unless it is accused. */
+/** What the record says to others; undefined of a candidate, which we do not vouch for, unless it is accused. */
 export function toUpdate(record: MemberRecord): Update | undefined {
   const { id, status, epoch, incarnation, accusers } = record
   if (status === 'candidate') {
@@ -72,12 +72,12 @@ export function isBeyond(claimed: Life, known: Life): boolean {
   return claimed.incarnation - known.incarnation > INCARNATION_LEAP_MAX
 }
 
-/** Whether nothing but a new epoch can follow: who left stays away until it is started again. */
+/** Whether nothing but a new epoch can follow: a member that left stays away until it is started again. */
 export function endsEpoch(record: MemberRecord, life: Life): boolean {
   return record.status === 'left' && life.epoch <= record.epoch
 }
 
-/** FNV-1a, 32 bits (Fowler, Noll, Vo; RFC 9923). Finds differences; members who speak at all are authenticated. */
+/** FNV-1a, 32 bits (Fowler, Noll, Vo; RFC 9923). Finds differences; members that speak at all are authenticated. */
 const OFFSET_BASIS = 0x811c9dc5
 const PRIME = 0x01000193
 
@@ -88,8 +88,9 @@ export function bucketOf(id: MemberId): number {
 
 /**
  * 32 bits of what a record adds to the digest: id, epoch, incarnation, and whether it is suspected. Only the living
- * count, because tombstones are cleared away at different times. Who heard of a life by a packet alone has missed the
- * record that its member signed, and may know an address or metadata of before: so that counts as another view.
+ * count, because tombstones are cleared away at different times. A member that heard of a life by a packet alone has
+ * missed the record that its member signed, and may know an address or metadata of before: so that counts as another
+ * view.
  */
 export function recordHash(record: MemberRecord): number {
   if (record.status !== 'alive' && record.status !== 'suspect') return 0

@@ -54,7 +54,7 @@ export interface MemberState {
   nextWakeMs: number
   /** The earliest tick that was due and has not come yet, while messages came instead. */
   owedTickMs: number
-  /** Until then nobody is accused: we stood still, and who seemed silent may have answered. */
+  /** Until then nobody is accused: we stood still, and a member that seemed silent may have answered. */
   mutedUntilMs: number
   loopLagMs: number
   digestedAtMs: number

@@ -81,7 +81,7 @@ test('hearsay does not raise the dead; an answer of their own or their signature
     const risen = says('alive', ID.d, { incarnation: 4, address: addressOf(ID.d) })
     hear(member, from(ID.b), gossip(risen))
     t.is(member.get(ID.d)?.status, 'candidate')
-    // The dead one of before cannot come back with an older life, whoever says so.
+    // The dead one of before cannot come back with an older life, on any member's word.
     hear(member, from(ID.d, 3), { kind: 'ack', seq: 99, viewHash: 0, loopLagMs: 0, updates: [] })
     t.is(member.get(ID.d)?.status, 'candidate')
     if (sealed) hear(member, from(ID.b), gossip({ ...risen, signature: PROOF }))
@@ -258,7 +258,7 @@ function viewAfter(list: readonly Update[]): unknown {
   for (const update of list) hear(member, from(ID.d), gossip(update))
   return [ID.b, ID.c].map(id => {
     const { status, epoch, incarnation, accusers = [] } = member.get(id) ?? {}
-    // After a farewell nothing of that epoch counts any more, nor who accused a dead one.
+    // After a farewell nothing of that epoch counts any more, nor the accusers of a dead one.
     return [status, epoch, status === 'left' ? 0 : incarnation, status === 'suspect' ? accusers : []]
   })
 }

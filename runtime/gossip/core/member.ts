@@ -23,7 +23,7 @@ export interface MemberOptions {
   readonly random: GossipRandom
   /** Monotonic time at which the member begins. */
   readonly nowMs: number
-  /** Proves life and farewell; without it whoever may speak is believed once it was met. */
+  /** Proves life and farewell; without it any sender is believed once it was met. */
   readonly seal?: RecordSeal
   /** A view that many simulated members share; it holds this member too. */
   readonly base?: TableBase

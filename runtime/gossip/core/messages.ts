@@ -20,7 +20,7 @@ export interface Update {
   readonly epoch: number
   /** Raised by the subject alone, within an epoch, to refute an accusation. */
   readonly incarnation: number
-  /** Who failed to reach the subject, distinct: at `suspect` and `dead`, at most `ACCUSERS_MAX`. */
+  /** The members that failed to reach the subject, distinct: at `suspect` and `dead`, at most `ACCUSERS_MAX`. */
   readonly accusers?: readonly MemberId[]
   /** Where the subject says it can be reached: at `alive`. */
   readonly address?: MemberAddress
@@ -30,7 +30,7 @@ export interface Update {
   readonly signature?: Uint8Array
 }
 
-/** Who sent a message: authenticated by the host before the core hears of it. */
+/** The member that sent a message: authenticated by the host before the core hears of it. */
 export interface Sender {
   readonly id: MemberId
   readonly epoch: number
@@ -54,7 +54,7 @@ export interface PingMessage {
 export interface AckMessage {
   readonly kind: 'ack'
   readonly seq: number
-  /** Whom it speaks for when a helper relays it; absent when the sender answers for itself. */
+  /** The member that it speaks for when a helper relays it; absent when the sender answers for itself. */
   readonly subject?: { readonly id: MemberId; readonly epoch: number; readonly incarnation: number }
   /** Digest of the sender's view, 32 bits. */
   readonly viewHash: number
@@ -84,7 +84,7 @@ export interface GossipMessage {
   readonly updates: readonly Update[]
 }
 
-/** A summary of the sender's view; who differs answers with a `sync` of the buckets that differ. */
+/** A summary of the sender's view; a member whose view differs answers with a `sync` of the buckets that differ. */
 export interface DigestMessage {
   readonly kind: 'digest'
   readonly viewHash: number
@@ -192,7 +192,7 @@ export const SYNC_RECORDS_MAX = 65_536
 
 /**
  * Proof that `alive` and `left` were said by their subject. Pure functions of their arguments and a key of the host:
- * no clock, no network. A member without a seal trusts whoever may speak to it at all.
+ * no clock, no network. A member without a seal trusts every sender that its host lets through.
  */
 export interface RecordSeal {
   /** Signs state, id, epoch, incarnation, address and metaHash. */

@@ -185,7 +185,7 @@ function hearFrom(state: MemberState, from: Sender, answered: boolean): void {
 }
 
 /**
- * A packet says that its sender lives in a later epoch. Members, who have the group key, could forge that; the record
+ * A packet says that its sender lives in a later epoch. Members have the group key and could forge that; the record
  * that the sender has signed is on its way, and a comparison of views brings it where it was lost.
  */
 function askForProof(state: MemberState, { id, address }: Sender): void {

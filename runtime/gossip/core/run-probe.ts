@@ -126,7 +126,7 @@ export function pingOnce(state: MemberState, record: MemberRecord): void {
   })
 }
 
-/** Asks whoever is at an address. */
+/** Asks an address, whichever member is there. */
 function pingAddress(state: MemberState, to: string): void {
   const { score: localHealth } = state.awareness
   sendDatagram(state, to, { kind: 'ping', seq: state.nextSeq++, localHealth, updates: [] })
@@ -157,7 +157,8 @@ const HEALERS = 3
 
 /**
  * Looks for members that a partition took away: now and then someone asks one that is believed dead, or a seed that
- * no living member answers for. Whoever answers hears what is said of it, begins a later life, and views are compared.
+ * no living member answers for. A member that answers hears what is said of it, begins a later life, and views are
+ * compared.
  */
 export function heal(state: MemberState): void {
   const { config, nowMs, random, schedule, seeds, self, table } = state

@@ -27,7 +27,7 @@ export function sendDatagram(state: MemberState, to: MemberAddress, message: Mes
 
 /**
  * Sends a message to a member and fills it with news. What is said of the receiver itself goes first (Lifeguard's
- * buddy system): a suspect hears of it from everyone who speaks with it.
+ * buddy system): a suspect hears of it from every member that speaks with it.
  */
 export function sendWithNews(
   state: MemberState,
@@ -102,7 +102,7 @@ function forward(state: MemberState, receivers: readonly MemberRecord[], limit: 
   }
 }
 
-/** The living, and for a while the dead: one who is not can only object to what it hears. */
+/** The living, and for a while the dead: a member that was wrongly called dead can object only if it hears of that. */
 function hears({ config, nowMs }: MemberState, record: MemberRecord): boolean {
   if (isLive(record)) return true
   return record.status === 'dead' && nowMs - record.sinceMs < config.gossipToDeadMs
@@ -115,7 +115,7 @@ function hears({ config, nowMs }: MemberState, record: MemberRecord): boolean {
 const DRAWS_PER_MEMBER = 16
 
 /**
- * `count` different members at random for whom `isWanted` holds, never ourselves; fewer only when there are no more.
+ * `count` different members at random for which `isWanted` holds, never ourselves; fewer only when there are no more.
  */
 export function pickMembers(
   state: Pick<MemberState, 'table' | 'random' | 'self'>,

@@ -26,7 +26,7 @@ export type Input =
       /** What came of a `stream-probe`; may be left out when nothing came of it in its time. */
       readonly kind: 'stream-probed'
       readonly seq: number
-      /** Who answered, authenticated; absent when nobody did. */
+      /** The member that answered, authenticated; absent when nobody did. */
       readonly answeredBy?: { readonly id: MemberId; readonly epoch: number; readonly incarnation: number }
     })
   | (Timed & {
@@ -75,7 +75,7 @@ export type Output =
       readonly message: Message
     }
   | {
-      /** Connect, ask who is there, and give `stream-probed` with the same `seq`, within `timeoutMs`. */
+      /** Connect, ask which member is there, and give `stream-probed` with the same `seq`, within `timeoutMs`. */
       readonly kind: 'stream-probe'
       readonly to: MemberAddress
       readonly seq: number

@@ -18,7 +18,7 @@ import { newsOf } from './transitions.ts'
 /** Acks in a row with another view than ours after which we do not wait for the schedule. */
 const MISMATCHES_WANTED = 2
 /**
- * Newcomers after whom views are compared in the next period, and above which a comparison passes them on alone:
+ * Newcomers after which views are compared in the next period, and above which a comparison passes them on alone:
  * it carries each record once, where gossip carries each several times and few in a datagram.
  */
 const CROWD = 32

@@ -145,8 +145,8 @@ const STALL_LAG = 0.5
 const HICCUP_MUTE = 2
 
 /**
- * We stood still: whoever seems silent may have answered. Nothing that waits counts the time, and for a while nobody is
- * accused (restatedev/restate#5156 is what happens otherwise).
+ * We stood still: a member that seems silent may have answered. Nothing that waits counts the time, and for a while
+ * nobody is accused (restatedev/restate#5156 is what happens otherwise).
  *
  * How much follows from it is a matter of its length. A host that shares its processors is a tenth of a second late
  * many times a minute: if each time cost it a whole period, it would never accuse anybody, and the dead would be found
@@ -191,10 +191,10 @@ export function wakeFromSuspend(state: MemberState): void {
 
 /** How often the table is looked through. */
 const REAP_INTERVAL_MS = 60_000
-/** An accusation of someone whom nobody ever introduced is kept for this long. */
+/** An accusation of a member that was never introduced is kept for this long. */
 const CANDIDATE_MS = 60_000
 
-/** Forgets tombstones whose time is over, of every kind, and strangers who never proved that they exist. */
+/** Forgets tombstones whose time is over, of every kind, and strangers that never proved that they exist. */
 function reap(state: MemberState): void {
   const { config, nowMs, schedule, table } = state
   schedule.reapAtMs = nowMs + Math.min(REAP_INTERVAL_MS, config.tombstoneMs)

@@ -13,7 +13,7 @@ export interface Living extends Life {
   readonly signature?: Uint8Array
 }
 
-/** Probers whom a new suspicion may call, for each confirmation that it wants. */
+/** Probers that a new suspicion may call, for each confirmation that it wants. */
 const CONFIRMERS_PER_CONFIRMATION = 2
 
 export function becomeAlive(state: MemberState, living: Living): void {
@@ -208,14 +208,14 @@ function differs(a: MemberRecord, b: MemberRecord): boolean {
   return a.epoch !== b.epoch || a.address !== b.address || a.metaHash !== b.metaHash
 }
 
-/** An accusation is not signed: the proof of life is of no use to whom it is passed on. */
+/** An accusation is not signed: the proof of life is of no use to its receivers. */
 function withoutSignature(record: MemberRecord): MemberRecord {
   const { signature: _, ...rest } = record
   return rest
 }
 
 /**
- * A few members probe a suspect next instead of whom they would have probed: the dead are confirmed and the living
+ * A few members probe a suspect next in place of their usual target: the dead are confirmed and the living
  * hear that they should object, both sooner, with no datagram more.
  */
 function considerConfirming(state: MemberState, record: MemberRecord): void {

@@ -46,9 +46,9 @@ interface GossipStreamsOptions {
 }
 
 /**
- * What does not go in datagrams: large messages, and the question who is there when UDP gives no answer. A connection
- * serves one purpose: both sides say who they are, the dialer may send one message or ask one question, and it is
- * closed.
+ * What does not go in datagrams: large messages, and the question which member is there when UDP gives no answer. A
+ * connection serves one purpose: both sides prove their identity, the dialer may send one message or ask one question,
+ * and it is closed.
  *
  * dialer: nonce · acceptor: nonce hello · dialer: hello [message] · acceptor: that it has taken the message
  * dialer: nonce · acceptor: nonce hello · dialer: hello request · acceptor: the pieces of the answer
@@ -162,7 +162,7 @@ export class GossipStreams {
     return speaker
   }
 
-  /** Says hello to who has said so. */
+  /** Says hello to a dialer that has said hello. */
   async #meet(stream: FrameStream): Promise<{ readonly seal: StreamSeal; readonly speaker: Speaker }> {
     const { credentials, random } = this.#options
     const nonce = random.bytes(STREAM_NONCE_BYTES)
@@ -220,7 +220,7 @@ export class GossipStreams {
     }
   }
 
-  /** A member says who it is at once, so whoever holds a stream for longest without doing so makes room for others. */
+  /** A member proves its identity at once, so the stream that is open longest without a proof makes room for others. */
   #hasRoom(): boolean {
     if (this.#incoming < STREAMS_IN_MAX) return true
     const [eldest] = this.#strangers
@@ -291,7 +291,7 @@ export class GossipStreams {
   }
 }
 
-/** The empty frame of a dialer that only asks who is there. */
+/** The empty frame of a dialer that only asks which member is there. */
 const NOTHING = new Uint8Array()
 
 /** A piece of an answer with its header, tag, keyring digest and the fields around its bytes. */

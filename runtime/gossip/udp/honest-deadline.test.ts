@@ -17,7 +17,7 @@ function block(): void {
 
 /**
  * A ping whose answer is in our socket long before its deadline, while this process is stuck in a `setImmediate`
- * callback until long after it. Gives who called the peer silent: a plain timer, and an honest deadline.
+ * callback until long after it. Gives which of them called the peer silent: a plain timer, and an honest deadline.
  */
 async function probeAcrossBlock(): Promise<{ readonly plain: boolean; readonly honest: boolean }> {
   const socket = createSocket('udp4').bind(0, '127.0.0.1')

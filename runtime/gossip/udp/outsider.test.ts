@@ -11,7 +11,7 @@ import { STREAMS_IN_MAX } from './udp-limits.ts'
 
 interface Wire {
   readonly address: string
-  /** What it passed on, with whom it was for. */
+  /** What it passed on, with its addressee. */
   readonly seen: { readonly datagram: Buffer; readonly to: string }[]
 }
 
@@ -138,7 +138,7 @@ test('without the key nobody joins, kills or floods', async t => {
   // The cluster goes on: each is probed and answers.
   const probes = third.events.length
   await pollUntil('the members go on', () => third.events.length > probes + 10)
-  // Under a key of a pair that it may have forgotten it asks who is there, so often a second and no more.
+  // Under a key of a pair that it may have forgotten it asks which member is there, so often a second and no more.
   t.true(repliedBytes < sentBytes / 10, `${sentBytes} bytes brought ${repliedBytes}`)
   t.is(first.host.stats.channel.sessionsKnown, 2)
   for (const one of [first, second, third]) {

@@ -18,7 +18,7 @@ interface ParcelDeskOptions {
   readonly send: (datagram: Uint8Array, to: MemberAddress) => void
 }
 
-/** Asks for parcels and hands them out. It remembers nothing of who asked; without a keeper it answers nobody. */
+/** Asks for parcels and hands them out. It remembers nothing of the askers; without a keeper it answers nobody. */
 export class ParcelDesk {
   keeper: ParcelKeeper | undefined
   readonly #options: ParcelDeskOptions

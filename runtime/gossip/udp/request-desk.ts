@@ -10,8 +10,8 @@ import {
 } from './udp-limits.ts'
 
 /**
- * Answers a request of a member that has proven who it is, in pieces of at most `REPLY_BYTES_MAX`; an answer may have
- * none. When the other side goes away the iteration is ended (`return`). What it throws ends the stream.
+ * Answers a request of a member that has proven its identity, in pieces of at most `REPLY_BYTES_MAX`; an answer may
+ * have none. When the other side goes away the iteration is ended (`return`). What it throws ends the stream.
  */
 export type RequestHandler = (payload: Uint8Array, from: Speaker) => AsyncIterable<Uint8Array>
 
@@ -28,7 +28,10 @@ interface Requester {
   open: number
 }
 
-/** Who may ask what, how much at once and how often: a member that asks without end gets no more than its share. */
+/**
+ * Which member may ask what, how much at once and how often: a member that asks without end gets no more than its
+ * share.
+ */
 export class RequestDesk {
   readonly #handlers = new Map<string, RequestHandler>()
   readonly #nowMs: () => number

@@ -182,7 +182,7 @@ test('neither who reads nothing nor who answers nothing holds a stream for ever'
   await answer.return()
 })
 
-/** One who takes a connection, introduces itself properly and then answers as the test says. */
+/** A member that takes a connection, introduces itself properly and then answers as the test says. */
 async function liar(
   t: TeardownContext,
   answer: (seal: StreamSeal, stream: FrameStream) => void,

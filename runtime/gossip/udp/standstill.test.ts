@@ -55,7 +55,7 @@ test('a process that stands still for 2.5 s declares nobody dead, and nobody dec
       'it knows that it stood still',
       () => count(stopped, 'SELF_STALLED') > stallsBefore,
     )
-    // So long that whoever had begun to suspect it, or was suspected by it, would have decided.
+    // So long that a member that had begun to suspect it, or was suspected by it, would have decided.
     const probesBefore = children.map(child => count(child, 'PROBE_ENDED'))
     for (const [index, child] of children.entries())
       await child.waitUntil(

@@ -40,7 +40,7 @@ test('keys rotate under load and nobody is dropped', async t => {
     for (const { host } of members) host.broadcast('load', Buffer.from(`${sent++}`))
   }, 20)
   t.teardown(() => clearInterval(load))
-  // Everyone looks at the packets of everyone else: who was heard since the step began, and with which keys.
+  // Everyone looks at the packets of everyone else: which members were heard since the step began, and with which keys.
   const everyone = async (what: string, count: 'sameKeys' | 'samePrimary') => {
     const beganMs = performance.now()
     await pollUntil(what, () =>

@@ -120,7 +120,8 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     const bind = parseGossipAddress(options.bind)
     const told =
       options.advertise === undefined ? { ...bind, port: 0 } : parseGossipAddress(options.advertise)
-    // The sockets are bound before the member is made, as its address is theirs; who comes in between is refused.
+    // The sockets are bound before the member is made, as its address is theirs; a connection that comes in between is
+    // refused.
     let living: HostSide | undefined
     const alive = (): HostSide => {
       if (living === undefined) throw new Error('The host serves nobody before its member exists.')
@@ -325,7 +326,7 @@ interface HostParts {
   readonly nextTurn: GossipSockets['nextTurn']
 }
 
-/** What the host needs of the membership core: one pure step, and who it says that it is. */
+/** What the host needs of the membership core: one pure step, and its own id and address. */
 export interface MemberPort {
   readonly self: { readonly id: MemberId; readonly epoch: number; readonly incarnation: number }
   /** When it next wants a tick. */

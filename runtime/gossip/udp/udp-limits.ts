@@ -25,7 +25,7 @@ export const STREAM_HELLO_BYTES_MAX = 512
 export const STREAM_MESSAGE_BYTES_MAX = 16 * 1024 * 1024
 /** Unfinished messages of all streams together. */
 export const STREAM_UNFINISHED_BYTES_MAX = 32 * 1024 * 1024
-/** From connecting to proving who one is. */
+/** From connecting to the proof of identity. */
 export const STREAM_HELLO_TIMEOUT_MS = 2_000
 /** From then to the end of the message. */
 export const STREAM_MESSAGE_TIMEOUT_MS = 10_000

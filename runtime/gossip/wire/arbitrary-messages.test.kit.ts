@@ -34,7 +34,7 @@ const farewells = fc.record(
   { requiredKeys: ['state', 'id', 'epoch', 'incarnation'] },
 )
 
-/** Whatever is signed is said by who signed it. */
+/** Whatever is signed is said by its signer. */
 export const updates = fc
   .oneof(accusations, lives, farewells)
   .map(update => update as Update)

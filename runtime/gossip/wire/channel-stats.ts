@@ -6,7 +6,9 @@ export type Refusal =
   | 'version'
   /** Sealed under a key that is not installed. */
   | 'unknown-key'
-  /** Its tag does not verify: damaged, forged, of another cluster, for a former session, or by who has not the key. */
+  /**
+   * Its tag does not verify: damaged, forged, of another cluster, for a former session, or by a sender without the key.
+   */
   | 'unsealed'
   /** Taken before, or too old to tell. */
   | 'replayed'
@@ -14,7 +16,10 @@ export type Refusal =
   | 'reflected'
   /** A stranger, and its source has used up its share. */
   | 'limited'
-  /** Of a session that is not known, not at this address, or not under the key of the pair: it was asked who it is. */
+  /**
+   * Of a session that is not known, not at this address, or not under the key of the pair: it was asked to prove its
+   * identity.
+   */
   | 'unproven'
   /** An echo that is late, of another address, or without the key of its id. */
   | 'disproven'

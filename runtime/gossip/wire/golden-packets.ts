@@ -29,7 +29,7 @@ const PEER_COOKIE = new Uint8Array(16).fill(0xc1)
 const PEER_SESSION = Uint8Array.of(8, 7, 6, 5, 4, 3, 2, 1)
 const PEER_KEY_SECRET = new Uint8Array(32).fill(0x44)
 
-/** What is said to who may not know us, under the group key alone. */
+/** What is said to a member that may not know us, under the group key alone. */
 const UNPAIRED: ReadonlySet<string> = new Set(['handshake', 'error'])
 
 /** A sealer draws its session, and then the secret of the session's key. */

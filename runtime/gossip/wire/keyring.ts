@@ -52,7 +52,7 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
         'KONOR_GOSSIP_KEYS_FULL',
         `the keyring holds ${KEYS_MAX} keys: remove what is unused`,
       )
-    // A copy: whoever gave the key may wipe it.
+    // A copy: the caller may wipe its key.
     keys.set(keyId, Uint8Array.from(groupKey))
     become(state.primary)
     return keyId

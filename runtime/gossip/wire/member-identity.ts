@@ -6,14 +6,14 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 export const PUBLIC_KEY_BYTES = 32
 const SEED_BYTES = 32
 const SIGNATURE_BYTES = 64
-/** A proof is the public key and the signature that it verifies: whoever sees it first needs no other source. */
+/** A proof is the public key and the signature that it verifies: a member that sees it first needs no other source. */
 export const PROOF_BYTES = PUBLIC_KEY_BYTES + SIGNATURE_BYTES
 const ID_BYTES = 16
 
 /** Whether `proof` is of the member called `id` and of just this statement. */
 export type VerifyProof = (proof: Uint8Array, id: MemberId, statement: Uint8Array) => boolean
 
-/** Who a member is: whoever holds the Ed25519 key. Name and address are attributes, never identity. */
+/** A member is the holder of an Ed25519 key. Name and address are attributes, never identity. */
 export interface MemberIdentity {
   /** The first 16 bytes of SHA-256 over the public key, as hex. */
   readonly id: MemberId
@@ -51,7 +51,7 @@ export function verifyProof(proof: Uint8Array, id: MemberId, statement: Uint8Arr
 
 /**
  * What a member's own word is about: canonical CBOR of `["konor record v1", cluster id, state, id, epoch, incarnation,
- * address or null, metadata hash or null]`. Whoever relays a record can change none of it.
+ * address or null, metadata hash or null]`. A member that relays a record can change none of it.
  */
 function recordStatement(clusterId: string, update: Update): Uint8Array {
   return encodeCanonical([

@@ -205,7 +205,7 @@ function updateFromCbor(value: CborValue): Update {
   }
 }
 
-/** The one whom an update is about: named by its id, or by the key of its proof, never by both. */
+/** The member that an update is about: named by its id, or by the key of its proof, never by both. */
 function subjectOf(id: MemberId | undefined, proof: Uint8Array | undefined): MemberId {
   if (id !== undefined && proof === undefined) return id
   if (id === undefined && proof !== undefined) return memberIdOf(proof.subarray(0, PUBLIC_KEY_BYTES))

@@ -16,7 +16,7 @@ const KINDS = new Map<number, MessageKind>(
   Object.entries(MESSAGE_KIND_NUMBERS).map(([kind, number]) => [number, kind as MessageKind]),
 )
 
-/** Who speaks: the first fields of every body after its kind. */
+/** The sender: the first fields of every body after its kind. */
 export interface Speaker {
   readonly id: MemberId
   readonly epoch: number

@@ -132,8 +132,8 @@ export class PacketChannel {
   }
 
   /**
-   * A datagram with this message; to an address where nobody is known yet, one that asks who is there instead. Throws
-   * `KONOR_GOSSIP_OVERSIZED` when it would be longer than 1,200 bytes.
+   * A datagram with this message; to an address where nobody is known yet, one that asks which member is there instead.
+   * Throws `KONOR_GOSSIP_OVERSIZED` when it would be longer than 1,200 bytes.
    */
   seal(message: Message, to: MemberAddress, nowMs: number): Uint8Array {
     const body = this.#encode(message)
@@ -186,7 +186,7 @@ export class PacketChannel {
       if (body !== undefined) return { ...arrival, body }
     }
     if (!this.admitsStranger(from, nowMs)) return this.#refuse('limited')
-    // Nobody's, or for a session that this process had before it was started anew: whoever it is has to meet us first.
+    // Nobody's, or for a session that this process had before it was started anew: the sender has to meet us first.
     if (paired)
       return this.#refuse(peer === undefined ? 'unproven' : 'unsealed', this.#ask(arrival, undefined))
     const body = openPacket(packetKeyOf(groupKey, header.session), datagram, this.#context)
@@ -333,7 +333,10 @@ export class PacketChannel {
 
 const VERSION_ERROR: Message = { kind: 'error', code: 'version' }
 
-/** An answer goes under the kind of key that the question came under: whoever has lost us could open no other. */
+/**
+ * An answer goes under the kind of key that the question came under: a member that has lost our session could open no
+ * other.
+ */
 function pairOf({ peer, paired }: Opened): PairKeys | undefined {
   return paired ? peer?.pair : undefined
 }

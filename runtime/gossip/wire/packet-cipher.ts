@@ -115,9 +115,9 @@ export function keyIdOf(groupKey: Uint8Array): string {
 }
 
 /**
- * The key of what a sender says to whom it has not met: HKDF-SHA256(group key, salt = session, "pkt v1"). Each session
- * has its own, so that counters can be nonces: under one shared key with random nonces a large group reaches the limit
- * of AES-GCM in days. Every member can derive it, so it proves no more than membership.
+ * The key of what a sender says to members that it has not met: HKDF-SHA256(group key, salt = session, "pkt v1"). Each
+ * session has its own, so that counters can be nonces: under one shared key with random nonces a large group reaches
+ * the limit of AES-GCM in days. Every member can derive it, so it proves no more than membership.
  */
 export function packetKeyOf(groupKey: Uint8Array, session: string): Uint8Array {
   const salt = Buffer.from(session, 'hex')

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import { KEY_ID_BYTES, PARCEL_BYTES_MAX, PARCEL_LABEL_BYTES, WIRE_VERSION } from './wire-limits.ts'
 
 /**
- * Bytes that members keep for a member that may have lost the group key, and hand to whoever names the label. They
- * travel in the clear: the application seals them for their owner.
+ * Bytes that members keep for a member that may have lost the group key, and hand to any sender that names the label.
+ * They travel in the clear: the application seals them for their owner.
  */
 export interface Parcel {
   readonly label: Uint8Array

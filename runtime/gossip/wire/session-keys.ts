@@ -59,7 +59,7 @@ export function askedBy(cookie: Uint8Array, askerSession: string): Uint8Array {
 
 /**
  * What binds a session and its key to a member: canonical CBOR of `["konor session v1", cluster id, session, counter,
- * key, asked]`. What was asked is fresh, and of whoever asked.
+ * key, asked]`. What was asked is fresh, and chosen by the asker.
  */
 function sessionStatement({ clusterId, session, counter, key, asked }: SessionClaim): Uint8Array {
   return encodeCanonical([
@@ -89,7 +89,8 @@ export function verifySession(
 
 /**
  * The packet keys of two sessions, either direction, under each group key. They follow from what the X25519 keys of
- * both agree on and from the group key: another member has not the one, and whoever was rotated out not the other.
+ * both agree on and from the group key: another member has not the one, and a member that was rotated out not the
+ * other.
  */
 export class PairKeys {
   readonly #shared: Uint8Array

@@ -14,7 +14,7 @@ import {
 const REQUEST_KIND = 12
 const REPLY_KIND = 13
 
-/** What one member asks of another. The protocol gives no name a meaning: who serves it does. */
+/** What one member asks of another. The protocol gives no name a meaning: the handler that serves it does. */
 export interface StreamRequest {
   readonly name: string
   readonly payload: Uint8Array
@@ -44,7 +44,7 @@ export function encodeReply({ id, epoch, incarnation }: Speaker, reply: StreamRe
   return encodeCanonical([REPLY_KIND, Buffer.from(id, 'hex'), epoch, incarnation, ...fields])
 }
 
-/** A request and who speaks; undefined for anything that is not exactly one, within its bounds. */
+/** A request and its sender; undefined for anything that is not exactly one, within its bounds. */
 export function decodeRequest(body: Uint8Array): { speaker: Speaker; request: StreamRequest } | undefined {
   return decoded(body, REQUEST_KIND, reader => ({
     request: {

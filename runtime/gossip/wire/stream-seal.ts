@@ -65,7 +65,7 @@ export class StreamSeal {
     this.#peerNonce = side === 'dialer' ? acceptorNonce : dialerNonce
   }
 
-  /** The first packet of a side: an echo of the other's nonce, with the proof of who says it. */
+  /** The first packet of a side: an echo of the other's nonce, with the proof of its sender. */
   hello(): Uint8Array {
     const { identity, clusterId, sealer } = this.#credentials
     const { session, nextCounter: counter, publicKey: key } = sealer
@@ -89,7 +89,7 @@ export class StreamSeal {
     return this.#pair === undefined ? undefined : speaker
   }
 
-  /** The last packet of an acceptor: it has taken what the dialer said, and is who it said to be. */
+  /** The last packet of an acceptor: it has taken what the dialer said, and is the member that it claimed to be. */
   taken(): Uint8Array {
     return this.#seal({ kind: 'handshake', key: this.#credentials.sealer.publicKey })
   }

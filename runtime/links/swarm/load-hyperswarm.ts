@@ -7,7 +7,7 @@ import type { KeyPair, PublicKey } from '../link.ts'
  * their surface that we use (4.17, 6.32).
  */
 export interface Hyperswarm {
-  /** The nodes that introduce those who look for this one; empty: nobody can reach it. */
+  /** The nodes that introduce programs that look for this one; empty: nobody can reach it. */
   readonly server: { readonly relayAddresses: readonly unknown[] }
   on(event: 'connection', listener: (stream: SwarmStream) => void): void
   join(topic: Uint8Array, options: { readonly server: boolean; readonly client: boolean }): Discovery
@@ -40,7 +40,7 @@ export interface HyperDht {
   destroy(): Promise<void>
 }
 
-/** An encrypted stream to whoever is at the other end, of the package `streamx`. */
+/** An encrypted stream to a peer that is not proven yet, of the package `streamx`. */
 export interface SwarmStream {
   readonly rawStream: { readonly remoteHost?: string; readonly remotePort?: number } | null
   on(event: 'data', listener: (bytes: Uint8Array) => void): void
@@ -98,7 +98,7 @@ export function localEnd(dht: HyperDht): { readonly localHost: string; readonly 
   return { localHost: host, localPort: port }
 }
 
-/** This program's place among those who find each other. With a DHT on loopback nothing leaves the machine. */
+/** This program's place among the programs that find each other. With a DHT on loopback nothing leaves the machine. */
 export function createDht({ HyperDht }: SwarmLibrary, { bootstrap }: DhtOptions): HyperDht {
   return new HyperDht({
     ...(bootstrap.length === 0 ? {} : { bootstrap }),

@@ -18,7 +18,7 @@ export interface SwarmTransport extends LinkTransport {
 
 /**
  * Links that find each other through hyperswarm, by a topic and whatever lies between them. Below, the swarm encrypts
- * for whoever came; the link on it is the one that TCP has, and proves the same keys.
+ * for any peer that came; the link on it is the one that TCP has, and proves the same keys.
  * Throws `KONOR_LINK_SWARM_MISSING`.
  */
 export function createSwarmTransport(options: SwarmTransportOptions): SwarmTransport {

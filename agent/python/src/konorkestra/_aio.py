@@ -118,7 +118,7 @@ class Konor(Client):
             try:
                 loop.call_soon_threadsafe(call, *arguments)
             except RuntimeError:
-                # The loop is closed, and nobody is left who could take a change: others should not wait for it.
+                # The loop is closed, and no listener is left that could take a change: others should not wait for it.
                 if self._feed is not None:
                     self._feed.say_bye()
 

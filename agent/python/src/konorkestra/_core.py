@@ -187,7 +187,7 @@ class Core:
             self._conclude(Outcome(self.snapshot.activation, "applied"))
 
     def take(self) -> Job | None:
-        """The next job for the listeners, who run one at a time; each is ended with `conclude`."""
+        """The next job for the listeners, which run one at a time; each is ended with `conclude`."""
         with self._lock:
             if self._running is not None or not self._jobs:
                 return None
@@ -206,7 +206,7 @@ class Core:
                 self._conclude(Outcome(activation, job.phase, reason))
 
     def close(self) -> None:
-        """No listener is begun and nothing is acknowledged any more. Takes no lock: a signal may interrupt who has it."""
+        """No listener is begun and nothing is acknowledged any more. Takes no lock: a signal may interrupt its holder."""
         self._closed = True
         self._jobs.clear()
         self.settle_at = None

@@ -36,7 +36,7 @@ ASLEEP_S = 15.0
 
 @dataclass(frozen=True)
 class Address:
-    """Who speaks, with whom, and of what."""
+    """The process, the socket of its agent, and its group."""
 
     path: str
     group: str
@@ -101,7 +101,7 @@ class Feed:
     def report(self, revision: int, metric: str, value: float) -> None:
         """What is measured while the agent is away is lost."""
         if self._measurements.add(revision, metric, value) and (connection := self._connection) is not None:
-            # Its answer wakes the reader, who then waits until the means are due.
+            # Its answer wakes the reader, which then waits until the means are due.
             connection.send("ping")
 
     def _report(self, revision: int, means: dict[str, float]) -> None:
@@ -145,7 +145,7 @@ class Feed:
                 break
             self._parted(self.problem)
             failures = 1 if time.monotonic() - began > STEADY_S else failures + 1
-            # Never none at all, and random: who lost the agent together should not return together.
+            # Never none at all, and random: clients that lost the agent together should not return together.
             longest = min(PAUSE_MAX_S, PAUSE_MIN_S * 2 ** min(failures - 1, 10))
             self._ended.wait(longest * random.uniform(0.1, 1))
         self.is_over = True
@@ -207,7 +207,7 @@ class Feed:
 
     def _meet(self, snapshot: Snapshot, owed: bool) -> None:
         self._core.meet(snapshot, owed)
-        # Before anybody is told: who waits looks here.
+        # Before listeners are told: a waiting thread looks here.
         self.connected, self.problem = True, None
         self._parted(None)
 

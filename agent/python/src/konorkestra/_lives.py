@@ -70,7 +70,7 @@ def _notice_fork() -> None:
 
 
 def _watch_uwsgi() -> None:
-    """uWSGI tells whoever asks it, and nobody else. Where a later one asks in our place, the first look notices."""
+    """uWSGI tells only the caller that registered last. Where a later one asks in our place, the first look notices."""
     uwsgi: Any = sys.modules.get("uwsgi")
     before = getattr(uwsgi, "post_fork_hook", None)
     if uwsgi is None or getattr(before, "is_konor", False):

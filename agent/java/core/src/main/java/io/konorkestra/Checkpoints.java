@@ -3,8 +3,8 @@ package io.konorkestra;
 import java.lang.reflect.Proxy;
 
 /**
- * A process that is written to a file and started from it again (CRaC) may have no open socket meanwhile. Only some JDKs know
- * of it, and an application that wants it on others brings {@code org.crac}: so both are looked for by name.
+ * A process that is written to a file and started from it again (CRaC) may have no open socket meanwhile. Only some
+ * JDKs know of it, and an application that wants it on others brings {@code org.crac}: so both are looked for by name.
  */
 final class Checkpoints {
   private Checkpoints() {}
@@ -12,7 +12,7 @@ final class Checkpoints {
   /**
    * Has {@code before} run before a checkpoint, and {@code after} wherever the process goes on from it.
    *
-   * @return to be kept as long as both matter, since who tells of checkpoints does not; null where there are none
+   * @return to be kept as long as both matter, since the source of checkpoints does not; null where there are none
    */
   static Object watch(Runnable before, Runnable after) {
     for (String api : new String[] {"jdk.crac", "org.crac"}) {

@@ -243,7 +243,9 @@ final class GroupFeed {
         || reason.code().equals("KONOR_SOCKET_PROTOCOL_UNSUPPORTED");
   }
 
-  /** A random part of a time that doubles, so that many who lost their agent together do not return together. */
+  /**
+   * A random part of a time that doubles, so that many clients that lost their agent together do not return together.
+   */
   private void pause(int attempts) {
     long longestMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS << Math.min(attempts - 1, 10));
     double part = 0.1 + 0.9 * ThreadLocalRandom.current().nextDouble();

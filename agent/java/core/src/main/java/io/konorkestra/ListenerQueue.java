@@ -174,12 +174,12 @@ final class ListenerQueue {
       if (jobs.isEmpty()) return;
       job = jobs.remove(0);
       running = job;
-      // As of now: whoever is added from here on counts this as missed.
+      // As of now: a listener that is added from here on counts this as missed.
       if (job.late != null) listeners = List.of(job.late);
       else listeners = List.copyOf(job.isChange() ? changeListeners : prepareListeners);
     }
     String reason = reasonAgainst(job, listeners);
-    // Before it counts as run: whoever asks in between must find the one or the other.
+    // Before it counts as run: a thread that asks in between must find the one or the other.
     if (isOwed() || (reason != null && isServedLate(job)))
       conclude.accept(new Outcome(job.next.activation(), job.phase, reason));
     synchronized (this) {

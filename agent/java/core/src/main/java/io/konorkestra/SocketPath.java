@@ -22,7 +22,7 @@ final class SocketPath {
     return folder.isEmpty() ? "/tmp/konor-" + uid + ".sock" : folder + "/konor.sock";
   }
 
-  /** Java does not tell who runs it, but whose things are: its own entry in /proc, or the home folder. */
+  /** Java does not tell which user runs it, but whose things are: its own entry in /proc, or the home folder. */
   private static String uid() {
     for (String own : new String[] {"/proc/self", System.getProperty("user.home", "/")}) {
       try {

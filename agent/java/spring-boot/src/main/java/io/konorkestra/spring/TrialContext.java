@@ -15,8 +15,8 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ClassUtils;
 
 /**
- * A child of the application's context where {@code @ConfigurationProperties} are bound with other values. Spring Boot does
- * the work, with the converters and validators that the application has; the application itself notices nothing.
+ * A child of the application's context where {@code @ConfigurationProperties} are bound with other values. Spring Boot
+ * does the work, with the converters and validators that the application has; the application itself notices nothing.
  */
 final class TrialContext extends GenericApplicationContext {
   private final ConfigurableApplicationContext application;
@@ -34,8 +34,8 @@ final class TrialContext extends GenericApplicationContext {
   }
 
   /**
-   * What the bean would be if the application started now; null when it has no constructor without arguments, since any other
-   * may open connections. Throws when the values do not fit.
+   * What the bean would be if the application started now; null when it has no constructor without arguments, since any
+   * other may open connections. Throws when the values do not fit.
    */
   Object make(ConfigurationPropertiesBean bean) {
     Class<?> type = ClassUtils.getUserClass(bean.getInstance());
@@ -60,7 +60,7 @@ final class TrialContext extends GenericApplicationContext {
     return binder.postProcessBeforeInitialization(instance, name);
   }
 
-  /** Events would reach the application's listeners, who would take this for a start of their own. */
+  /** Events would reach the application's listeners, which would take this for a start of their own. */
   @Override
   protected void publishEvent(Object event, ResolvableType type) {}
 
