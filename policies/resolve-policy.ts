@@ -3,7 +3,7 @@ import { digestOf } from '../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../actors/vocabulary/group-plan.ts'
 import { builtInPolicies } from './built-in.ts'
-import { type Machine, ownChartName } from './kit/own-chart.ts'
+import { type Machine, ownChartName } from './kit/policy-chart.ts'
 import { chartNameOf, type PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 /** A declared policy: a name for a built-in one with options, or for a machine of the author's own. */

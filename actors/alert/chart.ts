@@ -1,7 +1,6 @@
 import { restOf } from '../vocabulary/address.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import type { On } from '../vocabulary/chart.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
 import { emit, type Instruction } from '../vocabulary/instruction.ts'
 
 /** Alerts that are over and stay readable; older ones are in the journal. */

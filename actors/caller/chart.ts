@@ -1,5 +1,5 @@
 import type { Instruction } from '../vocabulary/instruction.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { requestsOf } from '../vocabulary/addresses.ts'
 
 /** Idempotency keys that are remembered of one caller: the newest half of them at least, and this many at most. */

@@ -1,4 +1,4 @@
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { jobAddress } from '../vocabulary/addresses.ts'
 import { type Claim, CLAIMS_KEPT_MAX, type WhyLooking } from '../vocabulary/history.ts'
 import { emit, type Stamp, tell } from '../vocabulary/instruction.ts'

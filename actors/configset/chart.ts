@@ -1,5 +1,5 @@
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { emit, type Stamp } from '../vocabulary/instruction.ts'
 import type { Pin } from '../vocabulary/revision.ts'
 

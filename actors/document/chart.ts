@@ -1,6 +1,6 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** The chart that plain documents of every kind are born with: their addresses name their kind, not this chart. */

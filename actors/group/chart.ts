@@ -1,12 +1,10 @@
 import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import type { On } from '../vocabulary/chart.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
 import type { Outcome } from '../vocabulary/group-plan.ts'
 import { emit, type Instruction, tell } from '../vocabulary/instruction.ts'
-import { countedNodes, countedPrograms } from './count-nodes.ts'
+import { countedNodes, countedPrograms, type GroupContext, type GroupEvent } from './context.ts'
 import { beginRollout, commitCandidate, dropCandidate, restoreContent } from './revisions.ts'
-import type { GroupContext, GroupEvent } from './context.ts'
 
 /** Furthest that an agent's report may push a group's revision counter: what a restored backup can have missed. */
 export const REVISION_JUMP_MAX = 1_000_000

@@ -1,4 +1,4 @@
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 
 export interface IdentityContext {
   readonly key: string

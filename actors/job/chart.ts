@@ -1,19 +1,20 @@
 import { configSetAddress } from '../vocabulary/address.ts'
 import { CLUSTER, groupAddress, lockAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import type { On } from '../vocabulary/chart.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
 import { emit, type Instruction, type Stamp, tell } from '../vocabulary/instruction.ts'
 import {
+  isFailure,
   type JobContext,
   type JobEvent,
   type JobInput,
   type JobOutcome,
   type JobPlan,
   plannedGroups,
+  tallyOf,
   WIDE_PLAN_GROUPS,
+  withOutcome,
 } from './context.ts'
-import { isFailure, tallyOf, withOutcome } from './outcomes.ts'
 
 /** Ended jobs that stay readable; older ones are in the journal. */
 export const JOBS_KEPT_MAX = 2_000

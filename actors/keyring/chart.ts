@@ -1,5 +1,4 @@
-import type { On } from '../vocabulary/chart.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** How far the keys of gossip are. Only numbers: the keys themselves are derived outside, from a secret. */

@@ -1,5 +1,5 @@
 import { jobAddress } from '../vocabulary/addresses.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { tell } from '../vocabulary/instruction.ts'
 
 export interface LockContext {

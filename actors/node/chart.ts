@@ -1,6 +1,5 @@
 import { identityAddress, subscriptionAddress } from '../vocabulary/addresses.ts'
-import type { On } from '../vocabulary/chart.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
 import { type ActorEvent, emit, type Instruction, spawn, tell } from '../vocabulary/instruction.ts'
 import type { NodeReport } from '../vocabulary/report.ts'
 

@@ -1,6 +1,6 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { restOf } from '../vocabulary/address.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** Word of a request for one webhook of a Namespace, as it waits in the outbox: the same at each attempt. */

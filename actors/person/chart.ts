@@ -1,4 +1,4 @@
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** How long somebody is known who does not come back with other rights, in journal time: 90 days. */

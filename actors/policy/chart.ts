@@ -1,6 +1,5 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import type { StateConfig } from '../vocabulary/chart.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart, type StateConfig } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 export interface PolicyContext {

@@ -1,6 +1,6 @@
 import { type Address, addressOf } from '../vocabulary/address.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { emit, type Instruction, spawn } from '../vocabulary/instruction.ts'
 
 /** Ended requests that stay readable; older ones are in the journal. */

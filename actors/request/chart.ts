@@ -1,4 +1,4 @@
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 
 /** How long a key of a record from before fold version 3 is remembered, in journal time. */
 const TIMED_REQUEST_KEPT_MS = 24 * 60 * 60 * 1_000

@@ -1,8 +1,7 @@
 import { groupAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
-import type { On } from '../vocabulary/chart.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
 import { type Cohort, isOffered, isShort } from '../vocabulary/cohort.ts'
 import { NO_COUNTS, phaseFor, recount, recountPrograms } from '../vocabulary/counts.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
 import { emit, type Instruction, type Stamp, tell } from '../vocabulary/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 

@@ -1,7 +1,6 @@
 import { groupAddress, nodeAddress } from '../vocabulary/addresses.ts'
-import type { On } from '../vocabulary/chart.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
 import { programsThere, type Standing } from '../vocabulary/counts.ts'
-import { defineChart } from '../vocabulary/define-chart.ts'
 import { emit, tell } from '../vocabulary/instruction.ts'
 import type { GroupReport, ProgramReport } from '../vocabulary/report.ts'
 

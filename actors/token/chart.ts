@@ -1,4 +1,4 @@
-import { defineChart } from '../vocabulary/define-chart.ts'
+import { defineChart } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** Most nodes that one token may join. */

@@ -70,3 +70,8 @@ export interface Chart<Context> {
 
 /** Any chart, as the registry keeps it: only ever given its own contexts. */
 export type AnyChart = Chart<never>
+
+/** Checks a chart against its types and hides them: the registry keeps charts of all kinds side by side. */
+export function defineChart<Context>(chart: Chart<Context>): AnyChart {
+  return chart as unknown as AnyChart
+}

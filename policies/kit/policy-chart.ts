@@ -1,11 +1,10 @@
-import type { AnyChart, StateConfig } from '../../actors/vocabulary/chart.ts'
-import { defineChart } from '../../actors/vocabulary/define-chart.ts'
+import { type AnyChart, defineChart, type StateConfig } from '../../actors/vocabulary/chart.ts'
 import type { PolicyContext, PolicyEvent } from '../vocabulary/context.ts'
 import { durationMs } from '../../actors/vocabulary/duration.ts'
-import { policyGuards } from '../vocabulary/guards.ts'
+import { policyGuards, stepsOf } from '../vocabulary/guards.ts'
 import { policyIntents } from '../vocabulary/intents.ts'
-import { stepsOf } from '../vocabulary/offered.ts'
 import { chartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
+import { withObserving } from './check-machine.ts'
 
 /** Policy runs that ended and stay readable. */
 const POLICY_RUNS_KEPT_MAX = 200
@@ -16,7 +15,7 @@ export function policyChartOf(policy: PolicyDefinition): AnyChart {
 }
 
 /** The same for any machine that keeps to the vocabulary. */
-export function chartOfMachine(
+function chartOfMachine(
   name: string,
   machine: StateConfig,
   defaults: PolicyDefinition['defaults'] = {},
@@ -88,4 +87,27 @@ function delayMs(delay: string, { options, calendar }: PolicyContext, byDefault:
 
 function delaysIn({ after = {}, states = {} }: StateConfig): string[] {
   return [...new Set([...Object.keys(after), ...Object.values(states).flatMap(delaysIn)])]
+}
+
+/** A machine of an author's own, as a manifest has it: plain JSON, checked when it was declared. */
+export type Machine = StateConfig
+
+const PREFIX = 'policy:own@'
+
+/**
+ * The name of an author's chart is its machine. So a rollout ends on the very machine that it began with, whatever
+ * becomes of the policy, and a journal needs nothing else to be folded again.
+ */
+export function ownChartName(machine: Machine): string {
+  return `${PREFIX}${JSON.stringify(machine)}`
+}
+
+/** The chart of such a name; undefined for every other name. */
+export function ownChartNamed(name: string): AnyChart | undefined {
+  const machine = machineNamed(name)
+  return machine && chartOfMachine(name, withObserving(machine))
+}
+
+export function machineNamed(name: string): Machine | undefined {
+  return name.startsWith(PREFIX) ? (JSON.parse(name.slice(PREFIX.length)) as Machine) : undefined
 }

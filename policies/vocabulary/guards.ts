@@ -1,9 +1,7 @@
-import { appliedOf, denominatorOf, held } from '../../actors/vocabulary/counts.ts'
+import { appliedOf, type Counts, denominatorOf, failedOf, held } from '../../actors/vocabulary/counts.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { NamedRef } from '../../actors/vocabulary/chart.ts'
 import type { PolicyContext, Verdict } from './context.ts'
-import { budgetOf, decidingOf, failuresOf, isOfferApplied, offeredOf, stepsOf } from './offered.ts'
-import { neededOf } from './quorum.ts'
 
 /** The guards a policy may name. All decide on the options and on what the policy was told last. */
 export const policyGuards = {
@@ -80,4 +78,134 @@ function guardHolds(ref: NamedRef, context: PolicyContext, event: unknown): bool
 function quorumOf(context: PolicyContext): number {
   const { quorum = 'majority', floor = 'third' } = context.options
   return neededOf(decidingOf(context), quorum, floor)
+}
+
+/**
+ * How many must have applied: `quorum` of the denominator (`majority`, a percentage rounded up, or a number), and at
+ * least `floor` of all that are subscribed (`third`, rounded up, or a number), but never more than are subscribed.
+ */
+export function neededOf(counts: Counts, quorum: CborValue, floor: CborValue): number {
+  const denominator = denominatorOf(counts)
+  const least = floor === 'third' ? Math.ceil(counts.nodes / 3) : Number(floor)
+  return Math.max(shareOf(denominator, quorum), Math.min(least, counts.nodes))
+}
+
+function shareOf(total: number, quorum: CborValue): number {
+  if (quorum === 'majority') return total === 0 ? 0 : Math.floor(total / 2) + 1
+  if (typeof quorum === 'string') return Math.ceil((total * Number.parseInt(quorum, 10)) / 100)
+  return Number(quorum)
+}
+
+/**
+ * How far those have come that may have the candidate: all nodes, unless the policy offers it to some of them first.
+ * Undefined while they are being chosen: until then nothing can be said of them.
+ */
+function offeredOf({ counts, offered }: PolicyContext): Counts | undefined {
+  return offered === undefined ? counts : (offered ?? undefined)
+}
+
+/** How many nodes may fail before a rollout goes back: a number, or a share of those that were offered it. */
+export function budgetOf(offered: Counts, budget: CborValue): number {
+  if (typeof budget !== 'string') return Number(budget)
+  return Math.floor((offered.nodes * Number.parseInt(budget, 10)) / 100)
+}
+
+/**
+ * The nodes that decide when enough have applied it: those where programs read the group, and those that have not told
+ * yet. Where no program reads it anywhere, the agents' word is all there is, and every node decides.
+ */
+export function decidingOf({ counts, programs }: Pick<PolicyContext, 'counts' | 'programs'>): Counts {
+  return (programs?.known ?? 0) > 0 && programs !== undefined ? programs : counts
+}
+
+/**
+ * Every node that was offered the candidate has answered, and one runs it. Nodes that are away and never had it do not
+ * count.
+ */
+export function hasAnswered(offered: Counts): boolean {
+  return appliedOf(offered) > 0 && appliedOf(offered) + failedOf(offered) >= denominatorOf(offered)
+}
+
+/**
+ * The same, and no more nodes are away than may fail: a node that was restarted, or whose program is gone, has refused
+ * nothing, and is waited for. Where the candidate went to programs, one of them runs it.
+ */
+function isOfferApplied(context: PolicyContext): boolean {
+  const offered = offeredOf(context)
+  if (offered === undefined || !hasAnswered(offered)) return false
+  const { programs, offeredPrograms = programs, options } = context
+  if (programs === undefined) return true
+  if ((offeredPrograms?.known ?? 0) > 0 && appliedOf(offeredPrograms ?? offered) === 0) return false
+  const budget = options['failureBudget']
+  return budget === undefined || failedOf(offered) <= budgetOf(offered, budget)
+}
+
+/** Nodes that count against the failure budget: those that said no. Before fold version 6 those away did, too. */
+function failuresOf({ programs }: PolicyContext, offered: Counts): number {
+  return programs === undefined ? failedOf(offered) : offered.rejected
+}
+
+/**
+ * The steps that all nodes have made with the candidate, added up. Going offline, or losing a program, takes no step
+ * back and coming back makes none: nodes that flap are no news.
+ */
+export function stepsOf({ staged, activated, applied, rejected, missing = 0 }: Counts): number {
+  // A node whose program is missing has applied it, and is counted as activated meanwhile.
+  return staged + 2 * activated + 3 * (applied + rejected) + missing
+}
+
+/** What a guard asks of nodes before it lets a rollout go on. */
+export interface Need {
+  readonly phase: 'staged' | 'applied'
+  /** So many nodes must have come so far. */
+  readonly nodes: number
+  readonly done: number
+  /** How many nodes can do it if none that is away returns. */
+  readonly able: number
+}
+
+/** What a guard of the vocabulary waits for; undefined for one that does not wait for a number of nodes. */
+export function needOf(guard: string, context: PolicyContext): Need | undefined {
+  const { counts, options } = context
+  const live = counts.nodes - counts.offline
+  switch (guard) {
+    case 'every-node-staged':
+      return {
+        phase: 'staged',
+        nodes: counts.nodes,
+        done: held(counts) - counts.rejected,
+        able: held(counts) - counts.rejected + live - heldLive(counts),
+      }
+    case 'every-live-node-applied':
+      return { phase: 'applied', nodes: live, done: appliedOf(counts), able: ableOf(counts) }
+    case 'quorum-applied': {
+      const deciding = decidingOf(context)
+      return {
+        phase: 'applied',
+        nodes: neededOf(deciding, options['quorum'] ?? 'majority', options['floor'] ?? 'third'),
+        done: appliedOf(deciding),
+        able: ableOf(deciding),
+      }
+    }
+    case 'offered-applied': {
+      const offered = offeredOf(context)
+      if (offered === undefined) return undefined
+      // As many as may fail are not waited for.
+      const spared = Math.min(failedOf(offered), budgetOf(offered, options['failureBudget'] ?? offered.nodes))
+      const nodes = Math.max(1, denominatorOf(offered) - spared)
+      return { phase: 'applied', nodes, done: appliedOf(offered), able: nodes }
+    }
+    default:
+      return undefined
+  }
+}
+
+/** Live nodes that may still apply it, or have. */
+function ableOf(counts: Counts): number {
+  return counts.nodes - counts.offline - counts.rejected + counts.rejectedOffline - (counts.missing ?? 0)
+}
+
+function heldLive(counts: Counts): number {
+  const { stagedOffline, activatedOffline, appliedOffline, rejectedOffline } = counts
+  return held(counts) - stagedOffline - activatedOffline - appliedOffline - rejectedOffline
 }

@@ -3,8 +3,7 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { StateReads } from '../control/reads.ts'
 import type { AuditView } from '../control/views.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
-import { diffEntries } from '../planner/diff-entries.ts'
-import { layerEntries } from '../planner/resolve-bundle.ts'
+import { diffEntries, layerEntries } from '../planner/resolve-bundle.ts'
 
 /** A ConfigSet that an audit entry is about, as the fold noted it. */
 export interface AuditedSet {

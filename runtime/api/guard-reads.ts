@@ -2,7 +2,7 @@ import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
 import type { DiffView, PlanView, StateReads } from '../control/reads.ts'
-import { kept } from '../governance/hidden-from.ts'
+import { kept } from '../governance/reader.ts'
 import type { Plan } from '../planner/plan.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import type { RequestView } from '../control/request-views.ts'

@@ -2,14 +2,14 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { TypedMachine } from '../../policies/kit/typed-machine.ts'
-import type { Scenario } from '../../policies/vocabulary/scenario.ts'
+import type { Scenario } from '../../policies/vocabulary/policy-definition.ts'
 import type { PolicyVerdict } from '../control/verdict-views.ts'
 import { policy as policyKind } from '../kinds/policy/policy.ts'
 import { checkJson } from '../manifest/check-entries.ts'
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { API_VERSION } from '../manifest/schemas.ts'
 import { validateDocument } from '../manifest/validate-document.ts'
-import { playScenarios, verifyDocuments } from '../verify/verify-documents.ts'
+import { playScenarios, verifyDocuments } from '../prover/verify-documents.ts'
 
 export type { Action, EventName, Guard } from '../../policies/kit/typed-machine.ts'
 export type { PolicyVerdict, Scenario }

@@ -1,5 +1,5 @@
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { LEASE_MS } from '../engine/silence.ts'
+import { LEASE_MS } from '../engine/lease.ts'
 import { TestSharedLog } from '../engine/shared-log.test.kit.ts'
 import { createMemoryTransport } from '../links/memory-link.ts'
 import { createKeyPair } from '../links/secret-stream.ts'

@@ -1,6 +1,6 @@
 import { otherVersions } from '../analytics/other-versions.ts'
 import type { Control } from '../control/control.ts'
-import type { RunningLeader } from '../engine/leader-options.ts'
+import type { RunningLeader } from '../engine/leader.ts'
 import { type OpenedKernel, openKernel } from '../engine/open-kernel.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { AppsBoard } from './apps/apps-board.ts'

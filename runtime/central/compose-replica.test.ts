@@ -1,7 +1,7 @@
 import test from 'ava'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
-import { LEASE_MS } from '../engine/silence.ts'
+import { LEASE_MS } from '../engine/lease.ts'
 import { compacted } from '../journal/retention.ts'
 import { ADMIN, TestCentrals } from './centrals.test.kit.ts'
 import type { Replica } from './compose-replica.ts'

@@ -1,7 +1,6 @@
 import { type KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Metrics } from '../api/metrics/create-metrics.ts'
-import type { Appended } from '../engine/leader-options.ts'
-import type { Leader } from '../engine/leader.ts'
+import type { Appended, Leader } from '../engine/leader.ts'
 import type { CancelTimer, Clock } from '../ports/clock.ts'
 import { countAppended } from './feed-metrics.ts'
 import type { HealthCheck } from './reads/health-view.ts'

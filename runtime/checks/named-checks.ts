@@ -1,7 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { checksNamedBy } from '../../policies/kit/check-options.ts'
-import { declaredDocument } from '../engine/documents.ts'
+import { declaredDocument } from '../engine/documents-to-changes.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { AppendRequest, Journal } from '../journal/journal.ts'
-import { appendSettled } from './append-settled.ts'
+import { appendSettled } from './create-leader.ts'
 
 const REQUEST = { expectedSeq: 0, records: [{ id: 'r1' }], blobs: [] } as unknown as AppendRequest
 

@@ -2,7 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { operandsOf, transitionsIn, typeOf } from '../../actors/vocabulary/chart-parts.ts'
 import type { NamedRef, StateConfig } from '../../actors/vocabulary/chart.ts'
 import type { PolicyContext } from '../../policies/vocabulary/context.ts'
-import { needOf } from '../../policies/vocabulary/need.ts'
+import { needOf } from '../../policies/vocabulary/guards.ts'
 import { type ActorRecord, contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
 
 /** Whether a policy goes on only when somebody says so: it is paused, or waits for its promotion. */

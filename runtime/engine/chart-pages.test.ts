@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import test from 'ava'
-import { chartPages, withGenerated } from './chart-pages.ts'
+import { chartPages, withGenerated } from './chart-pages.test.kit.ts'
 
 for (const [path, generated] of chartPages()) {
   test(`${path} shows the chart as it is`, t => {

@@ -21,7 +21,8 @@ import { tokenChart } from '../../actors/token/chart.ts'
 import type { AnyChart } from '../../actors/vocabulary/chart.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
 import { earlierPolicies } from '../../policies/earlier-versions.ts'
-import { policyChartOf } from '../../policies/kit/policy-chart.ts'
+import { ownChartNamed, policyChartOf } from '../../policies/kit/policy-chart.ts'
+import { type ChartRegistry, createChartRegistry } from '../kernel/machine.ts'
 
 /** Every chart of every version that a journal may hold actors of. */
 export const charts: readonly AnyChart[] = [
@@ -48,3 +49,15 @@ export const charts: readonly AnyChart[] = [
   tokenChart,
   ...[...builtInPolicies.values(), ...earlierPolicies].map(policyChartOf),
 ]
+
+let compiled: ChartRegistry | undefined
+
+/**
+ * The machines of every chart, compiled when they are first asked for, one set for a whole process. A machine is a pure
+ * function and keeps nothing of the actors that it steps, so every kernel may have the same ones; compiling them costs
+ * as much as folding a hundred records.
+ */
+export function sharedMachines(): ChartRegistry {
+  compiled ??= createChartRegistry(charts, { chartNamed: ownChartNamed })
+  return compiled
+}

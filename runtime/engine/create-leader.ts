@@ -5,22 +5,18 @@ import { newTimeline } from '../journal/new-timeline.ts'
 import type { Input, Reply } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import type { Seals } from '../sealing/seals.ts'
-import { appendSettled } from './append-settled.ts'
-import { BlobCache } from './blob-cache.ts'
-import type { Due } from './deadline-queue.ts'
-import { DeadlineTimer } from './deadline-timer.ts'
+import type { AppendRequest, Journal } from '../journal/journal.ts'
+import { BlobCache, NeededBlobs } from './blobs.ts'
+import { DeadlineTimer, type Due, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type Waiting } from './fold-ahead.ts'
-import { JournalClock } from './journal-clock.ts'
-import type { LeaderOptions, RunningLeader } from './leader-options.ts'
-import type { Folded, Preparation, Prepared, Recorded } from './leader.ts'
-import { NeededBlobs } from './needed-blobs.ts'
+import type { Folded, LeaderOptions, Preparation, Prepared, Recorded, RunningLeader } from './leader.ts'
 
 /** Inputs that may wait to be folded: past it a sender is told to come back. */
 export const INPUTS_WAITING_MAX = 10_000
 /** Controls that may wait beyond those. */
-export const CONTROLS_WAITING_MAX = 1_000
+const CONTROLS_WAITING_MAX = 1_000
 /** Inputs folded ahead of one append. */
-export const BATCH_MAX = 512
+const BATCH_MAX = 512
 /** Starts leading: the journal's head must already carry this leader's epoch. */
 export function createLeader(options: LeaderOptions): RunningLeader {
   return new EmbeddedLeader(options)
@@ -312,4 +308,30 @@ function queueFull(): KonorError {
       details: { bound: 'INPUTS_WAITING_MAX', max: INPUTS_WAITING_MAX },
     },
   )
+}
+
+/**
+ * Appends, and settles an ambiguous outcome before anything else is appended: the record is looked for by its id. It
+ * is there: the append succeeded. It is not: nothing was written, since an append is all or nothing; the leader goes on
+ * and the request may be repeated (`KONOR_JOURNAL_IO`). When it cannot be looked for, nobody knows, and nobody may be
+ * told that it did not happen: it stays `KONOR_JOURNAL_AMBIGUOUS`, and the leader ends.
+ */
+export async function appendSettled(journal: Journal, request: AppendRequest): Promise<void> {
+  try {
+    await journal.append(request)
+  } catch (cause) {
+    if (!isKonorError(cause, 'KONOR_JOURNAL_AMBIGUOUS')) throw cause
+    if (await hasHappened(journal, request)) return
+    throw new KonorError('KONOR_JOURNAL_IO', 'the append did not happen: repeat the request', { cause })
+  }
+}
+
+async function hasHappened(journal: Journal, { records: [first] }: AppendRequest): Promise<boolean> {
+  try {
+    return first !== undefined && (await journal.find(first.id)) !== undefined
+  } catch (cause) {
+    const message =
+      'an append may have happened, and the journal cannot be asked: look before you repeat the request'
+    throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', message, { cause })
+  }
 }

@@ -3,8 +3,7 @@ import fc from 'fast-check'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
-import { DEADLINE_RETRY_MS, DeadlineTimer } from './deadline-timer.ts'
-import { JournalClock } from './journal-clock.ts'
+import { DEADLINE_RETRY_MS, DeadlineTimer, JournalClock } from './deadline-timer.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 20_000 : 1_000
 const HOLD_MS = 1_000

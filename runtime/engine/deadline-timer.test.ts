@@ -4,10 +4,8 @@ import type { AppendRequest, JournalHead } from '../journal/journal.ts'
 import { MemoryJournal } from '../journal/memory-journal.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
-import type { Due } from './deadline-queue.ts'
-import { DEADLINE_RETRY_MS, DeadlineTimer } from './deadline-timer.ts'
+import { DEADLINE_RETRY_MS, DeadlineTimer, type Due, JournalClock } from './deadline-timer.ts'
 import { declare, TestEngine } from './engine.test.kit.ts'
-import { JournalClock } from './journal-clock.ts'
 
 const rolloutDueAt = (dueMs: number) =>
   ({

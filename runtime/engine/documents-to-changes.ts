@@ -1,13 +1,26 @@
-import { configSetAddress } from '../../actors/vocabulary/address.ts'
+import { type Address, configSetAddress, documentAddress } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Blob } from '../journal/journal.ts'
-import { contextOf } from '../kernel/actor-record.ts'
+import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
-import type { Entries, Labels } from '../manifest/manifest-document.ts'
-import { sameValue } from '../planner/diff-entries.ts'
+import {
+  addressOfDocument,
+  type Entries,
+  type Labels,
+  type ManifestDocument,
+  type PlainDocument,
+} from '../manifest/manifest-document.ts'
+import { sameValue } from '../planner/resolve-bundle.ts'
+import type { DocumentContext } from '../../actors/document/chart.ts'
+import type { JobDocument } from '../../actors/job/context.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { notifyIn } from '../governance/notify.ts'
+import { type SealEntries, sealEntries, sealNotify } from '../governance/seal-entries.ts'
 import type { Preparation } from './leader.ts'
-import type { SetChange } from './routes/declare-body.ts'
+import { type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
+import { standingVersions } from './standing-set.ts'
 
 /** The declared head of a path with its content, or nothing when it was never declared. */
 export interface DeclaredSet {
@@ -124,4 +137,102 @@ function versionsAfter(head: DeclaredSet, entries: Entries, isSame: IsSame): Rec
     versions[key] = kept ?? head.version + 1
   }
   return versions
+}
+
+/** A plain document as it is declared now; undefined when it is not. */
+export function declaredDocument(view: StateView, kind: string, name: string): DocumentContext | undefined {
+  const record = view.get(documentAddress(kind, name))
+  return record === undefined || isIn(record, 'deleted') ? undefined : contextOf(record)
+}
+
+/**
+ * What the plain documents of a job change: nothing where they say what is declared already. Refuses with
+ * `KONOR_ENGINE_INVALID` one that refers to what is neither declared nor in the same job.
+ */
+export function documentChanges(view: StateView, documents: readonly ManifestDocument[]): DocumentChange[] {
+  const together = new Set(documents.map(addressOfDocument))
+  return documents.flatMap(document => {
+    if (document.kind !== 'Plain') return []
+    refuseDangling(view, document, together)
+    const { of: kind, name, labels, spec } = document
+    const digest = digestOf({ labels, spec })
+    if (declaredDocument(view, kind, name)?.head.digest === digest) return []
+    return [
+      { kind, name, base: versionOf(view, documentAddress(kind, name)), declare: { digest, labels, spec } },
+    ]
+  })
+}
+
+/** The changes as a plan names them. */
+export function plannedDocuments(changes: readonly DocumentChange[]): readonly JobDocument[] {
+  return changes
+    .map(({ kind, name, base, declare }) => ({
+      address: documentAddress(kind, name),
+      version: base + 1,
+      digest: declare?.digest ?? null,
+    }))
+    .sort((a, b) => (a.address < b.address ? -1 : 1))
+}
+
+function refuseDangling(view: StateView, document: PlainDocument, together: ReadonlySet<Address>): void {
+  const missing = document.refersTo.find(address => !together.has(address) && !isDeclared(view, address))
+  if (missing === undefined) return
+  const address = addressOfDocument(document)
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `${address} refers to ${missing}, which is not declared: declare it in the same job, or correct the name`,
+    { details: { address, missing } },
+  )
+}
+
+function isDeclared(view: StateView, address: Address): boolean {
+  const record = view.get(address)
+  return record !== undefined && !isDone(record) && !isIn(record, 'deleted')
+}
+
+/**
+ * Documents as they may be written down: every way in which a value comes to be durable goes through here. It is asked
+ * of the state that the change is folded on, so no schema can come between the two.
+ */
+export function sealedDocuments(
+  preparation: Preparation,
+  documents: readonly ManifestDocument[],
+  sealed?: SealEntries['sealed'],
+): readonly ManifestDocument[] {
+  const { view, seals } = preparation
+  const mode = sealed === undefined ? {} : { sealed }
+  return documents.map(document => {
+    if (document.kind === 'Plain') return sealedPlain(preparation, document, sealed)
+    if (document.kind !== 'ConfigSet') return document
+    const { path, unseal } = document
+    const before = declaredSet(preparation, path).entries
+    const standing = () => standingVersions(preparation, path)
+    const wish = {
+      view,
+      seals,
+      path,
+      before,
+      standing,
+      together: documents,
+      ...mode,
+      ...(unseal && { unseal }),
+    }
+    const entries = sealEntries(wish, document.entries)
+    return entries === document.entries ? document : { ...document, entries }
+  })
+}
+
+/** Of plain documents only Namespaces hold secrets: the addresses of their webhooks. */
+function sealedPlain(
+  { view, seals }: Preparation,
+  document: PlainDocument,
+  sealed: SealEntries['sealed'],
+): PlainDocument {
+  const { of: kind, name, spec } = document
+  const notify = notifyIn(kind, spec)
+  if (notify.length === 0) return document
+  const before = notifyIn(kind, declaredDocument(view, kind, name)?.spec ?? {})
+  const after = sealNotify(seals, before, notify, sealed)
+  if (after.every(({ url }, index) => url === notify[index]?.url)) return document
+  return { ...document, spec: { ...spec, notify: after as unknown as CborValue } }
 }

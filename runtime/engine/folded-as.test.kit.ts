@@ -1,5 +1,5 @@
 import type { Stamp } from '../../actors/vocabulary/instruction.ts'
-import { createChartRegistry } from '../kernel/chart-registry.ts'
+import { createChartRegistry } from '../kernel/machine.ts'
 import type { Input } from '../kernel/input.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'

@@ -9,7 +9,7 @@ import { declare, TestEngine } from './engine.test.kit.ts'
 import { Follower } from './follower.ts'
 import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
-import { LEASE_MS, SILENT_LEASES } from './silence.ts'
+import { LEASE_MS, SILENT_LEASES } from './lease.ts'
 
 /** @param stoodMs it begins, and stands still for so long: what is due then fires when it goes on. */
 async function follow(log: TestSharedLog, stoodMs = 0) {

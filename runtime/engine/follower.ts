@@ -8,9 +8,9 @@ import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
-import { BlobCache } from './blob-cache.ts'
+import { BlobCache } from './blobs.ts'
 import type { Folded, Leader, Recorded } from './leader.ts'
-import { Silence } from './silence.ts'
+import { Silence } from './lease.ts'
 
 /** No record has this id: a log that says so for certain has just taken a message of ours. */
 const NO_RECORD = 'nobody-leads'

@@ -2,7 +2,7 @@ import test from 'ava'
 import { ADMIN } from './engine.test.kit.ts'
 import { groupNames, groupText, setLevel, setText, SHARED, startFleet } from './growth.test.kit.ts'
 import { plainJob } from './prepare-apply.ts'
-import { SET_GROUPS_MAX } from './refuse-too-wide.ts'
+import { SET_GROUPS_MAX } from './job-limits.ts'
 
 test('the group past the bound is refused, and a set that is past it already stays changeable', async t => {
   t.timeout(600_000)

@@ -17,7 +17,7 @@ import {
 } from './growth.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
 import { prepareDeleteSet } from './prepare-apply.ts'
-import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './refuse-too-wide.ts'
+import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './job-limits.ts'
 import { RESULTS_WAITING_MAX } from './step-runner.ts'
 
 /** Counts the actors that are read from the durable state from now on. */

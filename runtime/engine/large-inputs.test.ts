@@ -3,10 +3,9 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { APPEND_BYTES_MAX, type Blob } from '../journal/journal.ts'
 import { MemoryJournal } from '../journal/memory-journal.ts'
-import { BLOB_CACHE_BYTES_MAX } from './blob-cache.ts'
+import { BLOB_CACHE_BYTES_MAX, NEEDED_BYTES_MAX } from './blobs.ts'
 import { ADMIN, TestEngine } from './engine.test.kit.ts'
 import type { Preparation } from './leader.ts'
-import { NEEDED_BYTES_MAX } from './needed-blobs.ts'
 import { inputOf } from './input-of.ts'
 
 const MIB = 1024 * 1024

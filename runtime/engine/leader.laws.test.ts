@@ -11,7 +11,7 @@ import { silentLogger } from '../ports/logger.ts'
 import { SeededRandom } from '../ports/seeded-random.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
 import { createLeader } from './create-leader.ts'
-import type { RunningLeader } from './leader-options.ts'
+import type { RunningLeader } from './leader.ts'
 import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
 

@@ -1,10 +1,17 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
-import type { Blob } from '../journal/journal.ts'
+import type { Blob, Journal } from '../journal/journal.ts'
 import type { Input, Output } from '../kernel/input.ts'
 import type { Position, StateView } from '../kernel/kernel-state.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Seals } from '../sealing/seals.ts'
+import type { CommandOrder } from '../../actors/vocabulary/command-order.ts'
+import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Kernel } from '../kernel/kernel.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Faults } from '../ports/fault-points.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { Random } from '../ports/random.ts'
 
 /** An input with the blobs that it names: they become durable together with its record. */
 export interface Prepared {
@@ -86,4 +93,51 @@ export class BlobsNeeded extends Error {
     super('blobs must be read first')
     this.digests = digests
   }
+}
+
+/** One append that became durable. */
+export interface Appended {
+  readonly durationMs: number
+  readonly bytes: number
+  /** Inputs of each of its records. */
+  readonly inputs: readonly number[]
+}
+
+export interface LeaderOptions {
+  readonly kernel: Kernel
+  readonly journal: Journal
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly faults: Faults
+  readonly seals: Seals
+  readonly timeline: number
+  readonly epoch: number
+  /** No journaled deadline fires before this much has passed: the world must first be able to answer. */
+  readonly holdDeadlinesMs: number
+  /** Told of each durable append, for metrics. */
+  onAppended?(appended: Appended): void
+  /** Told of each append that the journal refused, and may take later. */
+  onRefused?(cause: KonorError): void
+  /** The leader cannot go on: the log has another writer, or failed for good. */
+  onDeposed(cause: unknown): void
+}
+
+export interface RunningLeader extends SealingLeader {
+  /** Under which it appends from now on: a claim that is under way counts. */
+  readonly order: CommandOrder
+  /**
+   * Raises the command order above what an agent has seen: a restored backup must outrank its own lost
+   * future.
+   */
+  fence(above: CommandOrder): Promise<void>
+  /**
+   * Another leads, or may: from here on nothing is answered, told or folded, also not what becomes durable yet. Ends in
+   * `onDeposed`.
+   */
+  depose(cause: unknown): void
+  /** Inputs waiting to be folded. */
+  readonly waiting: number
+  /** Waits for what is under way and takes nothing more. */
+  stop(): Promise<void>
 }

@@ -1,13 +1,11 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Checkpoint, Journal } from '../journal/journal.ts'
-import { Kernel } from '../kernel/kernel.ts'
+import { Kernel, Trail } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
-import { Trail } from '../kernel/trail.ts'
-import type { Logger } from '../ports/logger.ts'
-import { silentLogger } from '../ports/logger.ts'
+import { type Logger, silentLogger } from '../ports/logger.ts'
 import { routes } from './routes/routes.ts'
-import { sharedMachines } from './shared-machines.ts'
+import { sharedMachines } from './charts.ts'
 
 export interface OpenedKernel {
   readonly kernel: Kernel

@@ -6,25 +6,35 @@ import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Blob } from '../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
-import { compileJob, type CompiledJob } from './compile-job.ts'
-import { pathsHeld } from './paths-held.ts'
+import { type CompiledJob, compileJob, headOf, policyNamed } from './compile-job.ts'
+import { groupsThatLeft, pathsHeld, standingEntries, standingVersions } from './standing-set.ts'
 import type { Caller } from '../control/caller.ts'
 import type { ApplyOptions, EntryChange } from '../control/writes.ts'
-import { changeOf, declaredSet, type DeclaredSet, firstChangeOf } from './documents-to-changes.ts'
+import {
+  changeOf,
+  declaredDocument,
+  declaredSet,
+  type DeclaredSet,
+  documentChanges,
+  firstChangeOf,
+  plannedDocuments,
+  sealedDocuments,
+} from './documents-to-changes.ts'
 import type { Preparation, Prepared } from './leader.ts'
-import { documentChanges, declaredDocument, plannedDocuments } from './documents.ts'
 import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
 import { adoptedGroups } from './own-history.ts'
-import { groupNamed } from './group-named.ts'
+import { groupNamed } from './lookups.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
-import { headOf, policyNamed } from './observe.ts'
-import { type DeclareBody, ROLLBACK_ACTION, SEAL_ACTION, type SetChange } from './routes/declare-body.ts'
-import { packPlan } from './routes/packed-plan.ts'
-import { hiddenFrom } from '../governance/hidden-from.ts'
-import { refuseMisfits } from '../governance/refuse-misfits.ts'
+import {
+  type DeclareBody,
+  packPlan,
+  ROLLBACK_ACTION,
+  SEAL_ACTION,
+  type SetChange,
+} from './routes/declare-body.ts'
+import { hiddenFrom } from '../governance/reader.ts'
+import { refuseMisfits } from '../governance/schemas.ts'
 import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
-import { sealedDocuments } from './sealed-documents.ts'
-import { groupsThatLeft, standingEntries, standingVersions } from './standing-set.ts'
 
 /** What becomes of sealed values, by the action of a job. */
 const MODES: Readonly<Record<string, SealEntries['sealed']>> = {

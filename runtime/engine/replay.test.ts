@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { createChartRegistry } from '../kernel/chart-registry.ts'
+import { createChartRegistry } from '../kernel/machine.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'

@@ -1,6 +1,5 @@
 import type { ConfigSetContext } from '../../actors/configset/chart.ts'
-import type { JobContext } from '../../actors/job/context.ts'
-import { outcomeIn } from '../../actors/job/outcomes.ts'
+import { type JobContext, outcomeIn } from '../../actors/job/context.ts'
 import { configSetAddress } from '../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
@@ -12,9 +11,9 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../planner/observed.ts'
+import type { GroupContext } from '../../actors/group/context.ts'
 import type { Preparation } from './leader.ts'
-import { groupsLayering } from './group-indexes.ts'
-import { groupNamed } from './group-named.ts'
+import { groupNamed, groupsLayering } from './lookups.ts'
 
 /** A group that committed a version of a path. */
 export interface RunningGroup {
@@ -188,4 +187,28 @@ function versionsDiffer(path: string, running: readonly RunningGroup[]): KonorEr
     `${path} runs as ${what.join(' and as ')}: say which one the change starts from`,
     { details: { path, running: versions } },
   )
+}
+
+export interface PathHeld {
+  readonly path: string
+  readonly pinned: number | null
+  readonly head: number
+}
+
+/**
+ * The sets of a group whose committed version is behind the newest, by path. What its candidate brings is on its way
+ * and not held; before its first commit a group holds nothing back.
+ */
+export function pathsHeld(
+  view: StateView,
+  { sets, committed, candidate }: Pick<GroupContext, 'sets' | 'committed' | 'candidate'>,
+): readonly PathHeld[] {
+  if (committed === null) return []
+  return sets.toSorted().flatMap(path => {
+    const record = view.get(configSetAddress(path))
+    const head = record && contextOf(record).head.version
+    const pinned = committed.pins[path]?.version ?? null
+    if (head === undefined || pinned === head || candidate?.pins[path]?.version === head) return []
+    return [{ path, pinned, head }]
+  })
 }

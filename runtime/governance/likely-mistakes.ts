@@ -1,9 +1,9 @@
-import { contextOf } from '../kernel/actor-record.ts'
+import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import type { ManifestDocument } from '../manifest/manifest-document.ts'
+import type { ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
 import { hintFor } from '../manifest/nearest-name.ts'
-import { unknownTeams } from './unknown-teams.ts'
 import type { NamespaceSpec } from './vocabulary.ts'
+import { EVERYONE } from './person.ts'
 
 /** What is valid in these documents, and likely a mistake, each in a sentence. */
 export function likelyMistakes(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
@@ -46,4 +46,35 @@ function schemasForNothing(view: StateView, documents: readonly ManifestDocument
       const near = [...known].filter(one => one.startsWith(`${name}/`))
       return `Namespace ${name} has a schema for ${path} alone, where no ConfigSet is${hintFor(path, near)}`
     })
+}
+
+/**
+ * Warns of teams that namespaces among these documents give a role, and that nobody is in: no Team declares them, there
+ * or here, and no key was made with them. It may be right, since both can follow; a slip locks people out.
+ */
+function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
+  const isOf = (document: ManifestDocument, kind: string): document is PlainDocument =>
+    document.kind === 'Plain' && document.of === kind
+  const namespaces = documents.filter(document => isOf(document, 'namespace'))
+  if (namespaces.length === 0) return []
+  const together = documents.filter(document => isOf(document, 'team')).map(({ name }) => name)
+  const known = new Set([EVERYONE, ...together, ...teamsIn(view)])
+  return namespaces.flatMap(({ name, spec }) => {
+    const { roles = {} } = spec as NamespaceSpec
+    return [...new Set(Object.values(roles).flat())]
+      .filter(team => !known.has(team))
+      .map(
+        team =>
+          `Namespace ${name} gives a role to ${team}, which no Team declares and no key is in${hintFor(team, known)}`,
+      )
+  })
+}
+
+function teamsIn(view: StateView): readonly string[] {
+  const declared = view.list('team').filter(record => !isIn(record, 'deleted'))
+  const keys = view.list('key').filter(record => !isDone(record))
+  return [
+    ...declared.map(record => contextOf(record).name),
+    ...keys.flatMap(record => contextOf(record).teams),
+  ]
 }

@@ -1,9 +1,8 @@
 import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import { CLUSTER, personAddress } from '../../actors/vocabulary/addresses.ts'
-import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { ruleText } from './claim-rules.ts'
-import { identityOf, isLockedOut } from './recognise.ts'
 import type { TeamSpec } from './vocabulary.ts'
 
 /** Who asks for something, as far as rights go. */
@@ -81,4 +80,76 @@ function teamsWhere(view: StateView, takesIn: (spec: TeamSpec) => boolean): read
 export function isFirstKey(view: StateView, name: string): boolean {
   const cluster = view.get(CLUSTER)
   return cluster !== undefined && contextOf(cluster).keys.some(({ id }) => id === name)
+}
+
+/** Somebody as a token tells of them. */
+export interface Told {
+  /** What the identity provider calls them now. */
+  readonly name: string
+  /**
+   * `PROVIDER.PERSON`, digests both: what the provider has for this one person, and gives to no other. Left out where a
+   * token says nothing but the name.
+   */
+  readonly subject?: string
+}
+
+/** Where the state has somebody who comes with a token. */
+export interface Recognised {
+  /** How the audit is to call them: `ana`, or `ana~2` where somebody else had that name before. */
+  readonly name: string
+  /** What is known of them, perhaps still under another name of theirs; undefined of a stranger. */
+  readonly record: ActorRecord<'person'> | undefined
+}
+
+/** A name may pass to somebody else, and somebody may get another name: the subject of a token tells them apart. */
+export function recognise(view: StateView, told: Told): Recognised {
+  const name = nameFor(view, told)
+  const own = view.get(personAddress(name))
+  if (own !== undefined && !isIn(own, 'renamed')) return { name, record: own }
+  const { subject } = told
+  if (subject === undefined) return { name, record: undefined }
+  const isTheirs = (one: ActorRecord<'person'>): boolean =>
+    !isIn(one, 'renamed') && contextOf(one).subject === subject
+  return { name, record: view.list('person').find(isTheirs) }
+}
+
+/** The first of `ana`, `ana~2`, `ana~3` and so on that is theirs, or nobody's. */
+function nameFor(view: StateView, { name, subject }: Told): string {
+  let newest = name
+  for (let count = 1; ; count++) {
+    const candidate = count === 1 ? name : `${name}~${count}`
+    const record = view.get(personAddress(candidate))
+    // Without a subject they are taken for whoever has the name now.
+    if (record === undefined) return subject === undefined ? newest : candidate
+    if (subject !== undefined && isFor(contextOf(record).subject, subject)) return candidate
+    newest = candidate
+  }
+}
+
+/**
+ * Whether a record may be that of a subject. One of an earlier release says nothing of it, and one of a provider that
+ * is not asked any more goes on with who comes under the same name.
+ */
+function isFor(known: string | undefined, subject: string): boolean {
+  const providerOf = (text: string): string => text.slice(0, text.indexOf('.'))
+  return known === undefined || known === subject || providerOf(known) !== providerOf(subject)
+}
+
+/** The record under which somebody goes on who had this name; undefined where nobody came under it. */
+export function currentRecord(view: StateView, name: string): ActorRecord<'person'> | undefined {
+  const record = view.get(personAddress(name))
+  if (record === undefined || !isIn(record, 'renamed')) return record
+  return currentRecord(view, contextOf(record).now ?? name)
+}
+
+/** The one name that all names, keys and tokens of somebody lead to. */
+export function identityOf(view: StateView, name: string): string {
+  const record = currentRecord(view, name)
+  return record === undefined ? name : restOf(record.address as Address)
+}
+
+/** Whether an admin keeps somebody out, with all of their keys. */
+export function isLockedOut(view: StateView, name: string): boolean {
+  const record = currentRecord(view, name)
+  return record !== undefined && isIn(record, 'locked')
 }

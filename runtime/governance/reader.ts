@@ -1,12 +1,13 @@
-import { type Address, hasKind } from '../../actors/vocabulary/address.ts'
-import { kindOf, restOf } from '../../actors/vocabulary/address.ts'
+import { type Address, hasKind, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
-import { contextOf } from '../kernel/actor-record.ts'
+import { contextOf, isDone } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
+import type { Wording } from '../../actors/proposal/chart.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
-import { type Person, personOf } from './person.ts'
-import { requestPaths } from './request-paths.ts'
+import { isPerson, type Person, personOf } from './person.ts'
 import type { Reader, Role, RoleAt } from './vocabulary.ts'
 
 const SEES_ALL: Reader = { seesAll: true, may: () => true, isKept: () => false }
@@ -65,4 +66,42 @@ export function rolesOf(view: StateView, principal: string, isReader: boolean): 
     const role = roleIn(namespacesOf(view, path), person)
     return role === undefined ? [] : [{ path, role }]
   })
+}
+
+/**
+ * The first ConfigSet that somebody declares without being allowed to look at its path. What they hear must not depend
+ * on what is there: otherwise "nothing to change" would tell them that they guessed its values.
+ */
+export function hiddenFrom(
+  view: StateView,
+  principal: string,
+  declared: readonly ManifestDocument[],
+): ConfigSetDocument | undefined {
+  if (!isPerson(principal)) return undefined
+  const reader = readerOf(view, principal)
+  return declared
+    .filter(document => document.kind === 'ConfigSet')
+    .find(({ path }) => !reader.may('viewer', path))
+}
+
+/** The refusal to show something. */
+export function kept(what: string): KonorError {
+  return new KonorError(
+    'KONOR_ENGINE_DENIED',
+    `you have no role that shows ${what}: ask its owner, or who has the first key of the cluster`,
+  )
+}
+
+/** What a role is needed for: the paths that a request changes, and those that its groups layer. */
+export function requestPaths(view: StateView, { base }: Pick<Wording, 'base'>): readonly string[] {
+  const paths = Object.keys(base).flatMap(address =>
+    address.startsWith('configset/') ? [`/${restOf(address as Address)}`] : layeredBy(view, address),
+  )
+  return [...new Set(paths)]
+}
+
+/** Of a group that is not there yet it is not known here what it is to layer. */
+function layeredBy(view: StateView, group: string): readonly string[] {
+  const record = view.get(group as Address<'group'>)
+  return record === undefined || isDone(record) ? [] : contextOf(record).sets
 }

@@ -2,7 +2,7 @@ import test from 'ava'
 import { derivedRing } from '../sealing/key-ring.ts'
 import { hostOf, isSealedAddress, openAddress } from '../sealing/sealed-address.ts'
 import { Seals } from '../sealing/seals.ts'
-import { sealNotify } from './seal-notify.ts'
+import { sealNotify } from './seal-entries.ts'
 
 const seals = new Seals(derivedRing(new Uint8Array(32)))
 const PLAIN = 'https://hooks.example/of-theirs'

@@ -1,8 +1,13 @@
-import type { Address, KindIn } from '../../actors/vocabulary/address.ts'
-import { kindOf } from '../../actors/vocabulary/address.ts'
-import { type ActorIndex, IndexTables, type Total } from './actor-index.ts'
+import { type Address, type KindIn, kindOf } from '../../actors/vocabulary/address.ts'
+import {
+  type ActorIndex,
+  type Effect,
+  IndexTables,
+  type KernelState,
+  type StateView,
+  type Total,
+} from './kernel-state.ts'
 import type { ActorRecord } from './actor-record.ts'
-import type { Effect, KernelState, StateView } from './kernel-state.ts'
 
 /**
  * Changes on top of a base that is not touched: what a fold writes to. Drafts stack: one for the batch that is not

@@ -1,7 +1,7 @@
 import test from 'ava'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { spawn, tell } from '../../actors/vocabulary/instruction.ts'
-import { createChartRegistry } from './chart-registry.ts'
+import { createChartRegistry } from './machine.ts'
 import { MESSAGES_MAX } from './fold.ts'
 import { encodeState } from './state-codec.ts'
 import { tallyChart, TestKernel } from './kernel.test.kit.ts'

@@ -3,7 +3,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { type Deadline, storedRecord } from './actor-record.ts'
-import type { ChartRegistry } from './chart-registry.ts'
+import type { ChartRegistry } from './machine.ts'
 import { type Effect, KernelState, type Position } from './kernel-state.ts'
 import { assertFoldVersion } from './fold-version.ts'
 

@@ -1,7 +1,7 @@
 import { type Address, addressNamed, configSetAddress } from '../../actors/vocabulary/address.ts'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Scenario } from '../../policies/vocabulary/scenario.ts'
+import type { Scenario } from '../../policies/vocabulary/policy-definition.ts'
 import { groupAddress, policyAddress } from '../../actors/vocabulary/addresses.ts'
 import type { Aside } from './read-document.ts'
 

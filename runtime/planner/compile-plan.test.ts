@@ -6,7 +6,7 @@ import type { Pins } from '../../actors/vocabulary/revision.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
 import type { ConfigSetDocument, Entries, GroupDocument } from '../manifest/manifest-document.ts'
 import { compilePlan } from './compile-plan.ts'
-import { digestsNeeded } from './digests-needed.ts'
+import { digestsNeeded } from './declared.ts'
 import { type Desired, type Head, NOTHING, type Observed, type ObservedGroup } from './observed.ts'
 import { effectKeyOf, encodePlan, planValue } from './plan.ts'
 

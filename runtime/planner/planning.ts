@@ -3,7 +3,15 @@ import type { JobDocument } from '../../actors/job/context.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
-import { type EntryDiff, diffEntries } from './diff-entries.ts'
+import {
+  ADOPTED_LAYER,
+  type Bundle,
+  diffEntries,
+  type EntryDiff,
+  type Layer,
+  layerEntries,
+  resolveBundle,
+} from './resolve-bundle.ts'
 import {
   type Committed,
   type EntriesOf,
@@ -21,7 +29,6 @@ import {
   type StepBody,
   sealPlan,
 } from './plan.ts'
-import { ADOPTED_LAYER, type Bundle, type Layer, layerEntries, resolveBundle } from './resolve-bundle.ts'
 
 /** A plan with what it was made from: bundles to store, and what a person wants to see before agreeing. */
 export interface Compiled {

@@ -1,7 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { SECRET_KEY, isSecretReference } from '../manifest/secret-reference.ts'
 import { isSealed } from '../sealing/sealed-value.ts'
-import type { EntryDiff } from './diff-entries.ts'
+import type { EntryDiff } from './resolve-bundle.ts'
 
 /** Longest text of one value in a diff: a person compares lines, not files. */
 export const SHOWN_LENGTH_MAX = 120

@@ -3,9 +3,8 @@ import * as fc from 'fast-check'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { diffEntries } from './diff-entries.ts'
+import { diffEntries, layerEntries, resolveBundle } from './resolve-bundle.ts'
 import { renderDiff } from './render-diff.test.kit.ts'
-import { layerEntries, resolveBundle } from './resolve-bundle.ts'
 
 const keyArb = fc.constantFrom('a', 'b', 'c', 'rate-limit', '__proto__', 'constructor')
 const entriesArb = fc.dictionary(

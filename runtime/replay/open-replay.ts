@@ -1,11 +1,10 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { routes } from '../engine/routes/routes.ts'
-import { sharedMachines } from '../engine/shared-machines.ts'
+import { sharedMachines } from '../engine/charts.ts'
 import type { Checkpoint } from '../journal/journal.ts'
 import { Kernel } from '../kernel/kernel.ts'
-import { namedHashes } from './named-hashes.ts'
-import { LOOK_AHEAD_RECORDS } from './records-ahead.ts'
+import { LOOK_AHEAD_RECORDS, namedHashes } from './records-ahead.ts'
 import { type Pace, Replay, type ReplayedJournal } from './replay.ts'
 
 export interface ReplayOptions {

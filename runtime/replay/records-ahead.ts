@@ -1,11 +1,11 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Journal, JournalRecord } from '../journal/journal.ts'
-import { namedHashes } from './named-hashes.ts'
+import { decodeOutputs } from '../kernel/record-codec.ts'
 
 /** How many records after a state the record may stand that names its hash. */
 export const LOOK_AHEAD_RECORDS = 1_024
 /** Bytes of records that wait to be folded; a large one may go beyond by itself. */
-export const LOOK_AHEAD_BYTES = 16 * 1024 * 1024
+const LOOK_AHEAD_BYTES = 16 * 1024 * 1024
 
 /** A record, and what a later one says that the state hashes to once this one is folded. */
 export interface RecordAhead {
@@ -57,4 +57,23 @@ export async function* recordsAhead(
 
 function sizeBytes({ payload, outputs }: JournalRecord): number {
   return payload.length + outputs.length
+}
+
+/** The event by which a record says what the state hashed to at an earlier sequence. */
+const CHECKPOINT_EVENT = 'journal.checkpoint'
+const MARK = Buffer.from(CHECKPOINT_EVENT)
+
+/** A state hash that the chain vouches for. */
+export interface NamedHash {
+  readonly seq: number
+  readonly stateHash: Digest
+}
+
+/** The state hashes that a record names: mostly none, and at most a few. */
+export function namedHashes({ outputs }: Pick<JournalRecord, 'outputs'>): readonly NamedHash[] {
+  // Nearly no record names one: a search of its bytes is much cheaper than decoding them.
+  if (!Buffer.from(outputs.buffer, outputs.byteOffset, outputs.byteLength).includes(MARK)) return []
+  return decodeOutputs(outputs).flatMap(({ type, data }) =>
+    type === CHECKPOINT_EVENT ? [{ seq: Number(data['seq']), stateHash: data['stateHash'] as Digest }] : [],
+  )
 }

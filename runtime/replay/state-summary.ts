@@ -4,8 +4,7 @@ import type { TimerView } from '../control/views.ts'
 import { contextOf, isDone } from '../kernel/actor-record.ts'
 import type { KernelState, Position } from '../kernel/kernel-state.ts'
 import { encodeState } from '../kernel/state-codec.ts'
-import { actorState } from './actor-state.ts'
-import { timersOf } from './actor-view.ts'
+import { actorState, timersOf } from './actor-view.ts'
 import type { Replay, ReplayChecks } from './replay.ts'
 
 /** What a state holds, counted, and what is under way in it. */

@@ -4,8 +4,7 @@ import { declare, TestEngine } from '../engine/engine.test.kit.ts'
 import type { Journal } from '../journal/journal.ts'
 import { openReplay, stateAt } from './open-replay.ts'
 import { stateSummary } from './state-summary.ts'
-import { storyLine } from './story-line.ts'
-import { type StoryOptions, type StoryRecord, tellStory } from './tell-story.ts'
+import { storyLine, type StoryOptions, type StoryRecord, tellStory } from './tell-story.ts'
 
 /** A value is committed, the next one is refused by a node, and the policy goes back. */
 async function smallStory(): Promise<TestEngine> {

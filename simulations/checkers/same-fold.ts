@@ -1,7 +1,7 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { Broken, checkRecord, memoryOf } from '../../runtime/engine/check-record.ts'
 import { routes } from '../../runtime/engine/routes/routes.ts'
-import { sharedMachines } from '../../runtime/engine/shared-machines.ts'
+import { sharedMachines } from '../../runtime/engine/charts.ts'
 import { Kernel } from '../../runtime/kernel/kernel.ts'
 import { KernelState } from '../../runtime/kernel/kernel-state.ts'
 import { decodeInputs, decodeOutputs } from '../../runtime/kernel/record-codec.ts'

@@ -7,7 +7,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf, isDone } from '../../runtime/kernel/actor-record.ts'
 import { type ActorKind, type Contexts } from '../../runtime/kernel/contexts.ts'
 import type { KernelState } from '../../runtime/kernel/kernel-state.ts'
-import { actorState } from '../../runtime/replay/actor-state.ts'
+import { actorState } from '../../runtime/replay/actor-view.ts'
 import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
 
 /** A node as the journal knows it. */

@@ -1,5 +1,5 @@
 import { routes } from '../../runtime/engine/routes/routes.ts'
-import { sharedMachines } from '../../runtime/engine/shared-machines.ts'
+import { sharedMachines } from '../../runtime/engine/charts.ts'
 import type { AppendRequest, Journal, JournalHead } from '../../runtime/journal/journal.ts'
 import { Kernel } from '../../runtime/kernel/kernel.ts'
 import { type ForkedDisk, ForkedJournal } from '../../runtime/replay/forked-journal.ts'

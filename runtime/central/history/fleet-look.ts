@@ -1,6 +1,6 @@
 import { subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { groupNamed } from '../../engine/group-named.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { isBeyond, isLater, type Signed } from '../../engine/routes/adopt.ts'
 import type { AgentHello, GroupRun } from '../../links/protocol.ts'

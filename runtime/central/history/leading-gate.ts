@@ -1,6 +1,6 @@
 import { compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { RunningLeader } from '../../engine/leader-options.ts'
+import type { RunningLeader } from '../../engine/leader.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { HistoryGate } from '../link-host/survey.ts'
 import type { Adoption } from './adoption.ts'

@@ -2,7 +2,7 @@ import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/c
 import type { LivenessState } from '../../../actors/node/chart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import { groupNamed } from '../../engine/group-named.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { type Absence, hasLeft, mayBeAbsent, wasOffered } from '../../engine/routes/absence.ts'
 import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'

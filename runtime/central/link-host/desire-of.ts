@@ -18,7 +18,7 @@ import { builtInPolicies } from '../../../policies/built-in.ts'
 import { POLICIES_IN_A_ROW_MAX } from '../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { candidateFor, type Told } from '../../engine/candidate-for.ts'
-import { freezeOf } from '../../engine/freeze-of.ts'
+import { freezeOf } from '../../engine/lookups.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
 

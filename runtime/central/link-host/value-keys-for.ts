@@ -1,5 +1,5 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
-import { groupNamed } from '../../engine/group-named.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Seals } from '../../sealing/seals.ts'
 import type { ValueKey } from '../../sealing/value-key.ts'

@@ -6,7 +6,7 @@ import type { HistoryView, KeyView, Page, PageRequest, PathView, RunningView } f
 import type { Standing } from '../../engine/leader.ts'
 import { runningGroups } from '../../engine/standing-set.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { sameValue } from '../../planner/diff-entries.ts'
+import { sameValue } from '../../planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
@@ -16,7 +16,7 @@ import { numberKey, pageOf } from './page-of.ts'
 import { withChanges } from './path-changes.ts'
 import { configSetAt, versionAt } from './version-at.ts'
 import { misfitWarnings, valueWarnings, type Warnings } from './value-warnings.ts'
-import { schemaFor } from '../../governance/schema-for.ts'
+import { schemaFor } from '../../governance/schemas.ts'
 import { hasNotes } from '../../manifest/schema-notes.ts'
 
 /** Versions whose changes are told at once: the entries of each are read. */

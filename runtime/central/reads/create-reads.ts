@@ -1,6 +1,6 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResetView, ControlReads } from '../../control/reads.ts'
-import { freezeOf } from '../../engine/freeze-of.ts'
+import { freezeOf } from '../../engine/lookups.ts'
 import { hindranceAt, stepHindrances } from '../../engine/hindrances.ts'
 import type { Leader } from '../../engine/leader.ts'
 import type { TokenView } from '../../control/views.ts'

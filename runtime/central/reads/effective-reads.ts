@@ -3,14 +3,14 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Content } from '../../../actors/vocabulary/group-plan.ts'
 import type { Control } from '../../control/control.ts'
 import { compareText } from '../../planner/compare-text.ts'
-import { diffEntries } from '../../planner/diff-entries.ts'
-import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import {
   ADOPTED_LAYER,
+  diffEntries,
   type EffectiveEntries,
   type Layer,
   layerEntries,
 } from '../../planner/resolve-bundle.ts'
+import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './not-found.ts'
 

@@ -2,7 +2,7 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
 import { CLUSTER, groupAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import { freezeOf } from '../../engine/freeze-of.ts'
+import { freezeOf } from '../../engine/lookups.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 

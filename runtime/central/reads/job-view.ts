@@ -1,6 +1,6 @@
 import { type JobContext, plannedGroups } from '../../../actors/job/context.ts'
 import { jobAddress, lockAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
-import { groupNamed } from '../../engine/group-named.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import type { GroupOutcome, JobState, JobView } from '../../control/views.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

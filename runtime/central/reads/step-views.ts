@@ -1,5 +1,4 @@
-import { type JobContext, type JobOutcome, plannedGroups } from '../../../actors/job/context.ts'
-import { outcomeIn } from '../../../actors/job/outcomes.ts'
+import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../actors/job/context.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { JobState, StepView } from '../../control/views.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

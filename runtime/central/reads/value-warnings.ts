@@ -1,4 +1,4 @@
-import { type SchemaAt, schemaFor } from '../../governance/schema-for.ts'
+import { type SchemaAt, schemaFor } from '../../governance/schemas.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { hasNotes, notesOf } from '../../manifest/schema-notes.ts'

@@ -1,5 +1,4 @@
-import { groupsLayering } from '../../engine/group-indexes.ts'
-import { groupNamed } from '../../engine/group-named.ts'
+import { groupNamed, groupsLayering } from '../../engine/lookups.ts'
 import type { GroupOutcome } from '../../control/views.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 

@@ -1,4 +1,4 @@
-import { type Need, needOf } from '../../../policies/vocabulary/need.ts'
+import { type Need, needOf } from '../../../policies/vocabulary/guards.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
 import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
 import { activeStates, guardsOf } from '../../engine/awaits-person.ts'

@@ -1,7 +1,7 @@
 import type { Caller } from '../../control/caller.ts'
 import type { ApplyOptions, DryRunView, ControlWrites } from '../../control/writes.ts'
 import { prepareApply } from '../../engine/prepare-apply.ts'
-import { hiddenFrom, kept } from '../../governance/hidden-from.ts'
+import { hiddenFrom, kept } from '../../governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
 import { withPlainSecrets } from './plain-secrets.ts'
 import { previewOf } from './preview.ts'

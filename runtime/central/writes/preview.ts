@@ -2,13 +2,18 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { DryRunView } from '../../control/writes.ts'
 import { compileJob } from '../../engine/compile-job.ts'
-import { changeOf, declaredSet } from '../../engine/documents-to-changes.ts'
-import { documentChanges, declaredDocument, plannedDocuments } from '../../engine/documents.ts'
-import { groupNamed } from '../../engine/group-named.ts'
+import {
+  changeOf,
+  declaredDocument,
+  declaredSet,
+  documentChanges,
+  plannedDocuments,
+  sealedDocuments,
+} from '../../engine/documents-to-changes.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import { BlobsNeeded, type Preparation, type SealingLeader } from '../../engine/leader.ts'
-import { NeededBlobs } from '../../engine/needed-blobs.ts'
+import { NeededBlobs } from '../../engine/blobs.ts'
 import type { PreparedApply } from '../../engine/prepare-apply.ts'
-import { sealedDocuments } from '../../engine/sealed-documents.ts'
 import { ABSENT_AFTER_DEFAULT } from '../../../actors/group/context.ts'
 import type { PolicyContext } from '../../../actors/policy/chart.ts'
 import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
@@ -20,10 +25,9 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 import { notifyIn } from '../../governance/notify.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import type { Entries, GroupDocument, ManifestDocument } from '../../manifest/manifest-document.ts'
-import { diffEntries } from '../../planner/diff-entries.ts'
+import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
 import { planValue } from '../../planner/plan.ts'
 import type { Compiled } from '../../planner/planning.ts'
-import { layerEntries } from '../../planner/resolve-bundle.ts'
 import { shownAddress } from '../../sealing/sealed-address.ts'
 
 /**

@@ -4,7 +4,7 @@ import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../manifest/manifest-document.ts'
-import { playScenarios, verifyDocuments } from '../../verify/verify-documents.ts'
+import { playScenarios, verifyDocuments } from '../../prover/verify-documents.ts'
 
 /** A central that verifies a policy goes on with everything else. */
 export const breathe = (): Promise<void> => setImmediate()

@@ -1,7 +1,7 @@
 import { groupAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
-import { groupNamed } from '../../engine/group-named.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import { type JobRequest, plainJob, prepareRetry } from '../../engine/prepare-apply.ts'
 import { contextOf } from '../../kernel/actor-record.ts'

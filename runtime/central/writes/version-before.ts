@@ -3,7 +3,7 @@ import type { GroupContext } from '../../../actors/group/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { groupsThatLayered } from '../../engine/group-indexes.ts'
+import { groupsThatLayered } from '../../engine/lookups.ts'
 import { contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 

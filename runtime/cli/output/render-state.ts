@@ -1,7 +1,7 @@
 import { stringify } from 'yaml'
 import type { ActorDetailView } from '../../control/views.ts'
 import type { StateSummary } from '../../replay/state-summary.ts'
-import { unverifiedRecords } from '../../replay/unverified-records.ts'
+import { unverifiedRecords } from '../../replay/replay.ts'
 import type { Column } from '../../kinds/column.ts'
 import { renderTable } from './table.ts'
 

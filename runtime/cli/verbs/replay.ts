@@ -210,7 +210,7 @@ async function printStory(
 }
 
 async function noteUnverified({ io }: Session, { checks }: Replay): Promise<void> {
-  const { unverifiedRecords } = await import('../../replay/unverified-records.ts')
+  const { unverifiedRecords } = await import('../../replay/replay.ts')
   const unverified = unverifiedRecords(checks)
   if (unverified !== undefined) io.note(unverified)
 }
@@ -218,6 +218,6 @@ async function noteUnverified({ io }: Session, { checks }: Replay): Promise<void
 async function lineOf({ format }: Session, width: number): Promise<(record: StoryRecord) => string> {
   if (format === 'jsonl') return record => JSON.stringify(record)
   if (format === 'name') return ({ seq }) => `record/${seq}`
-  const { storyLine } = await import('../../replay/story-line.ts')
+  const { storyLine } = await import('../../replay/tell-story.ts')
   return record => storyLine(record, width)
 }

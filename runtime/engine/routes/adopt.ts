@@ -7,7 +7,7 @@ import type { Generation, Revision } from '../../../actors/vocabulary/revision.t
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed } from '../group-named.ts'
+import { groupNamed } from '../lookups.ts'
 import { lacksRevision } from '../own-history.ts'
 import { acceptJob } from './declare.ts'
 

@@ -1,10 +1,12 @@
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import { emit, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
-import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
-import { timerDueRoute } from '../../kernel/fold.ts'
-import type { Audit, Route } from '../../kernel/input.ts'
-import { freezeOf } from '../freeze-of.ts'
+import { type Address, configSetAddress, kindOf } from '../../../actors/vocabulary/address.ts'
+import { effectDoneRoute, timerDueRoute } from '../../kernel/fold.ts'
+import type { Audit, Input, Route } from '../../kernel/input.ts'
+import { freezeOf } from '../lookups.ts'
+import type { Redeclared } from '../../../actors/job/context.ts'
 import { remember, settledBefore } from './idempotency.ts'
+import { type RecordedPlan, unpackPlan } from './declare-body.ts'
 
 /** What decides about rollouts, and stands still while the cluster is frozen: nodes are offered nothing new then. */
 const POLICY_RUN = 'policy-run'
@@ -85,4 +87,30 @@ function clusterRoute(action: string, type: string): Route {
     reply: null,
     instructions: [tell(CLUSTER, { type, by: input.by })],
   })
+}
+
+/**
+ * The result of an effect. When a job that waited declares a path anew, since what its edit was made from was taken
+ * back, that is a change of its own, and has its entry in the audit.
+ */
+export const effectRoute: Route = (view, input, at, position) => {
+  const routed = effectDoneRoute(view, withPlanUnpacked(input), at, position)
+  const { event } = input.body as unknown as {
+    readonly event: { readonly redeclared?: readonly Redeclared[] }
+  }
+  const paths = event.redeclared?.map(({ path }) => path) ?? []
+  const [first] = paths
+  if (first === undefined || !('instructions' in routed) || routed.instructions.length === 0) return routed
+  return {
+    ...routed,
+    audit: { action: 'config.redeclare', resource: configSetAddress(first), detail: { paths } },
+  }
+}
+
+function withPlanUnpacked(input: Input): Input {
+  const body = input.body as unknown as { readonly event: { readonly plan?: RecordedPlan } }
+  const { plan } = body.event
+  if (plan?.packed === undefined) return input
+  const unpacked = { ...body, event: { ...body.event, plan: unpackPlan(plan) } }
+  return { ...input, body: unpacked as unknown as Input['body'] }
 }

@@ -6,15 +6,20 @@ import type { JobInput } from '../../../actors/job/context.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import type { DeclareBody, SetChange } from './declare-body.ts'
-import { declareDocument, type DocumentChange, versionOf } from './documents.ts'
+import {
+  type DeclareBody,
+  declareDocument,
+  type DocumentChange,
+  replacedJobs,
+  rollingGroups,
+  type SetChange,
+  unpackPlan,
+  versionOf,
+} from './declare-body.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { refuseListedSet, refuseOnlyNamespace } from './in-use.ts'
-import { unpackPlan } from './packed-plan.ts'
 import { tellProposals, whyNotPublish } from './proposals.ts'
 import { refuse } from './refusals.ts'
-import { replacedJobs } from './replaced-jobs.ts'
-import { rollingGroups } from './rolling-groups.ts'
 
 /** Jobs that may be under way at once: past it an apply is told to come back. */
 export const JOBS_OPEN_MAX = 10_000

@@ -1,5 +1,4 @@
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/context.ts'
-import type {} from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import {
@@ -12,12 +11,18 @@ import {
 import type { Refusal } from '../../../actors/vocabulary/instruction.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import { type DeclareBody, ROLLBACK_ACTION, SEAL_ACTION } from './declare-body.ts'
+import {
+  type DeclareBody,
+  replacedJobs,
+  ROLLBACK_ACTION,
+  rollingGroups,
+  SEAL_ACTION,
+} from './declare-body.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import { FOLD_VERSION } from '../../kernel/fold-version.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupsUsing } from '../group-indexes.ts'
+import { groupsUsing } from '../lookups.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -28,8 +33,6 @@ import {
 } from '../../governance/namespaces.ts'
 import { isPerson, type Person, personOf } from '../../governance/person.ts'
 import type { Role } from '../../governance/vocabulary.ts'
-import { replacedJobs } from './replaced-jobs.ts'
-import { rollingGroups } from './rolling-groups.ts'
 
 /**
  * What namespaces have against an input: undefined means nothing. It is asked inside the fold, so a role that was taken

@@ -1,4 +1,3 @@
-import {} from '../../../actors/caller/chart.ts'
 import type { RequestContext } from '../../../actors/request/chart.ts'
 import { callerAddress, requestAddress, timedRequestAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'

@@ -2,7 +2,7 @@ import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupsLayering } from '../group-indexes.ts'
+import { groupsLayering } from '../lookups.ts'
 import { refuse } from './refusals.ts'
 
 /** Names that a refusal lists; the rest it counts. */

@@ -10,7 +10,7 @@ import type { NodeContext } from '../../../actors/node/chart.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed } from '../group-named.ts'
+import { groupNamed } from '../lookups.ts'
 import { oweRotation } from './keyring.ts'
 import { notFound, refuse } from './refusals.ts'
 

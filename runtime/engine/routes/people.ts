@@ -1,7 +1,7 @@
 import type { PersonContext } from '../../../actors/person/chart.ts'
 import { personAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
-import { currentRecord, recognise } from '../../governance/recognise.ts'
+import { currentRecord, recognise } from '../../governance/person.ts'
 import { type ActorRecord, contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { Audit, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

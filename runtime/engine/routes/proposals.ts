@@ -14,7 +14,7 @@ import {
 } from '../../governance/namespaces.ts'
 import { noticeTargets } from '../../governance/notify.ts'
 import { type Person, personOf } from '../../governance/person.ts'
-import { requestPaths } from '../../governance/request-paths.ts'
+import { requestPaths } from '../../governance/reader.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
 import { FOLD_VERSION } from '../../kernel/fold-version.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'

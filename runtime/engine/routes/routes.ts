@@ -1,7 +1,10 @@
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { type Address, configSetAddress, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Input, Route } from '../../kernel/input.ts'
-import { authorise } from './authorise.ts'
+import type { Refusal, Stamp } from '../../../actors/vocabulary/instruction.ts'
+import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { Position, StateView } from '../../kernel/kernel-state.ts'
+import { isLockedOut, personOf } from '../../governance/person.ts'
 import { absenceRoute } from './absence.ts'
 import { adoptRoute } from './adopt.ts'
 import { alertRoute } from './alerts.ts'
@@ -10,13 +13,13 @@ import {
   bootstrapRoute,
   checkpointRoute,
   claimRoute,
+  effectRoute,
   freezeRoute,
   handOverRoute,
   thawRoute,
   timerRoute,
 } from './cluster.ts'
 import { declareRoute } from './declare.ts'
-import { effectRoute } from './effect.ts'
 import { deleteGroupRoute, deletePolicyRoute } from './deletions.ts'
 import {
   drainNodeRoute,
@@ -30,10 +33,10 @@ import { createKeyRoute, revokeKeyRoute, rotateFirstKeyRoute } from './keys.ts'
 import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
 import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
 import { proposalRoute } from './proposals.ts'
-import { steerAppRoute } from './apps.ts'
-import { revealRoute, sealKeyRoute } from './reveal.ts'
+import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
 import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
+import { gate } from './gate.ts'
 
 /**
  * Every way into the state, by name: what an input may be. Authorisation is decided inside the fold, before
@@ -101,4 +104,86 @@ function subjectOf({ body }: Input): string {
   const [set] = sets ?? []
   if (set !== undefined) return configSetAddress(set.path)
   return typeof group === 'string' ? groupAddress(group) : CLUSTER
+}
+
+/**
+ * Scopes there are. `admin` may everything that a person may; `read` changes nothing, so no route asks for it; `node`
+ * speaks for one agent; `system` is the leader.
+ */
+export type Scope = 'admin' | 'read' | 'node' | 'system'
+
+/** Which scope each route asks for. A route that is not named here is the leader's own. */
+const NEEDED: Readonly<Record<string, Scope>> = {
+  declare: 'admin',
+  propose: 'admin',
+  rollback: 'admin',
+  control: 'admin',
+  cancel: 'admin',
+  'delete-group': 'admin',
+  'delete-policy': 'admin',
+  'create-key': 'admin',
+  'revoke-key': 'admin',
+  'revoke-person': 'admin',
+  'allow-person': 'admin',
+  'create-token': 'admin',
+  'revoke-token': 'admin',
+  'drain-node': 'admin',
+  'undrain-node': 'admin',
+  'remove-node': 'admin',
+  'rotate-first-key': 'admin',
+  'rotate-keyring': 'admin',
+  'steer-app': 'admin',
+  reveal: 'admin',
+  'seal-key': 'admin',
+  freeze: 'admin',
+  thaw: 'admin',
+  'hand-over': 'admin',
+  barrier: 'admin',
+  redeem: 'node',
+  hello: 'node',
+  report: 'node',
+}
+
+/**
+ * Whether an input may do what its route does: pure, and asked inside the fold, so that no check before it can be
+ * overtaken. Undefined means yes.
+ */
+function authorise(
+  view: StateView,
+  input: Input,
+  at: Stamp,
+  { foldVersion }: Pick<Position, 'foldVersion'>,
+): Refusal | undefined {
+  const needed = NEEDED[input.route] ?? 'system'
+  const why = whyNotKey(view, input.by, at) ?? whyNotPerson(view, input.by)
+  if (why !== undefined) {
+    const message = `${input.by} ${why}: nothing was changed`
+    return { code: 'KONOR_ENGINE_DENIED', message, details: { needed, route: input.route } }
+  }
+  if (input.scopes.includes(needed)) return gate(view, input, foldVersion)
+  return {
+    code: 'KONOR_ENGINE_DENIED',
+    message: `${input.by} lacks the scope ${needed} that ${input.route} needs`,
+    details: { needed, route: input.route },
+  }
+}
+
+/** Why a person who signed in may change nothing: the team that took them in may have changed since. */
+function whyNotPerson(view: StateView, by: string): string | undefined {
+  if (kindOf(by as Address) !== 'person' || personOf(view, by).teams.size > 0) return undefined
+  return isLockedOut(view, restOf(by as Address)) ? 'was locked out' : 'is in no team'
+}
+
+/**
+ * Why an API key may change nothing, whatever its request claims: it may have been revoked while that was on its way.
+ * Undefined for the first key, which is the cluster's own, and for callers that are no keys.
+ */
+function whyNotKey(view: StateView, by: string, at: Stamp): string | undefined {
+  const record = kindOf(by as Address) === 'key' ? view.get(by as Address<'key'>) : undefined
+  if (record === undefined) return undefined
+  if (isDone(record)) return 'was revoked'
+  const { name, person = name, readOnly, expiresAtMs } = contextOf(record)
+  if (isLockedOut(view, person)) return `belongs to ${person}, who was locked out`
+  if (expiresAtMs !== null && at.wallMs >= expiresAtMs) return 'has expired'
+  return readOnly ? 'may only read' : undefined
 }

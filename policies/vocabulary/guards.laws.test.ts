@@ -1,0 +1,38 @@
+import test from 'ava'
+import fc from 'fast-check'
+import { appliedOf, type Counts, NO_COUNTS } from '../../actors/vocabulary/counts.ts'
+import type { PolicyContext } from './context.ts'
+import { neededOf, policyGuards } from './guards.ts'
+
+const countsOf = (some: Partial<Counts>): Counts => ({ ...NO_COUNTS, ...some })
+
+test('a majority is more than half of who is there', t => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 1_000 }), nodes => {
+      t.true(neededOf(countsOf({ nodes }), 'majority', 0) * 2 > nodes)
+    }),
+  )
+})
+
+test('a quorum is out of reach exactly when all who have not turned it down would not be enough', t => {
+  const some = fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat(60)).filter(([nodes, no]) => no <= nodes)
+  fc.assert(
+    fc.property(some, fc.constantFrom('majority', 1, '40%'), ([nodes, rejected], quorum) => {
+      const options = { quorum }
+      const now = { options, counts: countsOf({ nodes, rejected }) } as unknown as PolicyContext
+      const best = {
+        options,
+        counts: countsOf({ nodes, rejected, applied: nodes - rejected }),
+      } as unknown as PolicyContext
+      t.is(
+        policyGuards['quorum-out-of-reach'](now),
+        rejected > 0 && !policyGuards['quorum-applied'](best),
+        `${rejected} of ${nodes} said no`,
+      )
+    }),
+  )
+})
+
+test('a node that applied a candidate and is gone does not count for it', t => {
+  t.is(appliedOf(countsOf({ nodes: 3, offline: 2, applied: 3, appliedOffline: 2 })), 1)
+})

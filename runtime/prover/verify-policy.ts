@@ -1,0 +1,206 @@
+import { appliedOf, type Counts, failedOf, held } from '../../actors/vocabulary/counts.ts'
+import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
+import { machineNamed } from '../../policies/kit/policy-chart.ts'
+import { budgetOf, decidingOf, hasAnswered, neededOf } from '../../policies/vocabulary/guards.ts'
+import { sharedMachines } from '../engine/charts.ts'
+import type { PolicyWarning, PromiseVerdict, Verification } from '../control/verdict-views.ts'
+import { castsFor, openingOf } from './casts.ts'
+import { Coverage, type Gaps } from './coverage.ts'
+import { putOff, staysPaused, withoutEnd } from './endings.ts'
+import { Exploration, faultOf, type Reached, storyOf } from './explore.ts'
+import { type Play, policyOf, rolloutOf, Stage } from './play.ts'
+
+export interface VerifyOptions {
+  /** Nodes that take part, 3 to 5. A policy that names more labels gets a node for each. */
+  readonly nodes?: number
+  readonly momentsMax?: number
+}
+
+/** What every policy has to keep. */
+export const POLICY_PROMISES = {
+  'commits-on-proof': 'commits only what a quorum holds, or what all have applied that were offered it',
+  'always-ends': 'always ends, or waits for a person or a deadline',
+  'leaves-nobody-behind': 'is over only when the candidate is committed, taken back or handed over',
+  'abort-works': 'ends when somebody aborts it, in every state',
+  'deadlines-hold': 'lets no node put a deadline off for ever',
+  'can-succeed': 'lets nodes run the candidate and commits it, or hands it over, in some story',
+  'uses-every-state': 'has no state that nothing leads to',
+} as const
+export type PromiseName = keyof typeof POLICY_PROMISES
+
+const NODES = 4
+const NODES_MIN = 3
+export const MOMENTS_MAX = 50_000
+const NO_GAPS: Gaps = { orphans: [], unplayed: [], untried: [], remarks: [] }
+
+/**
+ * Plays a policy through: every order in which a few nodes, deadlines, answers and people can follow one another, in
+ * each of the groups of `castsFor`. It is proved only when all of that was played, and every state of it was reached.
+ */
+export function* verifyPolicy(
+  policy: ResolvedPolicy,
+  { nodes = NODES, momentsMax = MOMENTS_MAX }: VerifyOptions = {},
+): Generator<void, Verification, void> {
+  const { chart } = sharedMachines().machineOf(policy.chart)
+  const coverage = new Coverage(chart)
+  const stage = new Stage(policy, coverage.machine)
+  const judge = new Judge(stage, policy.then !== undefined)
+  const { all, keepsLabels } = castsFor([chart.config, { ...policy.options, then: null }], nodes)
+  const exploration = new Exploration(stage, {
+    momentsMax,
+    keepsLabels,
+    wavesMax: Math.max(0, ...Object.values(policy.options).map(one => (Array.isArray(one) ? one.length : 0))),
+    onStep: step => judge.step(step),
+    onMoment: moment => judge.moment(moment),
+    onFault: story => judge.fault(story),
+  })
+  for (const cast of all) yield* exploration.play(cast, openingOf(cast, nodes))
+  // Options switch off parts of a built-in chart, which the author neither wrote nor can mend.
+  const gaps = machineNamed(policy.chart) === undefined ? NO_GAPS : coverage.gaps()
+  return judge.verdict(exploration, gaps)
+}
+
+/** Holds the promises against what is played, and keeps the first story that breaks each. */
+class Judge {
+  readonly #stage: Stage
+  readonly #hasNext: boolean
+  readonly #broken = new Map<PromiseName, readonly string[]>()
+  #early: PolicyWarning | undefined
+  #hasFaulted = false
+  /** What some story with nodes came to. */
+  readonly #seen = { activated: false, committed: false, handedOver: false }
+
+  constructor(stage: Stage, hasNext: boolean) {
+    this.#stage = stage
+    this.#hasNext = hasNext
+  }
+
+  fault(story: readonly string[]): void {
+    this.#hasFaulted = true
+    if (!this.#broken.has('always-ends')) this.#broken.set('always-ends', story)
+  }
+
+  step(step: Reached): void {
+    const { play } = step
+    if (play.nodes.length === 0) return
+    const rollout = rolloutOf(play)
+    this.#seen.activated ||= rollout.activate
+    this.#seen.handedOver ||= play.ending === 'handed-over'
+    if (play.committedOn === null) return
+    // A policy that forgets a wave still commits where one node is all there is.
+    this.#seen.committed ||= step.isCalm && play.nodes.length >= NODES_MIN
+    const counts = decidingOf(rollout)
+    if (!isLawful(play, play.committedOn)) return this.#refute('commits-on-proof', step, commitsWith(counts))
+    if (2 * (held(counts) - counts.rejected) >= counts.nodes - counts.offline) return
+    const message =
+      'it may commit when fewer than half of the nodes have it, and the others then get it all at once'
+    this.#early ??= { message, story: [...storyOf(step), commitsWith(counts)] }
+  }
+
+  moment(now: Reached): void {
+    const { play } = now
+    if (play.run.status === 'done') {
+      const left = leftOpen(play, this.#hasNext)
+      return left === undefined
+        ? undefined
+        : this.#refute('leaves-nobody-behind', now, `the policy is over, and ${left}`)
+    }
+    try {
+      const aborted = this.#stage.tell(play, { type: 'ABORT' })
+      if (aborted.ending !== 'undone' || aborted.run.status !== 'done')
+        this.#refute('abort-works', now, 'somebody aborts it, and it goes on')
+    } catch (thrown) {
+      this.#refute('abort-works', now, 'somebody aborts it', faultOf(thrown))
+    }
+  }
+
+  verdict({ moments, isBounded }: Exploration, gaps: Gaps): Verification {
+    // What follows a step that failed, or the bound, is not known: it must not count as a dead end.
+    const isWhole = !isBounded && !this.#hasFaulted
+    if (isWhole) this.#judgeWhole(moments, gaps)
+    if (gaps.orphans.length > 0)
+      this.#broken.set('uses-every-state', [`nothing leads to ${statesNamed(gaps.orphans)}`])
+    const bounded = isBounded
+      ? `nothing was found in ${moments.length} moments, and there are more`
+      : notLookedAt(gaps)
+    const otherwise = bounded === undefined && isWhole ? 'proved' : 'bounded'
+    const promises = (Object.keys(POLICY_PROMISES) as PromiseName[]).map((name): PromiseVerdict => {
+      const counterExample = this.#broken.get(name)
+      const promise = { name, means: POLICY_PROMISES[name] }
+      return counterExample
+        ? { ...promise, verdict: 'refuted', counterExample }
+        : { ...promise, verdict: otherwise }
+    })
+    if (this.#broken.size > 0) return { verdict: 'refuted', promises, moments: moments.length }
+    const warnings = [
+      ...(this.#early ? [this.#early] : []),
+      ...(isWhole ? gaps.remarks : []).map(message => ({ message })),
+    ]
+    return {
+      verdict: otherwise,
+      promises,
+      moments: moments.length,
+      ...(bounded === undefined ? {} : { bounded }),
+      ...(warnings.length === 0 ? {} : { warnings }),
+    }
+  }
+
+  #judgeWhole(moments: readonly Reached[], { unplayed }: Gaps): void {
+    const [stuck, late] = [withoutEnd(moments), putOff(moments)]
+    if (stuck !== undefined) this.#refute('always-ends', ...stuck)
+    if (late !== undefined) this.#refute('deadlines-hold', ...late)
+    const paused = staysPaused(moments)
+    if (paused !== undefined) return this.#refute('can-succeed', ...paused)
+    const { activated, committed, handedOver } = this.#seen
+    if (handedOver || (activated && committed)) return
+    const never = activated
+      ? `no story of a group with ${NODES_MIN} nodes or more that all stay ends in \`commit\``
+      : 'no story comes to `activate`: no node runs the candidate before it is decided'
+    this.#broken.set('can-succeed', [
+      never,
+      ...(unplayed.length > 0 ? [`no play reaches ${statesNamed(unplayed)}`] : []),
+    ])
+  }
+
+  #refute(promise: PromiseName, at: Reached, ...end: readonly string[]): void {
+    if (!this.#broken.has(promise)) this.#broken.set(promise, [...storyOf(at), ...end])
+  }
+}
+
+/** @param offered how far those had come that were offered it. */
+function isLawful(play: Play, offered: Counts): boolean {
+  const counts = decidingOf(rolloutOf(play))
+  const { options } = policyOf(play)
+  const needed = neededOf(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0)
+  if (held(counts) - counts.rejected >= Math.max(1, needed)) return true
+  return hasAnswered(offered) && failedOf(offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
+}
+
+function commitsWith(counts: Counts): string {
+  const applied = appliedOf(counts)
+  const nodes = counts.nodes === 1 ? 'node' : 'nodes'
+  return `it commits, and ${applied} of ${counts.nodes} ${nodes} ${applied === 1 ? 'has' : 'have'} applied it`
+}
+
+/** What a policy that is over has left undecided. */
+function leftOpen({ ending, rollout, nodes }: Play, hasNext: boolean): string | undefined {
+  if (ending === 'handed-over' && !hasNext) return 'hands over to nobody: `proceed` needs the option `then`'
+  if (rollout.value === 'committed') return 'never says that the rollout is finished'
+  if (ending !== null) return undefined
+  const ran = nodes.filter(one => one.ran).map(({ node }) => node)
+  if (ran.length === 0) return 'nobody decided what becomes of the candidate'
+  return `${ran.join(' and ')} ${ran.length === 1 ? 'keeps' : 'keep'} a candidate that is neither committed nor taken back`
+}
+
+function statesNamed(paths: readonly string[]): string {
+  return `the ${paths.length === 1 ? 'state' : 'states'} ${paths.join(', ')}`
+}
+
+function notLookedAt({ unplayed, untried: [untried] }: Gaps): string | undefined {
+  if (unplayed.length > 0)
+    return `no play reaches ${statesNamed(unplayed)}, so nothing is known of what happens there`
+  return (
+    untried &&
+    `${untried} leads to a commit and was true in no play, as with a number that a few nodes do not reach`
+  )
+}
