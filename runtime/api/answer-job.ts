@@ -1,9 +1,9 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { JobState, JobView } from '../control/views.ts'
+import { PREFER_WAIT_SECONDS_MAX } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { sendProblem } from './error-handler.ts'
-import { preferredWaitSeconds } from './prefer-wait.ts'
 
 /**
  * Answers a write: 202 with the job, or, when the caller prefers to wait, 200 when it succeeded in time and 422 when
@@ -48,4 +48,17 @@ function waitUntilClosing(
       .then(resolve, reject)
       .finally(() => closing.removeEventListener('abort', onClosing))
   })
+}
+
+/**
+ * Seconds that the caller is ready to wait for the end of the job (RFC 7240 `Prefer: wait=SECONDS`), shortened to the
+ * bound; undefined when it does not ask, or not in a form we know: unknown preferences are ignored, says the RFC.
+ */
+function preferredWaitSeconds(prefer: string | string[] | undefined): number | undefined {
+  const preferences = (Array.isArray(prefer) ? prefer.join(',') : (prefer ?? '')).split(/[,;]/)
+  for (const preference of preferences) {
+    const seconds = /^\s*wait\s*=\s*"?(\d{1,9})"?\s*$/i.exec(preference)?.[1]
+    if (seconds !== undefined) return Math.min(Number(seconds), PREFER_WAIT_SECONDS_MAX)
+  }
+  return undefined
 }

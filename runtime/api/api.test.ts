@@ -3,7 +3,7 @@ import { GOOD_KEY } from './memory-control.test.kit.ts'
 import { startTestApi } from './start-test-api.test.kit.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { componentsOf } from './schemas/components.ts'
-import { createValidator } from './validate.ts'
+import { createValidator } from './parse-request.ts'
 
 const YAML = { 'content-type': 'application/yaml' }
 

@@ -2,8 +2,6 @@ import swagger from '@fastify/swagger'
 import Fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
-import { answerUnknownRoutes } from './unknown-routes.ts'
-import type { ApiContext } from './api-context.ts'
 import {
   BODY_BYTES_MAX,
   CONNECTIONS_MAX,
@@ -12,24 +10,24 @@ import {
   REQUEST_RECEIVE_MS_MAX,
   URL_PATH_LENGTH_MAX,
 } from '../control/rest-terms.ts'
-import { answerBroken } from './answer-broken.ts'
+import {
+  answerBroken,
+  answerProblems,
+  answerUnknownRoutes,
+  sendProblem,
+  toKonorError,
+} from './error-handler.ts'
+import type { ApiContext } from './api-context.ts'
 import { demandApiKey } from './authenticate.ts'
-import { acceptJsonBodies } from './bodies.ts'
-import { countDenied } from './count-denied.ts'
+import { acceptJsonBodies, rewriteActorUrl, rewriteConfigUrl, validateRequests } from './parse-request.ts'
+import { countDenied, RequestCounter } from './rate-limits.ts'
 import { keepConsistent } from './consistency.ts'
-import { answerProblems, sendProblem, toKonorError } from './error-handler.ts'
-import { observeRequests } from './observe-requests.ts'
 import { openApiOptions } from './openapi.ts'
-import { RequestCounter } from './request-counter.ts'
 import type { TlsPair } from './renew-certificate.ts'
-import { rewriteActorUrl } from './rewrite-actor-url.ts'
-import { rewriteConfigUrl } from './rewrite-config-url.ts'
 import { passOnToLeader } from './pass-on.ts'
 import { ADMIN_AUDIT } from './routes/admin.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
-import { secureHeaders } from './secure-headers.ts'
-import { validateRequests } from './validate.ts'
 
 /** The HTTP application with all its routes, ready but not listening. */
 export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<FastifyInstance> {
@@ -97,5 +95,56 @@ function limitRate(app: FastifyInstance, { options, clock }: ApiContext): void {
     throw new KonorError('KONOR_API_RATE_LIMITED', `more than ${most} requests a second; slow down`, {
       details: { perSecond: most },
     })
+  })
+}
+
+/** Gives each request its trace, counts it and logs it. Headers and bodies are never logged: they hold secrets. */
+function observeRequests(app: FastifyInstance, { clock, logger, metrics, random }: ApiContext): void {
+  app.decorateRequest('principal', undefined)
+  app.decorateRequest('holder', undefined)
+  app.decorateRequest('holdsUntilMs', undefined)
+  app.decorateRequest('isUnmet', false)
+  app.decorateRequest('session', undefined)
+  app.decorateRequest('traceparent', '')
+  app.decorateRequest('traceId', '')
+  app.decorateRequest('bodyBytes', undefined)
+  app.decorateRequest('arrivedMs', 0)
+  app.addHook('onRequest', async (request, reply) => {
+    const received = request.headers['traceparent']
+    request.arrivedMs = clock.monotonicMs()
+    request.traceparent = continueTrace(typeof received === 'string' ? received : undefined, random)
+    request.traceId = traceIdOf(request.traceparent) ?? ''
+    reply.header('traceparent', request.traceparent)
+  })
+  app.addHook('onResponse', async (request, reply) => {
+    const durationMs = clock.monotonicMs() - request.arrivedMs
+    const route = request.routeOptions.url ?? 'unknown'
+    const { method } = request
+    const status = reply.statusCode
+    metrics.observe('konor_http_request_duration_seconds', { method, route, status }, durationMs / 1000)
+    const fields = {
+      method,
+      route,
+      status,
+      durationMs: Math.round(durationMs * 10) / 10,
+      traceId: request.traceId,
+    }
+    logger.debug({ ...fields, by: request.principal?.principal }, 'request answered')
+  })
+}
+
+/** What every answer carries: nothing of the API may be cached by others, framed, sniffed or run. */
+const SECURITY_HEADERS: Readonly<Record<string, string>> = {
+  'Cache-Control': 'no-store',
+  'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
+  'Referrer-Policy': 'no-referrer',
+  'X-Content-Type-Options': 'nosniff',
+  'X-Frame-Options': 'DENY',
+}
+
+function secureHeaders(app: FastifyInstance, overTls: boolean): void {
+  app.addHook('onRequest', async (_request, reply) => {
+    reply.headers(SECURITY_HEADERS)
+    if (overTls) reply.header('Strict-Transport-Security', 'max-age=31536000')
   })
 }

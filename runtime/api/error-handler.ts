@@ -1,9 +1,14 @@
+import { STATUS_CODES } from 'node:http'
+import type { Socket } from 'node:net'
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { exampleOf } from '../manifest/expected.ts'
 import type { Schema } from '../manifest/json-schema.ts'
-import type { ApiContext } from './api-context.ts'
 import { PROBLEM_MEDIA_TYPE, problemOf } from '../control/problem.ts'
+import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
+import type { Random } from '../ports/random.ts'
+import { continueTrace } from '../control/rest-terms.ts'
+import type { ApiContext } from './api-context.ts'
 
 /** Turns whatever is thrown into a problem document: coded errors by the table, the framework's by their meaning. */
 export function answerProblems(app: FastifyInstance, { logger }: ApiContext): void {
@@ -81,4 +86,71 @@ function invalidRequest(thrown: FastifyError): KonorError {
     errors,
     cause: thrown,
   })
+}
+
+interface KnownRoute {
+  readonly pattern: RegExp
+  readonly methods: Set<string>
+}
+
+/** Answers 405 with `Allow` where the path is known, else 404. Must be called before the routes are declared. */
+export function answerUnknownRoutes(app: FastifyInstance): void {
+  const known = new Map<string, KnownRoute>()
+  app.addHook('onRoute', ({ url, method }) => {
+    const route = known.get(url) ?? { pattern: patternOf(url), methods: new Set<string>() }
+    for (const name of [method].flat()) route.methods.add(name)
+    known.set(url, route)
+  })
+  app.setNotFoundHandler((request, reply) => {
+    const pathname = request.url.split('?', 1)[0] ?? ''
+    const allowed = [...known.values()].find(({ pattern }) => pattern.test(pathname))?.methods
+    if (allowed === undefined)
+      throw new KonorError(
+        'KONOR_API_NOT_FOUND',
+        `there is no route ${request.method} ${request.originalUrl}`,
+      )
+    reply.header('Allow', [...allowed].sort().join(', '))
+    throw new KonorError('KONOR_API_METHOD_NOT_ALLOWED', `this route knows ${[...allowed].sort().join(', ')}`)
+  })
+}
+
+function patternOf(url: string): RegExp {
+  const source = url.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/:[a-zA-Z]+/g, '[^/]+')
+  return new RegExp(`^${source}$`)
+}
+
+/** Answers what is no request that could be routed, with a problem like every refusal, and closes the connection. */
+export function answerBroken(
+  cause: Error & { readonly code?: string },
+  socket: Pick<Socket, 'writable' | 'end' | 'destroy'>,
+  random: Random,
+): void {
+  // The client is gone: an answer would reach nobody.
+  if (cause.code === 'ECONNRESET' || !socket.writable) return void socket.destroy()
+  const error = errorOf(cause)
+  const body = JSON.stringify(problemOf(error, '', traceIdOf(continueTrace(undefined, random)) ?? ''))
+  const { status } = error.spec
+  const head = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`,
+    `Content-Type: ${PROBLEM_MEDIA_TYPE}`,
+    `Content-Length: ${Buffer.byteLength(body)}`,
+    'Connection: close',
+  ]
+  // A client that never closes its side would keep the connection, and a central that stops would wait for it.
+  socket.end(`${head.join('\r\n')}\r\n\r\n${body}`, () => socket.destroy())
+}
+
+function errorOf(cause: Error & { readonly code?: string }): KonorError {
+  switch (cause.code) {
+    case 'HPE_HEADER_OVERFLOW':
+      return new KonorError('KONOR_API_HEADERS_TOO_LARGE', 'address and headers have more than 16 KiB', {
+        cause,
+      })
+    case 'ERR_HTTP_REQUEST_TIMEOUT':
+      return new KonorError('KONOR_API_REQUEST_TIMEOUT', 'the request did not arrive in time', { cause })
+    default:
+      return new KonorError('KONOR_API_INVALID_REQUEST', `this is no HTTP request: ${cause.message}`, {
+        cause,
+      })
+  }
 }

@@ -4,7 +4,7 @@ import { nodeRandom } from '../ports/node/node-random.ts'
 import type { Control } from '../control/control.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { buildApp } from './build-app.ts'
-import { createStreamLimits } from './events/stream-limits.ts'
+import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
 import { Sessions } from './sessions/sessions.ts'
 

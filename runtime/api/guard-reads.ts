@@ -6,8 +6,9 @@ import { kept } from '../governance/reader.ts'
 import type { Plan } from '../planner/plan.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import type { RequestView } from '../control/request-views.ts'
-import { hideWebhooks } from './hide-webhooks.ts'
-import { hidePins, hideRevisionPins } from './hide-pins.ts'
+import type { DocumentView, GroupView, RevisionView } from '../control/views.ts'
+import { notifyIn } from '../governance/notify.ts'
+import { hostOf, shownAddress } from '../sealing/sealed-address.ts'
 
 /**
  * Reads as a person may do them: what a namespace keeps from them is refused, and lists leave it out before they are
@@ -162,4 +163,32 @@ function sourcesIn(view: unknown): string[] {
   }
   const changed = groups.flatMap(({ changes }) => changes.flatMap(one => one.from ?? []))
   return [...Object.values(from), ...changed]
+}
+
+/** A group without versions and digests of paths that are kept from somebody. That it layers them is for everyone. */
+export function hidePins(reader: Reader, group: GroupView): GroupView {
+  const { committed, candidate, previous, held } = group
+  return {
+    ...group,
+    committed: committed && hideRevisionPins(reader, committed),
+    ...(candidate === undefined ? {} : { candidate: hideRevisionPins(reader, candidate) }),
+    ...(previous === undefined ? {} : { previous: hideRevisionPins(reader, previous) }),
+    held: held.filter(({ path }) => reader.may('viewer', path)),
+  }
+}
+
+function hideRevisionPins(reader: Reader, revision: RevisionView): RevisionView {
+  const pins = Object.entries(revision.pins).filter(([path]) => reader.may('viewer', path))
+  return { ...revision, pins: Object.fromEntries(pins) }
+}
+
+/**
+ * A document as somebody may read it. Of the webhooks that a Namespace names its admins see the sealed address, which
+ * they may give back, and everybody else the host. Of an address that is stored in plain, nobody sees more than that.
+ */
+function hideWebhooks(reader: Reader, kind: string, view: DocumentView): DocumentView {
+  const notify = notifyIn(kind, view as Readonly<Record<string, CborValue>>)
+  if (notify.length === 0) return view
+  const shown = reader.may('admin', String(view.path)) ? shownAddress : hostOf
+  return { ...view, notify: notify.map(one => ({ ...one, url: shown(one.url) })) as unknown as CborValue }
 }

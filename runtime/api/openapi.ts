@@ -1,5 +1,8 @@
 import type { FastifyDynamicSwaggerOptions } from '@fastify/swagger'
-import { documentEdges, type OpenApiDocument } from './document-edges.ts'
+import { API_VERSION } from '../manifest/schemas.ts'
+import type { Schema } from '../manifest/json-schema.ts'
+import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
+import { JSON_TYPE, YAML_TYPE } from './representations.ts'
 
 const DESCRIPTION = `Rolls configuration out to every process on every node, safely, and can show that it did.
 
@@ -33,5 +36,116 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
       buildLocalReference: (json, _baseUri, _fragment, index) =>
         typeof json['$id'] === 'string' ? json['$id'] : `schema${index}`,
     },
+  }
+}
+
+/** The parts of an OpenAPI document that are written here. */
+export interface OpenApiDocument {
+  readonly paths?: Readonly<Record<string, Readonly<Record<string, Operation>>>>
+}
+
+interface Operation {
+  operationId?: string
+  parameters?: unknown[]
+  requestBody?: { content: Readonly<Record<string, { readonly schema: Schema }>> }
+  responses: Readonly<
+    Record<string, { headers?: object; readonly content?: Readonly<Record<string, unknown>> }>
+  >
+}
+
+/** The routes whose bodies are manifests. */
+const MANIFESTS = /^\/api\/v1\/(apply|plan|diff|policies\/check)$/
+/** What is read and written under a version. */
+const VERSIONED = /^\/api\/v1\/config\/\{path\}\//
+
+/**
+ * Completes the document with what route schemas do not say: names of operations, headers of requests and answers, and
+ * the bodies that a parser turns into another shape before they are validated. Clients are generated from it.
+ */
+function documentEdges(document: OpenApiDocument): OpenApiDocument {
+  for (const [path, operations] of Object.entries(document.paths ?? {}))
+    for (const [method, operation] of Object.entries(operations)) {
+      operation.operationId = operationId(method, path)
+      const headers = requestHeaders(method, path, operation)
+      if (headers.length > 0) operation.parameters = [...(operation.parameters ?? []), ...headers]
+      if (MANIFESTS.test(path)) documentManifests(operation)
+      for (const [status, response] of Object.entries(operation.responses))
+        response.headers = answerHeaders(status, method, path, operation)
+    }
+  return document
+}
+
+/** `GET /api/v1/groups/{name}/nodes` is `getGroupsNameNodes`; a slash at the end makes a path a list. */
+function operationId(method: string, path: string): string {
+  const words = path
+    .replace(/^\/api\/v1\//, '')
+    .split(/[^a-zA-Z0-9]+/)
+    .filter(Boolean)
+  const named = words.map(word => word[0]?.toUpperCase() + word.slice(1)).join('')
+  return `${method}${named}${path.endsWith('/') && path !== '/' ? 'List' : ''}`
+}
+
+function requestHeaders(method: string, path: string, operation: Operation): object[] {
+  const isRead = method === 'get' || method === 'head'
+  if (isRead)
+    return VERSIONED.test(path)
+      ? [header('If-None-Match', 'the `ETag` that the reader has: 304 when it still holds')]
+      : []
+  if (!makesJob(operation)) return []
+  const writes = [
+    header('Prefer', '`wait=SECONDS`: answer when the job has ended, or when the time is up'),
+    header('Idempotency-Key', 'makes a repeated write one write, for 24 hours'),
+    header('Konor-Message', 'why, in one line, percent-encoded: for the job, the audit and the log'),
+  ]
+  if (!VERSIONED.test(path) && method !== 'delete') return writes
+  return [
+    ...writes,
+    header('If-Match', 'the `ETag` that must still hold, as `"7"`; 412 when it does not'),
+    header('If-None-Match', '`*`: it must not exist yet'),
+  ]
+}
+
+function answerHeaders(status: string, method: string, path: string, operation: Operation): object {
+  const all = { 'Konor-Index': answered('how far this replica was: pass it on as `?index=`') }
+  if (status === 'default') return { ...all, 'Retry-After': answered('seconds, of 429 and 503') }
+  if (method !== 'get' && makesJob(operation))
+    return {
+      ...all,
+      Location: answered('the job'),
+      'Preference-Applied': answered('how long was waited at most'),
+    }
+  if (!VERSIONED.test(path)) return all
+  return { ...all, ETag: answered('the version'), Vary: answered('`Accept`') }
+}
+
+const makesJob = ({ responses }: Operation): boolean => responses['202'] !== undefined
+const text: Schema = { type: 'string' }
+const header = (name: string, description: string): object => ({
+  name,
+  in: 'header',
+  required: false,
+  schema: text,
+  description,
+})
+const answered = (description: string): object => ({ schema: text, description })
+
+function documentManifests(operation: Operation): void {
+  const sources = operation.requestBody?.content[JSON_TYPE]?.schema
+  if (operation.requestBody === undefined || sources === undefined) return
+  const manifest: Schema = {
+    type: 'object',
+    required: ['apiVersion', 'kind', 'metadata', 'spec'],
+    properties: {
+      apiVersion: { const: API_VERSION },
+      kind: text,
+      metadata: { type: 'object' },
+      spec: { type: 'object' },
+    },
+    description: 'One document, as docs/reference/manifest.schema.json has it',
+  }
+  operation.requestBody.content = {
+    [JSON_TYPE]: { schema: { anyOf: [manifest, { type: 'array', items: manifest }] } },
+    [YAML_TYPE]: { schema: { type: 'string', description: 'Documents as YAML, with `---` between them' } },
+    [SOURCES_MEDIA_TYPE]: { schema: sources },
   }
 }

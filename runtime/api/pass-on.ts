@@ -1,16 +1,16 @@
 import { Readable } from 'node:stream'
 import type { ReadableStream } from 'node:stream/web'
+import { timingSafeEqual } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { undecided } from '../control/problem.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { ApiContext } from './api-context.ts'
 import { INDEX_WAIT_MS_MAX } from '../control/rest-terms.ts'
-import { askedFrom, PASSED_HEADER, passedFrom } from './passed-header.ts'
-import { type Unsent, unsentBy, UnsentLog } from './unsent.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { ApiContext, Centrals } from './api-context.ts'
 
 /** How long a request waits for a leader to take it: longer than it takes another central to become one. */
-export const PASS_ON_MS_MAX = 20_000
+const PASS_ON_MS_MAX = 20_000
 const PAUSE_MS = 250
 /** Headers that belong to one connection, or that each sender makes anew. */
 const HOP_HEADERS = new Set([
@@ -198,4 +198,92 @@ async function bodyOf({ raw, routeOptions }: FastifyRequest): Promise<Buffer> {
 
 function noLeader(): KonorError {
   return new KonorError('KONOR_ENGINE_NO_LEADER', 'no central leads now: ask again')
+}
+
+/** Says that a request came by another central already: it is not passed on again. */
+export const PASSED_HEADER = 'konor-passed-on'
+
+type Passed = Pick<FastifyRequest, 'method' | 'headers'>
+
+/** What the header says: from where somebody asked, under the seal of the cluster. */
+export function passedFrom(
+  { seal }: Pick<Centrals, 'seal'>,
+  ip: string,
+  { method, headers }: Passed,
+): string {
+  return `${ip} ${seal(JSON.stringify([ip, method, headers['idempotency-key']]))}`
+}
+
+/** From where somebody asked another central. Undefined without its seal: anybody can send the header. */
+export function askedFrom(centrals: Pick<Centrals, 'seal'>, request: Passed): string | undefined {
+  const said = request.headers[PASSED_HEADER]
+  if (typeof said !== 'string') return undefined
+  const [ip = ''] = said.split(' ', 1)
+  const [found, wanted] = [said, passedFrom(centrals, ip, request)].map(text => Buffer.from(text))
+  return found?.length === wanted?.length && timingSafeEqual(found ?? NOTHING, wanted ?? NOTHING)
+    ? ip
+    : undefined
+}
+
+const NOTHING = Buffer.alloc(0)
+
+/** Why a request was never sent. */
+export interface Unsent {
+  readonly leaderUrl: string
+  readonly code: string
+  readonly reason: string
+}
+
+interface Failure {
+  readonly code?: string
+  readonly syscall?: string
+  readonly message?: string
+  /** Of OpenSSL: its message is a line of its log. */
+  readonly reason?: string
+  /** One for each address of a name. */
+  readonly errors?: readonly Failure[]
+}
+
+/** Before there is a connection: names, routes, firewalls, and ports where nobody listens. */
+const CONNECTING = new Set(['connect', 'getaddrinfo'])
+/** How a handshake of TLS ends that never came to a request: the codes of X.509 in Node, and who speaks no TLS. */
+const HANDSHAKE =
+  /^(CERT_|CRL_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|HOSTNAME_|INVALID_|PATH_LENGTH_|ERR_TLS_|ERR_SSL_WRONG_VERSION)/
+
+/** What `fetch` threw, when it is sure that nothing of the request has left; undefined: it may have been taken. */
+export function unsentBy(thrown: unknown, leaderUrl: string): Unsent | undefined {
+  const { cause } = thrown as { readonly cause?: Failure }
+  if (cause === undefined || !isBeforeSending(cause)) return undefined
+  const { code = '', reason, message, errors } = cause
+  return { leaderUrl, code, reason: reason ?? (message || errors?.[0]?.message || code) }
+}
+
+function isBeforeSending({ code = '', syscall = '', errors }: Failure): boolean {
+  if (errors !== undefined && errors.length > 0) return errors.every(isBeforeSending)
+  return CONNECTING.has(syscall) || code === 'UND_ERR_CONNECT_TIMEOUT' || HANDSHAKE.test(code)
+}
+
+/** Tells each reason once, however many requests wait for it to go away. */
+class UnsentLog {
+  readonly #logger: Logger
+  #told = ''
+
+  constructor(logger: Logger) {
+    this.#logger = logger
+  }
+
+  /** What to answer when it does not go away. */
+  failed({ leaderUrl, code, reason }: Unsent): KonorError {
+    const why = `the central that leads cannot be reached from this one at ${leaderUrl}: ${reason} (${code})`
+    const trouble = `${leaderUrl} ${code}`
+    if (trouble !== this.#told) this.#logger.warn({ leaderUrl, code }, why)
+    this.#told = trouble
+    return new KonorError('KONOR_ENGINE_NO_LEADER', why, {
+      help: 'Nothing was written. Look at the network, the names and the certificates between the centrals.',
+    })
+  }
+
+  reached(): void {
+    this.#told = ''
+  }
 }

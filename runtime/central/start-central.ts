@@ -4,7 +4,7 @@ import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-e
 import type { Environment } from '../api/api-context.ts'
 import { createApi } from '../api/create-api.ts'
 import type { TlsFiles } from '../api/renew-certificate.ts'
-import { readPageFiles } from '../api/pages/read-page-files.ts'
+import { readPageFiles } from '../api/page-files.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
 import { createMetrics } from '../api/metrics/create-metrics.ts'
 import type { Control } from '../control/control.ts'

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import process from 'node:process'
+import { constants } from 'node:os'
 import { printableText } from '../ports/printable-text.ts'
 import type { Settings } from './settings/resolve-settings.ts'
 
@@ -89,4 +90,26 @@ export function createIo(settings: Settings): CliIo {
     paint: (style, text) =>
       plain || process.stdout.isTTY !== true ? text : `\x1b[${CODES[style]}m${text}\x1b[0m`,
   }
+}
+
+/** What central accepts, and takes for a mistake. */
+export function tellWarnings(
+  io: Pick<CliIo, 'note'>,
+  { warnings = [] }: { readonly warnings?: readonly string[] },
+): void {
+  for (const warning of warnings) io.note(`warning: ${warning}`)
+}
+
+/**
+ * Who only watches may leave with Ctrl-C, and should know that what they watched goes on. Answers how to end that;
+ * until then the process ends at the first Ctrl-C, after `text`.
+ */
+export function tellOnInterrupt(io: CliIo, text: string): () => void {
+  const leave = (): void => {
+    io.progress(undefined)
+    io.note(text)
+    process.exit(128 + constants.signals.SIGINT)
+  }
+  process.once('SIGINT', leave)
+  return () => void process.off('SIGINT', leave)
 }

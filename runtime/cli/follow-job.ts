@@ -1,14 +1,13 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupOutcome, GroupView, JobState, JobView } from '../control/views.ts'
 import { spreadOf } from '../kinds/group/spread.ts'
-import type { Client } from './client/client.ts'
-import { patientClient } from './client/patient-client.ts'
+import { type Client, patientClient } from './client/client.ts'
 import { jobColumns } from './output/columns.ts'
 import { oneOf } from './output/print.ts'
 import { createPatience } from './patience.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { tellOnInterrupt } from './output/tell-on-interrupt.ts'
+import { tellOnInterrupt } from './cli-io.ts'
 import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
 
 const POLL_MS = 200

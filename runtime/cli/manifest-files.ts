@@ -2,6 +2,7 @@ import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { buffer } from 'node:stream/consumers'
+import { Option } from 'commander'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
 import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
@@ -56,4 +57,11 @@ function filesIn(directory: string, within: readonly string[]): string[] {
       if (found?.isDirectory() === true) return filesIn(path, [...within, real])
       return MANIFEST.test(name) ? [path] : []
     })
+}
+
+/** `-f`, repeatable: a file, a directory, or `-`. */
+export function fileOption(): Option {
+  return new Option('-f, --file <path>', 'a manifest file, a directory, or - for standard input; repeatable')
+    .argParser((path: string, before: string[] | undefined) => [...(before ?? []), path])
+    .makeOptionMandatory()
 }

@@ -1,8 +1,7 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupNodeView, GroupView, JobView } from '../control/views.ts'
 import { nodeClock } from '../ports/node/node-clock.ts'
-import type { Client } from './client/client.ts'
-import { patientClient } from './client/patient-client.ts'
+import { type Client, patientClient } from './client/client.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 

@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { diffSequence, type Edit } from './diff-sequence.ts'
-import { slideEdits } from './slide-edits.ts'
+import { slideEdits } from './diff-text.ts'
 
 const lines = fc.array(fc.constantFrom('', '}', '  }', 'a {', 'b {', '  x', '  y', 'z'), { maxLength: 40 })
 

@@ -1,7 +1,5 @@
 import { diffSequence, type Edit } from './diff-sequence.ts'
-import { endNotes, linesOf } from './line-ends.ts'
 import { type Hunk, hunksOf } from './hunks-of.ts'
-import { slideEdits } from './slide-edits.ts'
 
 /** What differs between two texts of many lines, as people know it from `diff -u`. */
 export interface TextDiff {
@@ -92,4 +90,136 @@ function unseenNotes(hunks: readonly Hunk[]): readonly string[] {
   return [...counts].map(
     ([kind, lines]) => `${lines === 1 ? 'one line differs' : `${lines} lines differ`} in ${kind} alone`,
   )
+}
+
+/** Places that lines which came or went are tried at. */
+const SLIDE_MAX = 100
+
+/**
+ * Lines that came or went can often stand in more than one place: a new block between two like it begins with its own
+ * first line, or with the closing bracket of the one before it. Puts each where it reads as a whole.
+ */
+export function slideEdits(
+  edits: readonly Edit[],
+  old: readonly string[],
+  young: readonly string[],
+): readonly Edit[] {
+  const slid: Edit[] = []
+  for (const [index, edit] of edits.entries()) {
+    const { oldStart, oldEnd, youngStart, youngEnd } = edit
+    const isAdded = oldStart === oldEnd
+    if (!isAdded && youngStart < youngEnd) {
+      slid.push(edit)
+      continue
+    }
+    const before = slid.at(-1)?.oldEnd ?? -1
+    const after = edits[index + 1]?.oldStart ?? old.length + 1
+    const [lines, start, end] = isAdded ? [young, youngStart, youngEnd] : [old, oldStart, oldEnd]
+    const by = bestSlide(lines, start, end, oldStart - before - 1, after - oldEnd - 1)
+    slid.push({
+      oldStart: oldStart + by,
+      oldEnd: oldEnd + by,
+      youngStart: youngStart + by,
+      youngEnd: youngEnd + by,
+    })
+  }
+  return slid
+}
+
+function bestSlide(lines: readonly string[], start: number, end: number, upMax: number, downMax: number) {
+  let [up, down] = [0, 0]
+  while (up < Math.min(upMax, SLIDE_MAX) && lines[start - up - 1] === lines[end - up - 1] && start > up) up++
+  while (
+    down < Math.min(downMax, SLIDE_MAX) &&
+    lines[start + down] === lines[end + down] &&
+    end + down < lines.length
+  )
+    down++
+  let [best, least] = [0, Infinity]
+  for (let by = -up; by <= down; by++) {
+    const cost = costOfCut(lines, start + by) + costOfCut(lines, end + by)
+    if (cost <= least) [best, least] = [by, cost]
+  }
+  return best
+}
+
+/** How much a cut before this line takes apart: a block from its end most of all, the lines within one less. */
+function costOfCut(lines: readonly string[], at: number): number {
+  const [before, line] = [lines[at - 1], lines[at]]
+  if (before === undefined || line === undefined) return 0
+  if (line.trim() === '') return 1
+  const isEnd = before.trim() !== '' && indentOf(line) < indentOf(before)
+  return 2 * indentOf(line) + (isEnd ? 3 : 0)
+}
+
+function indentOf(line: string): number {
+  return line.length - line.trimStart().length
+}
+
+/** The lines of a text without their ends, and how they end. */
+export interface TextLines {
+  readonly lines: readonly string[]
+  /** Which of them end in CRLF. */
+  readonly isCrlf: readonly boolean[]
+  readonly hasLastBreak: boolean
+}
+
+/** Lines that a note names by their numbers. */
+const NAMED_MAX = 5
+
+export function linesOf(text: string): TextLines {
+  const pieces = text.split('\n')
+  const last = pieces.pop() ?? ''
+  const isCrlf = pieces.map(piece => piece.endsWith('\r'))
+  const lines = pieces.map((piece, at) => (isCrlf[at] === true ? piece.slice(0, -1) : piece))
+  // What follows the last line break is no line when it is empty.
+  return last === ''
+    ? { lines, isCrlf, hasLastBreak: lines.length > 0 }
+    : { lines: [...lines, last], isCrlf: [...isCrlf, false], hasLastBreak: false }
+}
+
+/** How the ends of lines differ, which the lines themselves do not show. */
+function endNotes(old: TextLines, young: TextLines, edits: readonly Edit[]): readonly string[] {
+  const isMostlyCrlf = 2 * old.isCrlf.filter(Boolean).length > old.lines.length
+  const other: Record<'CRLF' | 'LF', number[]> = { CRLF: [], LF: [] }
+  const compare = (from: number, to: number, isOldCrlf: (at: number) => boolean): void => {
+    for (let at = from; at < to; at++) {
+      const isCrlf = young.isCrlf[at] === true
+      if (isBroken(young, at) && isCrlf !== isOldCrlf(at)) other[isCrlf ? 'CRLF' : 'LF'].push(at + 1)
+    }
+  }
+  let [at, shift] = [0, 0]
+  for (const edit of [...edits, undefined]) {
+    const isOldCrlf = (line: number): boolean =>
+      isBroken(old, line - shift) ? old.isCrlf[line - shift] === true : isMostlyCrlf
+    compare(at, edit?.youngStart ?? young.lines.length, isOldCrlf)
+    if (edit === undefined) break
+    // A new line should end as the others did.
+    compare(edit.youngStart, edit.youngEnd, () => isMostlyCrlf)
+    ;[at, shift] = [edit.youngEnd, edit.youngEnd - edit.oldEnd]
+  }
+  const notes = (['CRLF', 'LF'] as const).flatMap(end =>
+    other[end].length === 0 ? [] : [`${linesText(other[end], young.lines.length)} in ${end} now`],
+  )
+  if (old.lines.length === 0 || young.lines.length === 0 || old.hasLastBreak === young.hasLastBreak)
+    return notes
+  return [
+    ...notes,
+    young.hasLastBreak ? 'the last line has a line break now' : 'the last line has no line break now',
+  ]
+}
+
+/** Whether a line has an end at all: the last one may have none. */
+function isBroken({ lines, hasLastBreak }: TextLines, at: number): boolean {
+  return hasLastBreak || at < lines.length - 1
+}
+
+/** `all lines end`, `line 7 ends`, `lines 7, 9 and 12 more end`. */
+function linesText(lines: readonly number[], count: number): string {
+  if (lines.length === count) return count === 1 ? 'the line ends' : 'all lines end'
+  const more = lines.length - NAMED_MAX
+  const named = lines.slice(0, NAMED_MAX).join(', ')
+  return lines.length === 1
+    ? `line ${named} ends`
+    : `lines ${named}${more > 0 ? ` and ${more} more` : ''} end`
 }

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { changedValues } from '../api/changed-values.ts'
+import { changedValues } from '../api/routes/admin.ts'
 import { governed, manifests } from './central.test.kit.ts'
 
 async function shop(t: Parameters<typeof governed>[0], rollback: string) {

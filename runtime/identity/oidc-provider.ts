@@ -3,12 +3,12 @@ import * as client from 'openid-client'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Claims } from '../governance/claim-rules.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { IdentityProvider, SignInMemory, VerifiedToken } from './identity-provider.ts'
-import type { OidcSettings } from './oidc-settings.ts'
-import { personIn, refused } from './person-in.ts'
+import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { isPersonName } from '../../actors/vocabulary/names.ts'
+import type { IdentityProvider, OidcSettings, SignInMemory, VerifiedToken } from './identity-provider.ts'
 
 /** How far the clocks of provider and central may be apart. */
-export const CLOCK_SKEW_SECONDS = 60
+const CLOCK_SKEW_SECONDS = 60
 /** How long the provider may take to answer. */
 const TIMEOUT_SECONDS = 10
 /** How long its description is believed; its keys are looked up more often, and when a token names a new one. */
@@ -178,4 +178,54 @@ function reasonOf(thrown: unknown): string {
   while (found instanceof Error && found.cause instanceof Error) found = found.cause
   const { code, message } = found as { readonly code?: unknown; readonly message?: unknown }
   return String(code ?? message ?? 'it does not answer as it should')
+}
+
+/** Whom verified claims are about. `nameClaim` says which of them is their name. */
+function personIn(claims: Claims, nameClaim: string): VerifiedToken {
+  const named = claims[nameClaim]
+  if (named === undefined) {
+    const has = Object.keys(claims).sort().join(', ')
+    throw refused(`it has no claim ${nameClaim} to know you by, only ${has}: see --oidc-name-claim`)
+  }
+  if (typeof named !== 'string' || !isPersonName(named))
+    throw refused(
+      `its claim ${nameClaim} is no name: expected up to 256 characters, no spaces and no slashes`,
+    )
+  if (nameClaim === 'email' && claims['email_verified'] === false)
+    throw refused('the provider says that it has not verified the address in it')
+  const { iat, exp } = claims as { readonly iat: number; readonly exp: number }
+  // Addresses are written in many ways, and mean one person.
+  const name = nameClaim === 'email' ? named.toLowerCase() : named
+  return {
+    name,
+    ...subjectIn(claims, name),
+    claims,
+    ...untoldIn(claims),
+    issuedAtMs: iat * 1_000,
+    expiresAtMs: exp * 1_000,
+  }
+}
+
+/**
+ * What the provider never gives to anybody else. Entra ID has another `sub` for each application, and one `oid`. Some
+ * tell in tokens for programs nothing but the name.
+ */
+function subjectIn({ iss, sub, oid = sub }: Claims, name: string): { readonly subject?: string } {
+  if (typeof oid !== 'string' || oid.toLowerCase() === name.toLowerCase()) return {}
+  const [provider, person] = [digestOf(String(iss)), digestOf([String(iss), oid])]
+  return { subject: `${provider.slice(0, 16)}.${person.slice(0, 32)}` }
+}
+
+/**
+ * Of somebody with more than some 200 groups a token says where they could be asked for, and no group (`_claim_names`).
+ */
+function untoldIn(claims: Claims): { readonly untold?: readonly string[] } {
+  const elsewhere = Object.keys((claims['_claim_names'] as object | undefined) ?? {})
+  const hasGroups = [true, 'true'].includes(claims['hasgroups'] as boolean | string)
+  const untold = [...elsewhere, ...(hasGroups ? ['groups'] : [])].filter(name => !Object.hasOwn(claims, name))
+  return untold.length === 0 ? {} : { untold }
+}
+
+export function refused(why: string): KonorError {
+  return new KonorError('KONOR_API_UNAUTHENTICATED', `this token is not good here: ${why}`)
 }

@@ -1,11 +1,11 @@
 import type { Command } from '../../runtime/cli/program.ts'
 import type { RehearsalReport } from '../../runtime/rehearsals/rehearsal-report.ts'
 import type { Tally } from '../../runtime/rehearsals/tally.ts'
-import { ExitWith } from '../../runtime/cli/exit-with.ts'
-import { fileOption } from '../../runtime/cli/file-option.ts'
+import { ExitWith } from '../../runtime/cli/run-program.ts'
+import { fileOption } from '../../runtime/cli/manifest-files.ts'
 import { readRehearseFlags, type RehearseFlags, type RehearseWish } from './rehearse/rehearse-flags.ts'
 import { openSession, type Session } from '../../runtime/cli/session.ts'
-import { teach } from '../../runtime/cli/teach.ts'
+import { teach } from '../../runtime/cli/verb.ts'
 
 /** What a shell calls the end of a program by Ctrl-C. */
 const EXIT_INTERRUPTED = 130

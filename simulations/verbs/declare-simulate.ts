@@ -1,8 +1,8 @@
 import type { Command } from '../../runtime/cli/program.ts'
-import { ExitWith } from '../../runtime/cli/exit-with.ts'
+import { ExitWith } from '../../runtime/cli/run-program.ts'
 import { openSession } from '../../runtime/cli/session.ts'
 import type { SimulateFlags } from './simulate/parse-simulate.ts'
-import { teach } from '../../runtime/cli/teach.ts'
+import { teach } from '../../runtime/cli/verb.ts'
 
 export function declareSimulate(program: Command): void {
   const verb = program

@@ -1,5 +1,5 @@
 import { type Command, createProgram } from '../../runtime/cli/program.ts'
-import type { Simulator } from '../../runtime/cli/simulator.ts'
+import type { Simulator } from '../../runtime/cli/verb.ts'
 import type { Kind } from '../../runtime/kinds/kind.ts'
 import { declareRehearse } from './declare-rehearse.ts'
 import { declareSimulate } from './declare-simulate.ts'

@@ -3,10 +3,9 @@ import type { ActorFilter } from '../../control/reads.ts'
 import type { ApiContext } from '../api-context.ts'
 import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { demandActor } from '../guard-reads.ts'
-import { atQuery, historyAtQuery, readerOf, readsAt, untilGone } from '../reads-at.ts'
+import { atQuery, historyAtQuery, readerOf, readsAt, untilGone } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query } from '../schemas/query.ts'
-import { routeSchema } from '../schemas/route-schema.ts'
+import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { ref, text } from '../../manifest/json-schema.ts'
 
 interface OfActor {

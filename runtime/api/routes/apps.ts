@@ -2,11 +2,10 @@ import type { FastifyInstance } from 'fastify'
 import { APP_ACTIONS, type AppAction } from '../../links/protocol.ts'
 import { closed, nullable, ref, text } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../caller-of.ts'
+import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery } from '../schemas/query.ts'
-import { routeSchema } from '../schemas/route-schema.ts'
+import { pageQuery, routeSchema } from '../schemas/route-schema.ts'
 
 interface ByName {
   readonly Params: { readonly node: string; readonly name: string }

@@ -1,8 +1,10 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../caller-of.ts'
+import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
-import { boolean, object } from '../../manifest/json-schema.ts'
+import { array, boolean, closed, integer, object, ref, text } from '../../manifest/json-schema.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
 
 const tag = 'cluster'
 const answers = { 200: object({ frozen: boolean }) }
@@ -31,5 +33,77 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
       await control.thaw(callerOf(request))
       return { frozen: control.frozen() }
     },
+  )
+}
+
+/** Who leads, who follows, and how far behind; and the way to another leader. */
+export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
+  const list = centralsOf(context)
+  const schema = routeSchema({
+    tag: 'cluster',
+    summary: 'The centrals of this cluster: who leads, who follows, how far behind',
+    answers: { 200: object({ items: array(ref('Central')) }) },
+  })
+  app.get('/api/v1/centrals', { schema }, async request => ({ items: list(request) }))
+  handOverRoute(app, context)
+}
+
+function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
+  const schema = routeSchema({
+    tag: 'cluster',
+    summary: 'Give the lead to another central; answered when that one leads',
+    body: closed({}, { to: text('the name of a central; any other one, unless given') }),
+    answers: { 200: object({ from: text('the central that led'), leader: text(), epoch: integer }) },
+  })
+  app.post<{ Body: { readonly to?: string } }>('/api/v1/centrals/hand-over', { schema }, async request => {
+    if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
+    throw new KonorError(
+      'KONOR_ENGINE_NO_SUCCESSOR',
+      'this central is the only one: others can take the lead only where the journal is on NATS (konor up --journal)',
+    )
+  })
+}
+
+/** The centrals that there are. One that is alone has led since it started. */
+export function centralsOf({ centrals, control, clock }: ApiContext) {
+  const since = new Date(clock.wallMs()).toISOString()
+  return ({ protocol, host }: FastifyRequest): readonly CentralView[] => {
+    const { epoch, role } = control.health()
+    const alone = {
+      name: host,
+      role: 'leading',
+      epoch,
+      url: `${protocol}://${host}`,
+      behind: 0,
+      since,
+    } as const
+    return (centrals?.list() ?? [alone]).map(one => ({ ...one, role: role ?? one.role }))
+  }
+}
+
+/** Gossip as central takes part in it, and the rotation of its key. */
+export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  app.get(
+    '/api/v1/gossip',
+    {
+      schema: routeSchema({
+        tag: 'gossip',
+        summary: 'Members of gossip as central sees them, and how far its keys are',
+        answers: { 200: ref('Gossip') },
+      }),
+    },
+    async () => control.gossip(),
+  )
+
+  app.post(
+    '/api/v1/gossip/rotation',
+    {
+      schema: routeSchema({
+        tag: 'gossip',
+        summary: 'Rotate the group key of gossip; no member is dropped',
+        answers: { 202: ref('Gossip') },
+      }),
+    },
+    async (request, reply) => reply.status(202).send(await control.rotateGossipKey(callerOf(request))),
   )
 }

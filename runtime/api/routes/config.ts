@@ -4,19 +4,16 @@ import type { StateReads } from '../../control/reads.ts'
 import type { EntryChange } from '../../control/writes.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../caller-of.ts'
-import { assertConfigPath } from '../config-path.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { demandedVersion } from '../entity-tag.ts'
-import { pageOfEntries } from '../page-of-entries.ts'
-import { sendConfiguration } from '../send-configuration.ts'
-import { JSON_TYPE, RAW_TYPE, YAML_TYPE } from '../negotiate.ts'
-import { atQuery, readsAt } from '../reads-at.ts'
+import { callerOf } from '../authenticate.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
+import { demandedVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
+import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf, sealing, startVersion } from '../schemas/components.ts'
-import { forceQuery, pageQuery, query } from '../schemas/query.ts'
-import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
+import { forceQuery, jobAnswers, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { MANIFEST_BYTES_MAX } from '../../manifest/manifest-bounds.ts'
 import { anyValue, array, boolean, closed, integer, mapOf, ref, text } from '../../manifest/json-schema.ts'
+import type { Page, PathView } from '../../control/views.ts'
 
 interface OfPath {
   readonly Params: { readonly path: string }
@@ -242,4 +239,57 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
       )
     },
   )
+}
+
+export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    tag: 'config',
+    summary: 'The versions of a path, newest first',
+    query: pageQuery({
+      ...atQuery,
+      changes: { ...boolean, description: 'also what each changed, key by key, and what became of its job' },
+    }),
+    params: { path: text('the ConfigSet path; its slashes need no encoding') },
+    answers: { 200: pageOf('History') },
+  })
+  app.get<{ Params: { readonly path: string }; Querystring: PageQuery & { readonly changes?: boolean } }>(
+    '/api/v1/history/:path',
+    { schema },
+    async (request, reply) => {
+      const { params, query } = request
+      const path = assertConfigPath(params.path)
+      const list = `history${path}`
+      const page = pageRequest(list, query)
+      const reads = await readsAt(context, request, reply)
+      return sealPage(list, query.changes ? await reads.changes(path, page) : reads.history(path, page))
+    },
+  )
+}
+
+export interface Entry {
+  readonly key: string
+  readonly value: CborValue
+}
+
+/**
+ * One page of a path's keys, in order. The cursor holds the version, so that all pages come from one immutable
+ * version, whatever is declared in between.
+ */
+async function pageOfEntries(
+  reads: Pick<StateReads, 'path'>,
+  path: string,
+  query: PageQuery & { readonly version?: number },
+): Promise<{ readonly view: PathView; readonly page: Page<Entry> }> {
+  const list = `config${path}/`
+  const { limit, cursor } = pageRequest(list, query)
+  const [, versionText, after] = /^(\d+):(.*)$/s.exec(cursor ?? '') ?? []
+  const version = versionText === undefined ? query.version : Number(versionText)
+  const view = await reads.path(path, version)
+  const keys = Object.keys(view.entries).sort()
+  const start = after === undefined ? 0 : keys.findIndex(key => key > after)
+  const taken = start < 0 ? [] : keys.slice(start, start + limit)
+  const last = taken.at(-1)
+  const isEnd = last === undefined || last === keys.at(-1)
+  const items = taken.map(key => ({ key, value: view.entries[key] ?? null }))
+  return { view, page: { items, next: isEnd ? null : sealCursor(list, `${view.version}:${last}`) } }
 }

@@ -1,12 +1,11 @@
 import type { FastifyInstance } from 'fastify'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../caller-of.ts'
+import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { atQuery, readsAt } from '../reads-at.ts'
+import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query } from '../schemas/query.ts'
-import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
+import { jobAnswers, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { closed, nullable, oneOf, ref, text } from '../../manifest/json-schema.ts'
 
 interface JobsQuery extends PageQuery {

@@ -3,13 +3,12 @@ import type { Kind, KindRoutes } from '../../kinds/kind.ts'
 import { ref } from '../../manifest/json-schema.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../caller-of.ts'
+import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { demandedVersion } from '../entity-tag.ts'
-import { atQuery, readsAt } from '../reads-at.ts'
+import { demandedVersion } from '../representations.ts'
+import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { forceQuery, pageQuery, query } from '../schemas/query.ts'
-import { jobAnswers, nameParam, routeSchema } from '../schemas/route-schema.ts'
+import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 
 interface ByName {
   readonly Params: { readonly name: string }

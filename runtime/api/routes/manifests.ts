@@ -2,12 +2,11 @@ import type { FastifyInstance } from 'fastify'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
-import { acceptManifestBodies, type ManifestBody } from '../bodies.ts'
-import { callerOf } from '../caller-of.ts'
+import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
+import { callerOf } from '../authenticate.ts'
 import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
-import { readerOf } from '../reads-at.ts'
-import { query } from '../schemas/query.ts'
-import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
+import { readerOf } from '../consistency.ts'
+import { jobAnswers, query, routeSchema } from '../schemas/route-schema.ts'
 import {
   array,
   boolean,

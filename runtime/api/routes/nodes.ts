@@ -1,11 +1,10 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../caller-of.ts'
+import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { atQuery, readsAt } from '../reads-at.ts'
+import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query } from '../schemas/query.ts'
-import { nameParam, routeSchema } from '../schemas/route-schema.ts'
+import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { ref } from '../../manifest/json-schema.ts'
 
 interface ByName {

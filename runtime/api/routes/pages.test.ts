@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { brotliDecompressSync, gzipSync } from 'node:zlib'
 import test, { type ExecutionContext } from 'ava'
 import { nodeClock } from '../../ports/node/node-clock.ts'
-import { readPageFiles } from '../pages/read-page-files.ts'
+import { readPageFiles } from '../page-files.ts'
 import { startTestApi } from '../start-test-api.test.kit.ts'
 
 const INDEX =

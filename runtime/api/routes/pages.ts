@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from '../api-context.ts'
-import type { PageFile } from '../pages/page-file.ts'
+import type { PageFile } from '../page-files.ts'
 
 /** The first part of every address of the inspector; what follows it is read in the browser. */
 const SECTIONS = [

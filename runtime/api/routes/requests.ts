@@ -22,13 +22,12 @@ import {
 import { pathSchema } from '../../manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../control/rest-terms.ts'
-import { callerOf, callerOfSecond } from '../caller-of.ts'
+import { callerOf, callerOfSecond } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
-import { atQuery, readerOf, readsAt } from '../reads-at.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf, sealing, startVersion } from '../schemas/components.ts'
-import { pageQuery, query } from '../schemas/query.ts'
-import { routeSchema } from '../schemas/route-schema.ts'
+import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 
 interface Body {
   readonly title?: string

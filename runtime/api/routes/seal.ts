@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../caller-of.ts'
+import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import { array, boolean, integer, nullable, object, ref, text, time } from '../../manifest/json-schema.ts'
 

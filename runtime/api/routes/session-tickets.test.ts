@@ -3,10 +3,9 @@ import type { Clock } from '../../ports/clock.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { nodeRandom } from '../../ports/node/node-random.ts'
 import { GOOD_KEY, READ_KEY } from '../memory-control.test.kit.ts'
-import { PageFile } from '../pages/page-file.ts'
+import { PageFile } from '../page-files.ts'
 import { EndedSessions } from '../sessions/ended-sessions.ts'
-import { Sessions } from '../sessions/sessions.ts'
-import { TICKET_MS } from '../sessions/session-tickets.ts'
+import { Sessions, TICKET_MS } from '../sessions/sessions.ts'
 import { centralBeside, startTestApi } from '../start-test-api.test.kit.ts'
 
 interface SessionView {

@@ -5,7 +5,7 @@ import { nodeRandom } from '../../ports/node/node-random.ts'
 import { GOOD_KEY, READ_KEY } from '../memory-control.test.kit.ts'
 import { EndedSessions } from '../sessions/ended-sessions.ts'
 import { PROLONG_AFTER_MS, SESSION_MS, Sessions } from '../sessions/sessions.ts'
-import { SIGN_IN_CODE_MS } from '../sessions/sign-in-codes.ts'
+import { SIGN_IN_CODE_MS } from '../sessions/sign-in.ts'
 import { startTestApi } from '../start-test-api.test.kit.ts'
 
 const JSON_BODY = { 'content-type': 'application/json' }

@@ -1,15 +1,15 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { closed, object, text, time } from '../../manifest/json-schema.ts'
+import { array, closed, object, oneOf, ref, type Schema, text, time } from '../../manifest/json-schema.ts'
 import { apiKeyDigest } from '../../control/access-views.ts'
 import type { Admitted, Holder } from '../../control/caller.ts'
 import type { ApiContext } from '../api-context.ts'
 import { inNoTeam, vouchedFor } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
-import { clearSessionCookie, setSessionCookie, setSignInCookie } from '../sessions/session-cookie.ts'
-import { SignInCodes } from '../sessions/sign-in-codes.ts'
-import { sessionSchema, sessionView } from './session-view.ts'
+import { clearSessionCookie, type Session, setSessionCookie, setSignInCookie } from '../sessions/sessions.ts'
+import { SignInCodes } from '../sessions/sign-in.ts'
+import { centralsOf } from './cluster.ts'
 
 /** What providers answer is a code and a state; some add more. */
 const RETURNED_LENGTH_MAX = 8_192
@@ -21,6 +21,7 @@ interface SignInBody {
 }
 
 const tag = 'session'
+const environment = object({ label: text() }, { colour: text('a colour as CSS has it') })
 const answers = { 200: sessionSchema() }
 
 const signInBody = {
@@ -167,4 +168,90 @@ function beginSession(
   logger.info(who, 'signed in')
   if (principal.warning !== undefined) logger.warn(who, principal.warning)
   return sessionView(context, principal, session)
+}
+
+/** Of a sealed session with the longest name that a person may have. */
+const TICKET_LENGTH_MAX = 2_048
+
+/** How a page of the inspector goes on at another central when its own is gone. */
+export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control, sessions, logger } = context
+  const centrals = centralsOf(context)
+
+  const giveSchema = routeSchema({
+    tag,
+    summary: 'What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is',
+    answers: {
+      201: object({
+        ticket: text('good once, for three minutes, at any central of the cluster'),
+        centrals: array(ref('Central')),
+      }),
+    },
+  })
+  app.post('/api/v1/session/tickets', { schema: giveSchema }, async (request, reply) => {
+    const { session, host } = request
+    if (session === undefined) return app.deny(request, reply, 'tickets are for browsers that are signed in')
+    return reply
+      .status(201)
+      .send({ ticket: sessions.tickets.create(session, host), centrals: centrals(request) })
+  })
+
+  const takeSchema = routeSchema({
+    tag,
+    summary: 'Go on with a session that was begun at another central: sets the same cookie here',
+    body: closed({ ticket: { ...text(), maxLength: TICKET_LENGTH_MAX } }),
+    answers: {
+      200: sessionSchema({ from: text('how the browser called the central that gave the ticket') }),
+    },
+    isPublic: true,
+  })
+  app.post<{ Body: { readonly ticket: string } }>(
+    '/api/v1/session/continue',
+    { schema: takeSchema },
+    async (request, reply) => {
+      const ticket = sessions.tickets.open(request.body.ticket)
+      const principal = ticket && control.principalOf(ticket.session.holder)
+      if (ticket === undefined || principal === undefined)
+        return app.deny(request, reply, 'this ticket was used already, or is too old: sign in')
+      // Where the disk is full it is spent until this central starts again.
+      await sessions.tickets
+        .spend(ticket)
+        .catch((cause: unknown) => logger.warn({ err: cause }, 'a used ticket is remembered in memory alone'))
+      const { session, from } = ticket
+      setSessionCookie(sessions, session, request, reply)
+      logger.info({ by: principal.principal, from, traceId: request.traceId }, 'came from another central')
+      return { ...sessionView(context, principal, session), from }
+    },
+  )
+}
+
+/** What a browser is told of its session. */
+const LOOKING =
+  'This central only looks, and takes no change. Nodes and rollouts are as its data last knew them, not as they are now.'
+
+function sessionSchema(more: Readonly<Record<string, Schema>> = {}): Schema {
+  return object(
+    {
+      name: text('of the API key, or of the person'),
+      role: oneOf('admin', 'viewer'),
+      csrf: text('what `X-Konor-CSRF` says in each write of this session'),
+      ...more,
+    },
+    { environment, warning: text('what they should know of their rights, or of this central') },
+  )
+}
+
+function sessionView(
+  { control, sessions, options }: Pick<ApiContext, 'control' | 'sessions' | 'options'>,
+  { principal, scopes, warning: own }: Admitted,
+  session: Session,
+) {
+  const warning = control.health().role === 'looking' ? LOOKING : own
+  return {
+    name: restOf(principal as Address),
+    role: scopes.includes('admin') ? 'admin' : 'viewer',
+    csrf: sessions.csrfOf(session),
+    ...(warning === undefined ? {} : { warning }),
+    ...(options.environment === undefined ? {} : { environment: options.environment }),
+  }
 }

@@ -1,13 +1,13 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import { isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Holder } from '../../control/caller.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
-import { CookieSeal, cookieIn } from './cookie-seal.ts'
+import type { SignInMemory } from '../../identity/identity-provider.ts'
+import { cookieIn, CookieSeal } from './cookie-seal.ts'
 import { EndedSessions } from './ended-sessions.ts'
-import type { Session } from './session.ts'
-import { SessionTickets } from './session-tickets.ts'
-import { SignInMemories } from './sign-in-memory.ts'
+import { SIGN_IN_MS, SignInMemories } from './sign-in.ts'
 
 /** How long a session lasts after it was last used. */
 export const SESSION_MS = 12 * 60 * 60 * 1000
@@ -128,4 +128,98 @@ export class Sessions {
 function derive(secret: Uint8Array, purpose: string, sizeBytes: number): Uint8Array {
   const info = `konorkestra/session/v1/${purpose}`
   return new Uint8Array(hkdfSync('sha256', secret, new Uint8Array(), info, sizeBytes))
+}
+
+/** Somebody at a browser. It may do what the key that was shown may, or the person, as long as they may. */
+export interface Session {
+  readonly id: string
+  readonly holder: Holder
+  readonly untilMs: number
+}
+
+/** Gives the browser its session: no script can read it, and no other site makes the browser send it. */
+export function setSessionCookie(
+  sessions: Sessions,
+  session: Session,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): void {
+  sendCookie(sessions.cookieName, sessions.seal(session), SESSION_MS / 1000, request, reply)
+}
+
+export function clearSessionCookie(sessions: Sessions, request: FastifyRequest, reply: FastifyReply): void {
+  sendCookie(sessions.cookieName, '', 0, request, reply)
+}
+
+/** What the browser shows when it comes back from the identity provider. */
+export function setSignInCookie(
+  { signIns }: Sessions,
+  memory: SignInMemory,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): void {
+  sendCookie(signIns.cookieName, signIns.seal(memory), SIGN_IN_MS / 1000, request, reply)
+}
+
+function sendCookie(
+  name: string,
+  value: string,
+  maxAgeSeconds: number,
+  { protocol }: FastifyRequest,
+  reply: FastifyReply,
+): void {
+  const secure = protocol === 'https' ? '; Secure' : ''
+  const cookie = `${name}=${value}; Path=/; Max-Age=${maxAgeSeconds}; HttpOnly; SameSite=Strict${secure}`
+  reply.removeHeader('Set-Cookie').header('Set-Cookie', cookie)
+}
+
+/** How long a ticket is good: a page that is open has a new one long before that. */
+export const TICKET_MS = 3 * 60_000
+
+/** With which a page whose central is gone goes on at another one, as who it was there. */
+export interface SessionTicket {
+  readonly id: string
+  readonly session: Session
+  /** How the browser called the central that gave it. */
+  readonly from: string
+  readonly untilMs: number
+}
+
+/**
+ * A cookie belongs to one host, and a central that is gone can sign nobody in elsewhere: so a page has a ticket before
+ * that happens. Any central of the cluster takes it, once, and for as long as the session itself is open.
+ */
+class SessionTickets {
+  readonly #seal: CookieSeal
+  readonly #clock: Clock
+  readonly #random: Random
+  readonly #ended: EndedSessions
+
+  constructor(seal: CookieSeal, clock: Clock, random: Random, ended: EndedSessions) {
+    this.#seal = seal
+    this.#clock = clock
+    this.#random = random
+    this.#ended = ended
+  }
+
+  create(session: Session, from: string): string {
+    const id = Buffer.from(this.#random.bytes(ID_BYTES)).toString('hex')
+    const ticket: SessionTicket = { id, session, from, untilMs: this.#clock.wallMs() + TICKET_MS }
+    return this.#seal.seal(Buffer.from(JSON.stringify(ticket)))
+  }
+
+  /** The ticket in a text; undefined when it is too old or was used, or when its session has ended. */
+  open(text: string): SessionTicket | undefined {
+    const plain = this.#seal.open(text)
+    if (plain === undefined) return undefined
+    const ticket = JSON.parse(plain.toString('utf8')) as SessionTicket
+    const nowMs = this.#clock.wallMs()
+    const isOpen = nowMs < ticket.untilMs && nowMs < ticket.session.untilMs
+    return isOpen && !this.#ended.has(ticket.id) && !this.#ended.has(ticket.session.id) ? ticket : undefined
+  }
+
+  /** It is good no more: here at once, and at the other centrals as soon as they hear of it. */
+  spend({ id, untilMs }: SessionTicket): Promise<void> {
+    return this.#ended.add(id, untilMs)
+  }
 }

@@ -4,9 +4,8 @@ import type { CliIo } from '../cli-io.ts'
 import { sleep } from '../sleep.ts'
 import { heldText } from '../output/held-text.ts'
 import { jsonBody } from '../client/client.ts'
-import { signInLink } from '../sign-in-link.ts'
-import { drawBoard } from './board.ts'
-import { DEMO_GROUP, type DemoCluster, startDemoCluster } from './demo-cluster.ts'
+import { signInLink } from '../open-inspector.ts'
+import { DEMO_GROUP, type DemoCluster, type Sighting, startDemoCluster } from './demo-cluster.ts'
 
 const SETTLE_TRIES_MAX = 200
 const SETTLE_POLL_MS = 50
@@ -173,4 +172,29 @@ function say(io: CliIo, line: string): void {
 
 function expect(holds: boolean, message: string): void {
   if (!holds) throw new KonorError('KONOR_CLI_DEMO_FAILED', message)
+}
+
+/** One frame of what the demo shows: every process with the revision and the value it really runs. */
+function drawBoard(sightings: Iterable<Sighting>, io: CliIo): string {
+  const rows = [...sightings].sort((a, b) => key(a).localeCompare(key(b)))
+  const lines = rows.map(({ node, process, revision, event, stale, values }) => {
+    const provider = String(values['payment-provider'] ?? '-')
+    const limit = String(values['rate-limit'] ?? '-')
+    const state = stale ? io.paint('yellow', '~ stale') : mark(event, io)
+    const who = `${node.padEnd(8)} ${process.padEnd(9)}`
+    const what = `rev ${String(revision).padEnd(3)} ${provider.padEnd(8)} limit ${limit.padEnd(5)}`
+    return `  ${who} ${what} ${state}`
+  })
+  return `${lines.join('\n')}\n`
+}
+
+/** Shape, word and colour: each alone is enough. */
+function mark(event: string, io: CliIo): string {
+  if (event === 'refused') return io.paint('red', 'x refused')
+  if (event === 'applied') return io.paint('green', '* applied')
+  return io.paint('dim', '- started')
+}
+
+function key({ node, process }: Sighting): string {
+  return `${node}/${process}`
 }

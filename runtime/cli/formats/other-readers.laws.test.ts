@@ -8,9 +8,8 @@ import type { Entries } from '../../../agent/run/entries-as-environment.ts'
 import { keysReadDifferently, renderEntries } from '../../../agent/run/render-entries.ts'
 import { findProgram } from '../../../simulations/kit/system-program.ts'
 import { testWithout } from '../../../simulations/kit/test-with.ts'
-import { FILE_FORMATS, type FileFormat } from './file-format.ts'
+import { FILE_FORMATS, type FileFormat, readValues } from './read-values.ts'
 import { keysReadBackOtherwise } from './read-back.ts'
-import { readValues } from './read-values.ts'
 
 const FILES = process.env['KONOR_TEST'] === 'full' ? 2_000 : 60
 

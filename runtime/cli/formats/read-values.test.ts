@@ -1,10 +1,14 @@
 import test from 'ava'
 import { renderEntries } from '../../../agent/run/render-entries.ts'
-import { keysWithReferences } from './expand-references.ts'
-import { FILE_FORMATS, type FileFormat, formatOf } from './file-format.ts'
-import { keysReadBackOtherwise } from './read-back.ts'
-import { type ReadingOptions, readValues } from './read-values.ts'
-import { treesAsText, withDots } from './with-dots.ts'
+import {
+  FILE_FORMATS,
+  type FileFormat,
+  formatOf,
+  keysWithReferences,
+  type ReadingOptions,
+  readValues,
+} from './read-values.ts'
+import { keysReadBackOtherwise, treesAsText, withDots } from './read-back.ts'
 
 const read = (text: string, file: string, options: ReadingOptions = {}) =>
   readValues(text, formatOf(file, undefined), file, options)

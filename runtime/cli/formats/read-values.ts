@@ -1,17 +1,13 @@
+import { basename } from 'node:path'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { asTyped } from '../../manifest/as-typed.ts'
 import { SYNTAX_DEPTH_MAX, VALUE_DEPTH_MAX } from '../../manifest/manifest-bounds.ts'
 import { typedValue } from '../typed-entries.ts'
-import { expandReferences, keysWithReferences } from './expand-references.ts'
 import { FileFindings } from './file-findings.ts'
-import type { FileFormat } from './file-format.ts'
 import { readEnv } from './read-env.ts'
 import { type IniComments, readIni } from './read-ini.ts'
-import { readJson } from './read-json.ts'
-import { readProperties } from './read-properties.ts'
-import { readToml } from './read-toml.ts'
-import { readYaml } from './read-yaml.ts'
+import { readJson, readProperties, readToml, readYaml } from './library-readers.ts'
 
 /** Key → value, as a file of another program holds them. */
 export type Values = Readonly<Record<string, unknown>>
@@ -141,4 +137,65 @@ function withoutTwins(values: Readonly<Record<string, string>>): Readonly<Record
     ),
   )
   return Object.fromEntries(Object.entries(values).filter(([key, value]) => twins.get(key) !== value))
+}
+
+/** How files of other programs hold their configuration. */
+export const FILE_FORMATS = ['env', 'json', 'yaml', 'toml', 'properties', 'ini'] as const
+export type FileFormat = (typeof FILE_FORMATS)[number]
+
+/** Formats whose values are all text. */
+export const TEXT_FORMATS: readonly FileFormat[] = ['env', 'properties', 'ini']
+
+const ENDINGS: readonly (readonly [ending: RegExp, format: FileFormat])[] = [
+  [/^\.env(\.|$)|\.env$/i, 'env'],
+  [/\.jsonc?$/i, 'json'],
+  [/\.ya?ml$/i, 'yaml'],
+  [/\.toml$/i, 'toml'],
+  [/\.properties$/i, 'properties'],
+  [/\.(ini|cfg)$/i, 'ini'],
+]
+
+/** The format of a file by its name, unless `--as` says it. */
+export function formatOf(file: string, named: string | undefined): FileFormat {
+  const found =
+    named === undefined
+      ? ENDINGS.find(([ending]) => ending.test(basename(file)))?.[1]
+      : FILE_FORMATS.find(format => format === named)
+  if (found !== undefined) return found
+  const what = named === undefined ? `${file}: its name does not say how it is written` : `--as ${named}`
+  throw new KonorError('KONOR_CLI_USAGE', `${what}; say --as ${FILE_FORMATS.join(' | ')}`)
+}
+
+/** `${NAME}`, and `${NAME:-default}`. */
+const REFERENCE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/g
+/** Text put in place, in all. A few lines that name one another would otherwise fill any memory. */
+const EXPANDED_LENGTH_MAX = 1024 * 1024
+
+/**
+ * The variables of a `.env` file with their references to one another put in place, as `load_dotenv()` of Python and
+ * others do. What the file does not define stays as it is, unless it comes with a default.
+ */
+function expandReferences(variables: Readonly<Record<string, string>>): Record<string, string> {
+  let length = 0
+  const expand = (text: string, within: readonly string[]): string =>
+    text.replaceAll(REFERENCE, (reference, name: string, otherwise?: string) => {
+      const isKnown = Object.hasOwn(variables, name) && !within.includes(name)
+      const value = (isKnown ? variables[name] : undefined) ?? ''
+      length += 1 + value.length
+      if (length > EXPANDED_LENGTH_MAX)
+        throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `its references come to ${length} characters`, {
+          help: 'Nothing was set. Do some of its variables name one another? Without --expand they stay as they are.',
+        })
+      if (value !== '') return expand(value, [...within, name])
+      return otherwise ?? (isKnown ? '' : reference)
+    })
+  return Object.fromEntries(Object.entries(variables).map(([key, text]) => [key, expand(text, [key])]))
+}
+
+/** Keys whose value refers to a variable. */
+export function keysWithReferences(values: Readonly<Record<string, unknown>>): string[] {
+  return Object.keys(values).filter(key => {
+    const value = values[key]
+    return typeof value === 'string' && value.search(REFERENCE) >= 0
+  })
 }

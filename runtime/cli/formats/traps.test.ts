@@ -1,6 +1,5 @@
 import test from 'ava'
-import { formatOf } from './file-format.ts'
-import { type ReadingOptions, readValues } from './read-values.ts'
+import { formatOf, type ReadingOptions, readValues } from './read-values.ts'
 
 /** A file, and its values with what is noted of keys, or the line that is refused with a word of its reason. */
 type Case = readonly [

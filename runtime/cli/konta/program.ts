@@ -2,25 +2,24 @@ import { writeFile } from 'node:fs/promises'
 import process from 'node:process'
 import { Command } from 'commander'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { ExitWith } from '../exit-with.ts'
-import { renderTable } from '../output/table.ts'
+import { ExitWith } from '../run-program.ts'
+import { renderTable } from '../output/print.ts'
 import { programVersion } from '../program-version.ts'
-import { SignalledReloads } from '../signalled-reloads.ts'
+import { SignalledReloads } from '../settings/reloads.ts'
 import type { Column } from '../../kinds/column.ts'
 import { printableText } from '../../ports/printable-text.ts'
 import type { AppAction, AppReport } from '../../links/protocol.ts'
 import { lookAtRepositories } from '../../konta/look.ts'
 import type { Step } from '../../konta/plan-pass.ts'
 import { type PassReport, type PassRequest, runPass } from '../../konta/run-pass.ts'
-import type { Say } from '../../konta/settings.ts'
-import { readSettings, reloadedSettings } from './read-settings.ts'
-import { refuseSecretsOfShell, unitOf } from './service-unit.ts'
+import { LOG_LEVELS, type LogSettings, type Say } from '../../konta/settings.ts'
 import type { HistoryEntry } from '../../konta/state.ts'
 import { readState } from '../../konta/state-file.ts'
 import { readStatus } from '../../konta/status.ts'
 import { steerApp, takeAsked } from '../../konta/steer-app.ts'
 import { Bell, LEAVE_MS, watchRepository } from '../../konta/watch.ts'
-import { createSay } from './create-say.ts'
+import { readSettings, reloadedSettings } from './read-settings.ts'
+import { refuseSecretsOfShell, unitOf } from './service-unit.ts'
 import { FollowedGroups } from './followed-groups.ts'
 
 /** Who steers an application waits for a pass under way: that may wait for another one to become healthy. */
@@ -280,4 +279,14 @@ function out(text: string): void {
 
 function note(text: string): void {
   process.stderr.write(`${printableText(text)}\n`)
+}
+
+/** The log as `logging` in konta.yaml wants it. */
+export function createSay({ level, format }: LogSettings, write: (line: string) => void): Say {
+  return (message, of = 'info') => {
+    if (LOG_LEVELS.indexOf(of) < LOG_LEVELS.indexOf(level)) return
+    write(
+      format === 'json' ? JSON.stringify({ time: new Date().toISOString(), level: of, message }) : message,
+    )
+  }
 }

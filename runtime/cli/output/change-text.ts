@@ -1,12 +1,13 @@
 import { diffValues } from '../../differences/diff-values.ts'
-import { extentText } from '../../differences/diff-text.ts'
+import { extentText, type TextDiff } from '../../differences/diff-text.ts'
 import { cutText } from '../../differences/text-pair.ts'
 import type { DiffPart, ValueChange } from '../../differences/value-diff.ts'
 import { plainText } from '../../differences/value-pair.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { visibleText } from '../../ports/printable-text.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
-import { type Paint, textDiffLines, unpainted } from './text-diff-lines.ts'
+import type { Hunk, HunkLine } from '../../differences/hunks-of.ts'
+import type { CliIo } from '../cli-io.ts'
 
 /** As much of a value as fits in a line beside others; the whole of it is in the configuration. */
 const BOUNDS = { lengthMax: 60, widthMax: 160, linesMax: 60 }
@@ -80,4 +81,41 @@ function tellPart({ path, op, before, after, note, text }: DiffPart, key: string
   if (text !== undefined) return told(`${path}: ${extentText(text)}`, textDiffLines(text, paint))
   if (before === undefined) return told(`${path} ${note}`)
   return told(`${path}${isWhole ? '' : ':'} ${before} → ${after}${note === undefined ? '' : ` (${note})`}`)
+}
+
+export type Paint = CliIo['paint']
+
+const unpainted: Paint = (_style, text) => text
+
+const MARKS = { same: ' ', removed: '-', added: '+' } as const
+const STYLES = { removed: 'red', added: 'green' } as const
+
+/** The lines that differ, with what is around them, as `diff -u` has them. */
+export function textDiffLines({ hunks, unshown }: TextDiff, paint: Paint): readonly string[] {
+  const more = unshown === 0 ? [] : [`… and ${unshown.toLocaleString('en')} more lines that differ`]
+  return [
+    ...hunks.flatMap(hunk => [paint('cyan', headOf(hunk)), ...hunk.lines.map(line => lineText(line, paint))]),
+    ...more,
+  ]
+}
+
+function headOf({ oldStart, youngStart, lines }: Hunk): string {
+  const range = (start: number, other: HunkLine['op']): string => {
+    const count = lines.reduce((sum, line) => sum + (line.op === other ? 0 : (line.count ?? 1)), 0)
+    // Of no lines, the one before them is named.
+    return `${count === 0 ? start - 1 : start}${count === 1 ? '' : `,${count}`}`
+  }
+  return `@@ -${range(oldStart, 'added')} +${range(youngStart, 'removed')} @@`
+}
+
+function lineText({ op, text, differs }: HunkLine, paint: Paint): string {
+  if (op === 'same') return ` ${visibleText(text)}`
+  const [start, end] = differs ?? [0, 0]
+  const style = STYLES[op]
+  const [before, within, after] = [text.slice(0, start), text.slice(start, end), text.slice(end)].map(
+    visibleText,
+  )
+  // What differs within the line stands out of it, where there are colours.
+  const middle = within === '' ? '' : paint(style, paint('bold', within ?? ''))
+  return `${paint(style, `${MARKS[op]}${before}`)}${middle}${after === '' ? '' : paint(style, after ?? '')}`
 }

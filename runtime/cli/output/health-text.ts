@@ -6,10 +6,9 @@ import type {
 } from '../../control/analytics-views.ts'
 import type { NodeView } from '../../control/views.ts'
 import type { CliIo } from '../cli-io.ts'
-import { nodeColumns } from './columns.ts'
-import { sparkline } from './sparkline.ts'
 import type { Column } from '../../kinds/column.ts'
-import { renderTable } from './table.ts'
+import { nodeColumns } from './columns.ts'
+import { renderTable } from './print.ts'
 
 /** Bars in one line of history. */
 const BARS_MAX = 60
@@ -119,4 +118,17 @@ function percentText(value: number | undefined): string | undefined {
 
 function mebibytesText(value: number | undefined): string | undefined {
   return value === undefined ? undefined : `${Math.round(value / 1_048_576)} MiB`
+}
+
+const BARS = '▁▂▃▄▅▆▇█'
+
+/** One bar for each value, from zero to the highest; a gap for one that is absent. */
+function sparkline(values: readonly (number | undefined)[]): string {
+  const highest = Math.max(...values.map(value => value ?? 0))
+  return values.map(value => (value === undefined ? ' ' : barOf(value, highest))).join('')
+}
+
+function barOf(value: number, highest: number): string {
+  const step = highest <= 0 ? 0 : Math.round((value / highest) * (BARS.length - 1))
+  return BARS[Math.min(Math.max(step, 0), BARS.length - 1)] ?? ' '
 }

@@ -1,4 +1,9 @@
-import type { HeldView, WentBackView } from '../../control/views.ts'
+import type { GroupView, HeldView, JobView, WentBackView } from '../../control/views.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { DiffView } from '../../control/reads.ts'
+import type { Body, Client } from '../client/client.ts'
+import { untilEnded } from '../follow-job.ts'
+import type { Session } from '../session.ts'
 
 /** A held path in one line: what nodes go on with, what was declared, and what ends it. */
 export function heldText({ path, pinned, head, job }: HeldView): string {
@@ -16,4 +21,68 @@ const ENDS: Readonly<Partial<Record<WentBackView['outcome'], string>>> = {
 export function wentBackText({ job, outcome, revision, reason }: WentBackView): string {
   const what = revision === undefined ? `job ${job}` : `revision ${revision}`
   return `the newest change, ${what}, ${ENDS[outcome] ?? outcome}${reason === undefined ? '' : `: ${reason}`}`
+}
+
+/** A set that was just applied, and that a group does not run. */
+interface HeldBack extends HeldView {
+  readonly group: string
+}
+
+/**
+ * Manifests that are declared already change nothing, also where a group went back from them, or waits for them: finds
+ * those, since somebody who applies them again expects them to run.
+ */
+export async function findHeld(client: Client, job: JobView, body: Body): Promise<readonly HeldBack[]> {
+  const rolling = new Set(
+    job.groups.filter(({ outcome }) => outcome !== 'unchanged').map(({ group }) => group),
+  )
+  const groups = await client.list<GroupView>('/api/v1/groups')
+  const holding = groups.filter(({ name, held }) => held.length > 0 && !rolling.has(name))
+  if (holding.length === 0) return []
+  const { sets } = await client.write<DiffView>('POST', '/api/v1/diff', { body })
+  const declared = new Set(sets.map(({ path }) => path))
+  return holding.flatMap(({ name, held }) =>
+    held.filter(({ path }) => declared.has(path)).map(one => ({ ...one, group: name })),
+  )
+}
+
+export function tellHeld({ io }: Pick<Session, 'io'>, held: readonly HeldBack[]): void {
+  for (const one of held) {
+    const { group, path, head, job } = one
+    if (job === undefined) {
+      io.note(`${path} is declared as version ${head}, but ${group} went back from it and ${runs(one)}`)
+      io.note(`  try it there again with: konor rollout retry ${group}`)
+    } else io.note(`${path} is declared as version ${head} already: ${group} gets it with job ${job}`)
+  }
+}
+
+/** Waits for what is on its way, and throws `KONOR_CLI_ROLLOUT_FAILED` while groups hold back what was applied. */
+export async function refuseHeld(
+  session: Session,
+  client: Client,
+  found: readonly HeldBack[],
+): Promise<void> {
+  const coming = found.filter(({ job }) => job !== undefined)
+  tellHeld(session, coming)
+  for (const id of new Set(coming.flatMap(({ job = [] }) => job)))
+    await untilEnded(session, client, await client.get<JobView>(`/api/v1/jobs/${encodeURIComponent(id)}`))
+  session.io.progress(undefined)
+  const now = coming.length === 0 ? [] : await client.list<GroupView>('/api/v1/groups')
+  const held = found.filter(
+    ({ job, group, path }) =>
+      job === undefined ||
+      now.some(({ name, held }) => name === group && held.some(one => one.path === path)),
+  )
+  const [first] = held
+  if (first === undefined) return
+  const groups = [...new Set(held.map(({ group }) => group))]
+  const what = `${groups.join(', ')} ${groups.length === 1 ? 'does' : 'do'} not run what was applied`
+  const errors = held.map(one => ({
+    message: `${one.group} went back from version ${one.head} of ${one.path} and ${runs(one)}; try it there again with: konor rollout retry ${one.group}`,
+  }))
+  throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', what, { errors })
+}
+
+function runs({ pinned }: HeldView): string {
+  return pinned === null ? 'runs without it' : `still runs version ${pinned} of it`
 }

@@ -2,7 +2,7 @@ import type { HistoryView } from '../../control/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../kinds/column.ts'
 import { tellChange, tellChanges, type ToldChange } from './change-text.ts'
-import { renderTable } from './table.ts'
+import { renderTable } from './print.ts'
 
 type Io = Pick<CliIo, 'paint' | 'covered'>
 

@@ -6,7 +6,7 @@ import type { FleetDiffView } from '../../control/fleet-views.ts'
 import type { EntryDiff } from '../../control/views.ts'
 import { visibleText } from '../../ports/printable-text.ts'
 import type { CliIo } from '../cli-io.ts'
-import { type Paint, textDiffLines } from './text-diff-lines.ts'
+import { type Paint, textDiffLines } from './change-text.ts'
 
 type Io = Pick<CliIo, 'paint' | 'covered'>
 

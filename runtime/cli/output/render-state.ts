@@ -3,7 +3,7 @@ import type { ActorDetailView } from '../../control/views.ts'
 import type { StateSummary } from '../../replay/state-summary.ts'
 import { unverifiedRecords } from '../../replay/replay.ts'
 import type { Column } from '../../kinds/column.ts'
-import { renderTable } from './table.ts'
+import { renderTable } from './print.ts'
 
 /** What a state holds, for a person: a heading, then a table for each kind of thing that is there. */
 export function renderState(summary: StateSummary, isWide: boolean): string {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import test from 'ava'
 import { createKonor } from '../../../simulations/verbs/konor.ts'
-import { lessonOf } from '../teach.ts'
+import { lessonOf } from '../verb.ts'
 import { REFERENCE_FOLDER, renderReference } from './render-reference.ts'
 
 const HOW = 'run: npm run generate'

@@ -1,6 +1,4 @@
-import { CHECK_SETTINGS } from './check-declarations.ts'
-import { IDENTITY_SETTINGS } from './identity-declarations.ts'
-import { JOURNAL_SETTINGS } from './journal-declarations.ts'
+import { CHECK_SETTINGS, IDENTITY_SETTINGS, JOURNAL_SETTINGS } from './service-declarations.ts'
 import type { Setting } from './setting.ts'
 
 export const OUTPUT_FORMATS = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name', 'svg', 'xstate'] as const

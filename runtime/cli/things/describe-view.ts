@@ -1,8 +1,7 @@
 import type { Column } from '../../kinds/column.ts'
 import type { Part } from '../../kinds/part.ts'
 import type { Client } from '../client/client.ts'
-import type { Printable } from '../output/print.ts'
-import { renderTable } from '../output/table.ts'
+import { type Printable, renderTable } from '../output/print.ts'
 
 /** How many of the newest revisions or versions a description shows. */
 export const NEWEST = 10

@@ -1,18 +1,35 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { AlertView, VitalsView } from '../../control/analytics-views.ts'
-import type { JobView, NodeView, TokenView } from '../../control/views.ts'
+import type {
+  ActorAtView,
+  ActorDetailView,
+  ActorView,
+  AuditView,
+  EventView,
+  JobView,
+  NodeView,
+  Page,
+  TokenView,
+} from '../../control/views.ts'
 import type { Column } from '../../kinds/column.ts'
 import { processColumns } from '../../kinds/group/columns.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import { tableOf } from '../../kinds/part.ts'
-import { jobColumns, nodeColumns, stepColumns, tokenColumns } from '../output/columns.ts'
+import {
+  actorColumns,
+  auditColumns,
+  jobColumns,
+  nodeColumns,
+  stepColumns,
+  tokenColumns,
+} from '../output/columns.ts'
 import { alertColumns, nodeHealthColumns } from '../output/health-text.ts'
-import { listOf } from '../output/print.ts'
-import { actors } from './actors.ts'
+import { listOf, type Printable } from '../output/print.ts'
+import type { Client } from '../client/client.ts'
 import { apps } from './apps.ts'
-import { audit } from './audit.ts'
 import { configSets } from './config-sets.ts'
 import { type Thing, thing, type ThingVerb } from './thing.ts'
+import { description, NEWEST } from './describe-view.ts'
 
 const nodeShape = {
   singular: 'node',
@@ -117,4 +134,74 @@ export function thingNamed(name: string, things: readonly Thing[]): Thing {
     'KONOR_CLI_USAGE',
     `there is no kind ${JSON.stringify(name)} here; expected ${expected}`,
   )
+}
+
+const actorShape = {
+  singular: 'actor',
+  plural: 'actors',
+  columns: actorColumns,
+  nameOf: (actor: ActorView | ActorDetailView) => actor.address,
+}
+
+/** What the journal made: the one kind of thing that can be asked back. */
+export const actors: Thing = {
+  ...thing(actorShape, ['get', 'describe']),
+  async describe(client, address, atSeq) {
+    const route = `/api/v1/actors/${encodeURIComponent(address)}`
+    const names = [`actor/${address}`]
+    const { renderActor } = await import('../output/render-state.ts')
+    if (atSeq !== undefined) {
+      const actor = await client.get<ActorAtView>(route, { at: atSeq })
+      return { data: actor, names, text: () => renderActor(actor) }
+    }
+    const [actor, { items: events }] = await Promise.all([
+      client.get<ActorAtView>(route),
+      client.get<{ items: EventView[] }>(`${route}/events`, { limit: NEWEST }),
+    ])
+    const history = await description('', null, [
+      { title: '\nHistory', content: events, columns: eventColumns },
+    ])
+    const text = (isWide: boolean, isCovered: boolean): string =>
+      renderActor(actor) + history.text(isWide, isCovered)
+    return { data: { ...actor, events }, names, text }
+  },
+}
+
+const eventColumns: readonly Column<EventView>[] = [
+  { title: 'ID', cell: event => event.id },
+  { title: 'EVENT', cell: event => event.type },
+  { title: 'DATA', cell: event => JSON.stringify(event.data) },
+  { title: 'AT', cell: event => event.at },
+]
+
+/** Entries that are listed at once; older ones are asked for by time. */
+const AUDIT_LISTED_MAX = 100
+
+const auditShape = {
+  singular: 'audit',
+  plural: 'audit',
+  columns: auditColumns,
+  nameOf: (entry: AuditView) => entry.id,
+}
+
+/** Who did what: the newest entries, which filters narrow. */
+export const audit: Thing = {
+  ...thing(auditShape, ['get']),
+  list: (client, _isWide, filter = {}) => newestEntries(client, filter),
+}
+
+/** An old journal is read in stretches, so a page may be empty and still have a next one. */
+async function newestEntries(
+  client: Client,
+  filter: Readonly<Record<string, string | undefined>>,
+): Promise<Printable> {
+  const found: AuditView[] = []
+  let cursor: string | undefined
+  do {
+    const limit = AUDIT_LISTED_MAX - found.length
+    const page = await client.get<Page<AuditView>>('/api/v1/audit', { ...filter, limit, cursor })
+    found.push(...page.items)
+    cursor = page.next ?? undefined
+  } while (cursor !== undefined && found.length < AUDIT_LISTED_MAX)
+  return listOf(found, auditColumns, ({ id }) => `audit/${id}`)
 }

@@ -5,7 +5,7 @@ import { jsonBody } from '../client/client.ts'
 import { appColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 import { appRoute } from '../things/apps.ts'
 
 /** Steers applications from Git on the servers that keep them. */

@@ -1,14 +1,13 @@
 import type { Command } from 'commander'
 import type { DiffView, PlanView } from '../../control/reads.ts'
 import type { JobView } from '../../control/views.ts'
-import { fileOption } from '../file-option.ts'
+import { fileOption, manifestBody } from '../manifest-files.ts'
 import { finishWrite } from '../follow-job.ts'
-import { manifestBody } from '../manifest-files.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
-import { findHeld, refuseHeld, tellHeld } from '../output/tell-held.ts'
-import { tellWarnings } from '../output/tell-warnings.ts'
+import { teach } from '../verb.ts'
+import { findHeld, refuseHeld, tellHeld } from '../output/held-text.ts'
+import { tellWarnings } from '../cli-io.ts'
 
 interface ApplyOptions {
   readonly file: readonly string[]

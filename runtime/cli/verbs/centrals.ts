@@ -2,9 +2,9 @@ import type { Command } from 'commander'
 import type { CentralView, HandOverView } from '../../control/fleet-views.ts'
 import { jsonBody } from '../client/client.ts'
 import { centralColumns } from '../output/columns.ts'
-import { renderTable } from '../output/table.ts'
+import { renderTable } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 export function declareCentrals(program: Command): void {
   const verb = program

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeRandom } from '../../ports/node/node-random.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 export function declareClusterKey(program: Command): void {
   const verb = program

@@ -9,17 +9,22 @@ import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 import { type Client, jsonBody } from '../client/client.ts'
 import { finishWrite } from '../follow-job.ts'
-import { FILE_FORMATS, type FileFormat, formatOf, TEXT_FORMATS } from '../formats/file-format.ts'
+import {
+  FILE_FORMATS,
+  type FileFormat,
+  formatOf,
+  readValues,
+  TEXT_FORMATS,
+  type Values,
+} from '../formats/read-values.ts'
 import { INI_COMMENTS, type IniComments } from '../formats/read-ini.ts'
-import { keysReadBackOtherwise } from '../formats/read-back.ts'
-import { readValues, type Values } from '../formats/read-values.ts'
-import { treesAsText, withDots } from '../formats/with-dots.ts'
+import { keysReadBackOtherwise, treesAsText, withDots } from '../formats/read-back.ts'
 import type { EntryRow } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
-import { watchEdit } from '../tell-edit.ts'
-import { tellWarnings } from '../output/tell-warnings.ts'
+import { teach } from '../verb.ts'
+import { watchEdit } from '../output/tell-edit.ts'
+import { tellWarnings } from '../cli-io.ts'
 import { readText } from '../text-file.ts'
 import { configRoute } from '../things/config-sets.ts'
 

@@ -4,7 +4,7 @@ import type { JobView } from '../../control/views.ts'
 import { jsonBody } from '../client/client.ts'
 import { finishWrite } from '../follow-job.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 interface UndoOptions {
   readonly to?: string

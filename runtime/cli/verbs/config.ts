@@ -3,22 +3,22 @@ import type { HistoryView, JobView, KeyView, PathView } from '../../control/view
 import { type Client, jsonBody } from '../client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { finishWrite } from '../follow-job.ts'
-import { keyAt } from '../key-at.ts'
 import { configRoute } from '../things/config-sets.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 import { inLines } from '../../../agent/run/read-group.ts'
 import { coveredEntries, type EntryRow, entryColumns } from '../output/columns.ts'
 import { renderHistory } from '../output/history-text.ts'
-import { renderTable } from '../output/table.ts'
+import { renderTable } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
+import { type Edit, watchEdit } from '../output/tell-edit.ts'
+import { tellWarnings } from '../cli-io.ts'
+import { keysFromFiles, lostNumber, typedEntries, versionIn } from '../typed-entries.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import type { Query } from '../client/requester.ts'
 import { declareConfigFiles } from './config-files.ts'
 import { declareConfigUndo } from './config-undo.ts'
-import { type Edit, watchEdit } from '../tell-edit.ts'
-import { tellWarnings } from '../output/tell-warnings.ts'
-import { keysFromFiles, lostNumber, typedEntries } from '../typed-entries.ts'
-import { versionIn } from '../version-in.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -229,4 +229,33 @@ async function change(command: Command, edit: Edit, options: WriteOptions): Prom
   await tell(job)
   tellWarnings(session.io, job)
   await finishWrite(session, client, job, options)
+}
+
+/** The address of one key, whatever is in its name. */
+function keyRoute(path: string, key: string): string {
+  return `${configRoute(path)}${encodeURIComponent(key)}`
+}
+
+/**
+ * The key that `PATH/KEY` names. Keys of existing files have slashes, too: then it is the one of the longest path that
+ * has it. When there is none, it throws what central says of the longest path, or `noPath` where no part is a path.
+ */
+export async function keyAt(
+  client: Client,
+  named: string,
+  query: Query,
+  noPath: RemoteError,
+): Promise<KeyView> {
+  let absent: RemoteError | undefined
+  for (let at = named.lastIndexOf('/', named.length - 2); at > 0; at = named.lastIndexOf('/', at - 1)) {
+    const path = named.slice(0, at)
+    if (!isPath(`/${path.replace(/^\//, '')}`)) continue
+    try {
+      return await client.get<KeyView>(keyRoute(path, named.slice(at + 1)), query)
+    } catch (error) {
+      if (!(error instanceof RemoteError && error.problem.status === 404)) throw error
+      absent ??= error
+    }
+  }
+  throw absent ?? noPath
 }

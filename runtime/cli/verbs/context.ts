@@ -7,7 +7,7 @@ import { listOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
 import { contextNamed, readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 /** What says more than the present context, and is easily forgotten in a terminal. */
 const FIRST_VARIABLES = ['KONOR_URL', 'KONOR_API_KEY', 'KONOR_API_KEY_FILE']

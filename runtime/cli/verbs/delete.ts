@@ -1,10 +1,8 @@
 import type { Command } from 'commander'
 import type { JobView } from '../../control/views.ts'
-import { offerWords } from '../completion/offer-words.ts'
+import { offerWords, type ProgramParts, teach } from '../verb.ts'
 import { finishWrite } from '../follow-job.ts'
-import type { ProgramParts } from '../program-parts.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
 import { takenBy, thingNamed } from '../things/things.ts'
 
 interface DeleteOptions {

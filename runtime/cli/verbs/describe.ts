@@ -1,9 +1,7 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { offerWords } from '../completion/offer-words.ts'
-import type { ProgramParts } from '../program-parts.ts'
+import { offerWords, type ProgramParts, teach } from '../verb.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
 import { takenBy, thingNamed } from '../things/things.ts'
 import { sequence } from './journal.ts'
 

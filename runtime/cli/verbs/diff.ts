@@ -2,13 +2,12 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { FleetDiffView } from '../../control/fleet-views.ts'
-import { ExitWith } from '../exit-with.ts'
-import { fileOption } from '../file-option.ts'
-import { manifestBody } from '../manifest-files.ts'
+import { ExitWith } from '../run-program.ts'
+import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
-import { tellWarnings } from '../output/tell-warnings.ts'
+import { teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
 
 export function declareDiff(program: Command): void {
   const verb = program

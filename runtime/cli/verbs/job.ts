@@ -7,7 +7,7 @@ import { watchRetry } from '../node-answers.ts'
 import { jobColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 export function declareJob(program: Command): void {
   const job = program.command('job').summary('show, cancel or retry a job')

@@ -6,10 +6,10 @@ import type { JournalReport } from '../../journal/verify-journal.ts'
 import { silentLogger } from '../../ports/logger.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { nodeRandom } from '../../ports/node/node-random.ts'
-import { ExitWith } from '../exit-with.ts'
+import { ExitWith } from '../run-program.ts'
 import { openSession, type Session } from '../session.ts'
 import { defaultDataDir } from '../settings/default-paths.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 const UNFINISHED = 'UNFINISHED: sound as far as it goes, but `konor journal copy` did not get to its end'
 

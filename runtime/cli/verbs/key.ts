@@ -5,7 +5,7 @@ import { jsonBody } from '../client/client.ts'
 import { apiKeyColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 interface CreateOptions {
   readonly readOnly?: boolean

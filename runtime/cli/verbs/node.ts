@@ -5,7 +5,7 @@ import { nodeColumns } from '../output/columns.ts'
 import { renderNodeHealth } from '../output/health-text.ts'
 import { oneOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 export function declareNode(program: Command): void {
   const node = program.command('node').summary('look at, drain, undrain or remove a node')

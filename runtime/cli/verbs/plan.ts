@@ -1,12 +1,10 @@
 import type { Command } from 'commander'
 import type { DiffView, PlanView } from '../../control/reads.ts'
-import { fileOption } from '../file-option.ts'
-import { manifestBody } from '../manifest-files.ts'
-import { renderPlan } from '../output/plan-text.ts'
+import { fileOption, manifestBody } from '../manifest-files.ts'
+import { renderPlan, tellPlan } from '../output/plan-text.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
-import { tellPlan } from '../output/tell-plan.ts'
-import { tellWarnings } from '../output/tell-warnings.ts'
+import { teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
 
 export function declarePlan(program: Command): void {
   const verb = program

@@ -4,10 +4,10 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { KINDS } from '../../kinds/kinds.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import type { PoliciesVerdict, PolicyVerdict } from '../../control/verdict-views.ts'
-import { ExitWith } from '../exit-with.ts'
+import { ExitWith } from '../run-program.ts'
 import { readManifests } from '../manifest-files.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 /** `konor policy`: what an author needs before a central hears of a policy. None of it asks a central. */
 export function declarePolicy(program: Command): void {

@@ -2,7 +2,7 @@ import process from 'node:process'
 import type { Command } from 'commander'
 import { noDrawing } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 interface ReadOptions {
   readonly socket?: string

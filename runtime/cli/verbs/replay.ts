@@ -4,11 +4,9 @@ import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/kono
 import type { SqliteJournal } from '../../journal/sqlite-journal.ts'
 import type { Replay } from '../../replay/replay.ts'
 import type { StoryRecord } from '../../replay/tell-story.ts'
-import { ExitWith } from '../exit-with.ts'
-import type { ProgramParts } from '../program-parts.ts'
+import { ExitWith } from '../run-program.ts'
+import { type ProgramParts, type Simulator, teach } from '../verb.ts'
 import { openSession, type Session } from '../session.ts'
-import type { Simulator } from '../simulator.ts'
-import { teach } from '../teach.ts'
 import { dataDirOf, sequence } from './journal.ts'
 
 /** Lines of a story, and rows of each list of a summary, unless `--limit` says otherwise. */

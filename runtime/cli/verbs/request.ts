@@ -8,14 +8,12 @@ import { type Client, jsonBody } from '../client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { followJob } from '../follow-job.ts'
 import { readManifests } from '../manifest-files.ts'
-import { listOf, oneOf } from '../output/print.ts'
+import { listOf, oneOf, renderTable } from '../output/print.ts'
 import { renderDiff } from '../output/render-diff.ts'
-import { renderTable } from '../output/table.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
-import { tellWarnings } from '../output/tell-warnings.ts'
-import { typedEntries } from '../typed-entries.ts'
-import { versionIn } from '../version-in.ts'
+import { teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
+import { typedEntries, versionIn } from '../typed-entries.ts'
 
 interface CreateOptions {
   readonly file?: readonly string[]

@@ -7,7 +7,7 @@ import { finishWrite, refuseThrough } from '../follow-job.ts'
 import { followRollout } from '../follow-rollout.ts'
 import { refuseDegraded, watchRetry } from '../node-answers.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 import { watchUndo } from '../output/tell-undo.ts'
 
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {

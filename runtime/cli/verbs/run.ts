@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 interface RunOptions {
   readonly group: string

@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
 import type { SealKeyView, SealRenewalView, SealView } from '../../control/access-views.ts'
 import type { Column } from '../../kinds/column.ts'
-import { ExitWith } from '../exit-with.ts'
+import { ExitWith } from '../run-program.ts'
 import { finishWrite } from '../follow-job.ts'
-import { renderTable } from '../output/table.ts'
+import { renderTable } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 const ROUTE = '/api/v1/seal'
 

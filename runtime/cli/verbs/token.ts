@@ -5,7 +5,7 @@ import { jsonBody } from '../client/client.ts'
 import { tokenColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 interface Created {
   readonly id: string

@@ -1,8 +1,7 @@
 import type { Command } from 'commander'
-import { openBrowser } from '../open-browser.ts'
+import { openBrowser, signInLink } from '../open-inspector.ts'
 import { openSession } from '../session.ts'
-import { signInLink } from '../sign-in-link.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 export function declareUi(program: Command): void {
   const verb = program

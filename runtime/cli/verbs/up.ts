@@ -11,22 +11,19 @@ import { isNatsUrl, natsAddressOf } from '../../journal/jetstream/nats-address.t
 import type { Clock } from '../../ports/clock.ts'
 import type { Reloads } from '../../ports/reloads.ts'
 import { REHEARSALS_RUNNING_MAX } from '../../rehearsals/rehearsals.ts'
-import type { ProgramParts } from '../program-parts.ts'
-import { programPorts } from '../program-ports.ts'
+import { type ProgramParts, teach } from '../verb.ts'
+import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
-import { runUntilSignalled } from '../run-until-signalled.ts'
 import { openSession, sectionSettings } from '../session.ts'
-import { analyticsSettings } from '../settings/analytics-settings.ts'
-import { checkSettings } from '../settings/check-settings.ts'
-import { identitySettings } from '../settings/identity-settings.ts'
+import {
+  analyticsSettings,
+  checkSettings,
+  identitySettings,
+  tlsSettings,
+} from '../settings/central-settings.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
-import { beginReloads, reloadedSecret } from '../settings/reload-settings.ts'
-import type { Settings } from '../settings/resolve-settings.ts'
-import { declareSettings } from '../settings/setting-options.ts'
-import { swarmSettings } from '../settings/swarm-settings.ts'
-import { tlsSettings } from '../settings/tls-settings.ts'
-import { SignalledReloads } from '../signalled-reloads.ts'
-import { teach } from '../teach.ts'
+import { beginReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
+import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
 
 const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
 const NEXT_WHILE_LOOKING =

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 import { programVersion } from '../program-version.ts'
 
 export function declareVersion(program: Command): void {

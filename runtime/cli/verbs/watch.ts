@@ -2,10 +2,9 @@ import process from 'node:process'
 import type { Command } from 'commander'
 import type { EventView } from '../../control/views.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
-import { followEvents } from '../client/follow-events.ts'
-import type { StreamedEvent } from '../client/read-event-stream.ts'
+import { followEvents, type StreamedEvent } from '../client/event-stream.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 export function declareWatch(program: Command): void {
   const verb = program

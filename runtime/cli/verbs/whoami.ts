@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
 import type { WhoView } from '../../control/request-views.ts'
-import { renderTable } from '../output/table.ts'
+import { renderTable } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../teach.ts'
+import { teach } from '../verb.ts'
 
 export function declareWhoAmI(program: Command): void {
   const verb = program

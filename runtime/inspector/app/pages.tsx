@@ -12,7 +12,7 @@ import { NodesPage } from '../pages/nodes/nodes-page.tsx'
 import { OverviewPage } from '../pages/overview/overview-page.tsx'
 import { PoliciesPage, PolicyPage } from '../pages/policies/policies-pages.tsx'
 import { RequestPage, RequestsPage } from '../pages/requests/requests-pages.tsx'
-import { Heading } from '../parts/heading.tsx'
+import { Heading } from '../parts/panel.tsx'
 
 interface Section {
   readonly title: string

@@ -1,7 +1,9 @@
 import type { CentralView } from '../../control/fleet-views.ts'
 import { Problem, send } from './api.ts'
-import { heardNow } from './live.ts'
+import { connection, heardNow, listenAnew } from './live.ts'
 import { createStore } from './store.ts'
+import { isStillSignedIn } from './session.ts'
+import { hasUnsent } from './unsent.ts'
 
 /** A ticket is good for six times as long. */
 const AGAIN_MS = 30_000
@@ -22,7 +24,7 @@ let ticket: string | undefined
  * Keeps asking who they are, and for what lets this page in there: when this central is gone it is too late. `onSilence`
  * is called when there is no answer. Answers how to stop.
  */
-export function rememberCentrals(onSilence: () => void): () => void {
+function rememberCentrals(onSilence: () => void): () => void {
   const ask = async (): Promise<void> => {
     try {
       const given = await send<Given>('POST', '/session/tickets', {
@@ -58,4 +60,83 @@ export function goOnAt({ url }: CentralView): void {
   const hash = ticket === undefined ? '' : `#ticket=${ticket}`
   ticket = undefined
   location.replace(`${url}${location.pathname}${location.search}${hash}`)
+}
+
+/** A central that was only started again is back by then. */
+const GONE_AFTER_MS = 2_000
+const LOOK_EVERY_MS = 500
+const OWN_ANSWER_MS_MAX = 3_000
+/** A browser needs so long to open a stream again, at most. */
+const STREAM_MS_MAX = 3_000
+
+/** When this central is gone the page goes on at another one by itself, unless it holds what nobody has yet. */
+export function goOnElsewhere(): () => void {
+  let isLooking = false
+  let isOver = false
+  const look = async (): Promise<void> => {
+    if (isLooking || isOver) return
+    isLooking = true
+    const { heardMs } = connection.get()
+    connection.set({ state: 'away', heardMs })
+    for (let unheardMs = Date.now(); !isOver && connection.get().state === 'away';) {
+      if (await answers(location.origin)) {
+        // Central refuses the stream of a session that has ended, and the browser does not ask for it again.
+        if (!(await isStillSignedIn())) break
+        listenAnew()
+        await heardWithin(STREAM_MS_MAX)
+        unheardMs = Date.now()
+      } else if (Date.now() - unheardMs >= GONE_AFTER_MS && !hasUnsent()) {
+        const next = await firstThatAnswers(otherCentrals.get())
+        if (next !== undefined && !hasUnsent()) return goOnAt(next)
+      }
+      if (connection.get().state === 'away') await pause(LOOK_EVERY_MS)
+    }
+    isLooking = false
+  }
+  const forget = rememberCentrals(() => void look())
+  const deafen = connection.subscribe(() => connection.get().state === 'away' && void look())
+  return () => {
+    isOver = true
+    forget()
+    deafen()
+  }
+}
+
+/** In their order, so that the tabs of a browser meet at the same one. */
+async function firstThatAnswers(centrals: readonly CentralView[]): Promise<CentralView | undefined> {
+  for (const central of centrals) if (await answers(central.url)) return central
+  return undefined
+}
+
+/** Whether somebody is there; of another central a page may know no more. */
+async function answers(origin: string): Promise<boolean> {
+  try {
+    const signal = AbortSignal.timeout(OWN_ANSWER_MS_MAX)
+    const { type, ok } = await fetch(`${origin}/health`, {
+      mode: origin === location.origin ? 'same-origin' : 'no-cors',
+      credentials: 'omit',
+      cache: 'no-store',
+      signal,
+    })
+    return ok || type === 'opaque'
+  } catch {
+    return false
+  }
+}
+
+/** Resolves as soon as the stream is open again, and after that time in any case. */
+function heardWithin(ms: number): Promise<void> {
+  return new Promise(resolve => {
+    const settle = (): void => {
+      window.clearTimeout(timer)
+      deafen()
+      resolve()
+    }
+    const timer = window.setTimeout(settle, ms)
+    const deafen = connection.subscribe(() => connection.get().state === 'live' && settle())
+  })
+}
+
+function pause(ms: number): Promise<void> {
+  return new Promise(resolve => window.setTimeout(resolve, ms))
 }

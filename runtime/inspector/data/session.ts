@@ -1,8 +1,10 @@
-import { getJson, keepSession, Problem, send, useCsrf } from './api.ts'
 import { go } from '../app/route.ts'
+import type { WhoView } from '../../control/request-views.ts'
+import { getJson, keepSession, Problem, send, useCsrf } from './api.ts'
 import { connection, listenAnew } from './live.ts'
 import { createStore } from './store.ts'
 import { hasUnsent } from './unsent.ts'
+import { useResource } from './resource.ts'
 
 const AGAIN_MS = 1_000
 
@@ -164,4 +166,10 @@ export async function signOut(): Promise<void> {
   }
   isCutOff.set(false)
   session.set(null)
+}
+
+/** Why the person who looks may not change what stands at an address; undefined while nobody says so. */
+export function useHindranceAt(address: string): string | undefined {
+  const path = `/whoami?about=${encodeURIComponent(address)}`
+  return useResource<WhoView>(path, { isAtItsOwnTime: true }).data?.unless
 }

@@ -4,7 +4,6 @@ import { Problem } from '../data/api.ts'
 import { useMoment } from '../data/moment.ts'
 import { session } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
-import { Copyable } from './copyable.tsx'
 import { Refusal } from './panel.tsx'
 
 export interface ActionProps {
@@ -132,4 +131,38 @@ function Confirmation({
 
 function capital(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1)
+}
+
+/** A command or an id, with a button that copies it. */
+function Copyable({ text }: { readonly text: string }) {
+  const [isCopied, setCopied] = useState(false)
+  const copy = async (): Promise<void> => {
+    try {
+      await navigator.clipboard.writeText(text)
+      setCopied(true)
+    } catch {
+      // Over plain HTTP from another machine browsers have no clipboard: the text can be selected.
+    }
+  }
+  return (
+    <p class="copyable">
+      <code>{text}</code>
+      <button type="button" onClick={copy} aria-label={`copy: ${text}`}>
+        {isCopied ? 'copied' : 'copy'}
+      </button>
+    </p>
+  )
+}
+
+interface OnlyNowProps {
+  /** What it is about, as the beginning of a sentence; left out, a page of the past says nothing of it. */
+  readonly what?: string
+  readonly children: ComponentChildren
+}
+
+/** What is in no journal: a page of the past cannot show how it was. */
+export function OnlyNow({ what, children }: OnlyNowProps) {
+  const { seq } = useMoment()
+  if (seq === undefined) return <>{children}</>
+  return what === undefined ? null : <p class="quiet">{what} as they are now, not as they were.</p>
 }

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { readEventStream } from '../../../runtime/cli/client/read-event-stream.ts'
+import { readEventStream } from '../../../runtime/cli/client/event-stream.ts'
 import type { EventView } from '../../../runtime/control/views.ts'
 import type { RealOutcome } from './contains.ts'
 import type { RealCluster } from './real-cluster.ts'

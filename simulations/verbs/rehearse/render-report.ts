@@ -8,7 +8,7 @@ import type {
   RehearsalIdentity,
   RehearsalReport,
 } from '../../../runtime/rehearsals/rehearsal-report.ts'
-import { renderTable } from '../../../runtime/cli/output/table.ts'
+import { renderTable } from '../../../runtime/cli/output/print.ts'
 
 /** Lines of the worst run's story that a report shows; `--seed` shows all. */
 const STORY_LINES_SHOWN = 25

@@ -7,7 +7,7 @@ import { drawPlan } from '../../run/run-plan.ts'
 import { optionsOfSeed, type SimulationOptions } from '../../run/simulation-options.ts'
 import { nodeClock } from '../../../runtime/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/ports/node/node-random.ts'
-import { ExitWith } from '../../../runtime/cli/exit-with.ts'
+import { ExitWith } from '../../../runtime/cli/run-program.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
 import {
   durationOf,

@@ -1,9 +1,8 @@
 import type { ActorView } from '../../../control/views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
-import { Heading } from '../../parts/heading.tsx'
-import { LongTable } from '../../parts/long-table.tsx'
-import { Loaded } from '../../parts/panel.tsx'
+import { Heading, Loaded } from '../../parts/panel.tsx'
+import { LongTable } from '../../parts/table.tsx'
 import { addressHref } from '../../parts/words.ts'
 
 const KINDS = [

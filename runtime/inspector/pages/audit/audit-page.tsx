@@ -1,15 +1,14 @@
+import { useState } from 'preact/hooks'
 import type { AuditView, Page } from '../../../control/views.ts'
 import { useList } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { readBack } from '../../data/read-back.ts'
-import { Heading } from '../../parts/heading.tsx'
+import { Heading, Loaded } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
-import { Loaded } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref } from '../../parts/words.ts'
-import { TimeField } from './time-field.tsx'
 
 const FILTERS = { actor: 'key/admin', resource: 'group/payments-prod', action: 'apply' } as const
 const TIMES = ['from', 'to'] as const
@@ -81,4 +80,40 @@ function Entries({ items, next }: Page<AuditView>) {
       </p>
     </>
   )
+}
+
+interface TimeFieldProps {
+  readonly label: string
+  /** ISO 8601, as the API has it; null for none. */
+  readonly value: string | null
+  readonly choose: (value: string | null) => void
+}
+
+/** A moment as people know it here; the address and the API have it in UTC, so that a link means the same elsewhere. */
+function TimeField({ label, value, choose }: TimeFieldProps) {
+  // While a year is typed, each of its digits makes a whole time: it counts when the field is left, or with Enter.
+  const [typed, setTyped] = useState<string>()
+  const finish = (): void => {
+    if (typed === undefined) return
+    setTyped(undefined)
+    choose(typed === '' ? null : new Date(typed).toISOString())
+  }
+  return (
+    <label>
+      {label}{' '}
+      <input
+        type="datetime-local"
+        value={typed ?? (value === null ? '' : localText(value))}
+        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+        onBlur={finish}
+        onKeyDown={({ key }) => key === 'Enter' && finish()}
+      />
+    </label>
+  )
+}
+
+function localText(iso: string): string {
+  const at = new Date(iso)
+  if (Number.isNaN(at.getTime())) return ''
+  return new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
 }

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { approvalsIn } from '../../../governance/namespaces.ts'
 import { useAll } from '../../app/list.ts'
 import { useMoment } from '../../data/moment.ts'
@@ -5,19 +6,19 @@ import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Value } from '../../parts/covered.tsx'
-import { Panel } from '../../parts/panel.tsx'
+import { Panel, Refusal } from '../../parts/panel.tsx'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { isSealed } from '../../../sealing/sealed-value.ts'
-import { SealedEntry } from './sealed-entry.tsx'
+import { getJson, Problem } from '../../data/api.ts'
+import { valueText } from '../../parts/words.ts'
 import type { SetPage } from './set-page.ts'
 import { madeOf } from './edits.ts'
 import { type NamespaceRow, namespacesAt } from './namespaces-at.ts'
 import { Review } from './review.tsx'
 import { type IsSecret, useSecrets } from './secrets.ts'
-import { StartChoice } from './start-choice.tsx'
+import { StartChoice, useStart } from './start.tsx'
 import { isTypedSecret, type TypedText, typedTextOf } from './typed-value.ts'
 import { useEdits } from './use-edits.ts'
-import { useStart } from './use-start.ts'
 import { ValueField } from './value-field.tsx'
 
 /** Keys and values, to be changed together: nothing is sent before somebody has seen what it reaches. */
@@ -159,5 +160,42 @@ function NewKey({ taken, add }: { readonly taken: readonly string[]; readonly ad
       </label>
       <button type="submit">Add</button>
     </form>
+  )
+}
+
+interface SealedEntryProps {
+  readonly path: string
+  readonly name: string
+  readonly version: number
+}
+
+/** A sealed value: somebody who may see it asks for it, and the audit says so. It is forgotten with the page, and when it changes. */
+function SealedEntry({ path, name, version }: SealedEntryProps) {
+  const [value, setValue] = useState<{ readonly value: unknown }>()
+  const [problem, setProblem] = useState<Problem>()
+  const reveal = async (): Promise<void> => {
+    try {
+      setValue(await getJson(`/config${path}/${encodeURIComponent(name)}?reveal=true&version=${version}`))
+    } catch (thrown) {
+      if (thrown instanceof Problem) setProblem(thrown)
+    }
+  }
+  if (value !== undefined)
+    return (
+      <span>
+        <code class="value">{valueText(value.value, 1_000)}</code>{' '}
+        <button type="button" onClick={() => setValue(undefined)} aria-label={`cover ${name}`}>
+          cover
+        </button>
+      </span>
+    )
+  return (
+    <span>
+      <code class="value">sealed</code>{' '}
+      <button type="button" onClick={reveal} aria-label={`reveal ${name}`}>
+        reveal
+      </button>
+      {problem !== undefined && <Refusal problem={problem} />}
+    </span>
   )
 }

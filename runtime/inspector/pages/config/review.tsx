@@ -3,7 +3,7 @@ import type { EntryDiff } from '../../../control/views.ts'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { go } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/hindrance.ts'
+import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { namesText, plural } from '../../parts/words.ts'
@@ -14,7 +14,7 @@ import { Rehearsal } from './rehearsal.tsx'
 import type { IsSecret } from './secrets.ts'
 import { valueOf } from './typed-value.ts'
 import type { Editing } from './use-edits.ts'
-import type { Start } from './use-start.ts'
+import type { Start } from './start.tsx'
 
 interface ReviewProps {
   readonly start: Start

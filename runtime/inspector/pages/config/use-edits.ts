@@ -2,7 +2,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { EntryDiff } from '../../../control/views.ts'
 import { type Begun, begunFrom, changedSince, type Edits } from './edits.ts'
 import type { TypedText } from './typed-value.ts'
-import type { Start } from './use-start.ts'
+import type { Start } from './start.tsx'
 
 export interface Editing {
   readonly edits: Edits

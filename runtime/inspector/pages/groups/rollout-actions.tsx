@@ -1,6 +1,6 @@
 import type { GroupView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/hindrance.ts'
+import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { plural } from '../../parts/words.ts'
 import { Undo } from './undo.tsx'

@@ -1,8 +1,7 @@
 import type { GroupView, RevisionView } from '../../../control/views.ts'
 import { countedNodes } from '../../../kinds/group/spread.ts'
 import { Time } from '../../parts/time.tsx'
-import { plural } from '../../parts/words.ts'
-import { Held } from './held.tsx'
+import { pathHref, plural } from '../../parts/words.ts'
 
 /**
  * What is meant to run, what runs, and what is only declared: three things that must never be taken for one another.
@@ -58,6 +57,20 @@ function Revision({ one: { revision, at, by, job } }: { readonly one: RevisionVi
       <p class="quiet">
         <Time at={at} /> {job !== undefined && job !== '' && <a href={`/jobs/${job}`}>job</a>}
       </p>
+    </>
+  )
+}
+
+/** What is declared and does not run here: it was taken back and stays so until somebody acts, or its job is not over. */
+export function Held({ held }: Pick<GroupView, 'held'>) {
+  return (
+    <>
+      {held.map(({ path, pinned, head, job }) => (
+        <p key={path}>
+          <a href={pathHref(path)}>{path}</a> stays at version {pinned ?? 'none'}, {head} is declared:{' '}
+          {job === undefined ? 'it was taken back' : 'its job is under way'}.
+        </p>
+      ))}
     </>
   )
 }

@@ -1,7 +1,7 @@
 import type { DiffView } from '../../../control/reads.ts'
 import type { GroupView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/hindrance.ts'
+import { useHindranceAt } from '../../data/session.ts'
 import { useMoment } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'

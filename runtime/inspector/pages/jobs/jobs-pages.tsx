@@ -1,22 +1,20 @@
-import type { PlanView } from '../../../control/reads.ts'
-import type { GroupView, JobView, StepView } from '../../../control/views.ts'
+import { useState } from 'preact/hooks'
+import type { DiffView, PlanView } from '../../../control/reads.ts'
+import type { GroupOutcome, GroupView, JobView, RevisionView, StepView } from '../../../control/views.ts'
 import type { Plan } from '../../../planner/plan.ts'
-import { useAll } from '../../app/list.ts'
+import { useAll, useList } from '../../app/list.ts'
 import { go } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
-import { Heading } from '../../parts/heading.tsx'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
-import { LongTable } from '../../parts/long-table.tsx'
-import { Loaded, Panel } from '../../parts/panel.tsx'
-import { Reason } from '../../parts/reason.tsx'
-import { Status } from '../../parts/status.tsx'
-import { Table } from '../../parts/table.tsx'
+import { LongTable, Table } from '../../parts/table.tsx'
+import { Reason, Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, namesText } from '../../parts/words.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
-import { JobChanges } from './job-changes.tsx'
+import { EntryChanges } from '../../parts/diff.tsx'
 import { PlanGraph } from './plan-graph.tsx'
 
 export function JobsPage() {
@@ -207,5 +205,47 @@ function PlanPanel({ path, steps }: { readonly path: string; readonly steps: rea
         )}
       </Loaded>
     </Panel>
+  )
+}
+
+/** What a job brought, or wanted to bring, to the processes of each group; the first is open, the others are asked for. */
+function JobChanges({ job: { groups } }: { readonly job: JobView }) {
+  const moved = groups.filter(({ revision, outcome }) => revision !== null && outcome !== 'unchanged')
+  if (moved.length === 0) return null
+  return (
+    <Panel title="What it changes">
+      {moved.map((one, at) => (
+        <GroupChanges key={one.group} of={one} isFirst={at === 0} />
+      ))}
+    </Panel>
+  )
+}
+
+interface GroupChangesProps {
+  readonly of: GroupOutcome
+  readonly isFirst: boolean
+}
+
+function GroupChanges({ of: { group, revision, undone }, isFirst }: GroupChangesProps) {
+  const [isOpen, setOpen] = useState(isFirst)
+  return (
+    <details open={isOpen} onToggle={event => setOpen(event.currentTarget.open)}>
+      <summary>{group}</summary>
+      {isOpen && <Difference path={`/groups/${encodeURIComponent(group)}`} to={undone ?? revision ?? 0} />}
+    </details>
+  )
+}
+
+/** Beside what the group had before: the newest revision below it that was committed. */
+function Difference({ path, to }: { readonly path: string; readonly to: number }) {
+  const revisions = useList<RevisionView>(`${path}/revisions`)
+  const before = revisions.data?.items.find(one => one.revision < to && one.outcome === 'committed')
+  // Without one it was the first, or the one before it is forgotten: then central says so.
+  const from = before?.revision ?? (to === 1 ? 0 : to - 1)
+  const diff = useResource<DiffView>(revisions.data && `${path}/diff?from=${from}&to=${to}`)
+  return (
+    <Loaded of={diff}>
+      {({ groups }) => <EntryChanges changes={groups.flatMap(({ changes }) => changes)} />}
+    </Loaded>
   )
 }

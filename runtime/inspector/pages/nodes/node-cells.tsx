@@ -1,4 +1,5 @@
 import { toneOf } from '../../parts/status.tsx'
+import type { NodeView } from '../../../control/views.ts'
 
 export interface NodeCell {
   readonly name: string
@@ -29,4 +30,13 @@ export function NodeCells({ nodes }: { readonly nodes: readonly NodeCell[] }) {
       <figcaption>{summary}</figcaption>
     </figure>
   )
+}
+
+const LASTING = new Set<NodeView['lifecycle']>(['operating', 'draining', 'left'])
+
+/** Whether a node is likely another one soon: it joins, gets something, or nobody knows yet whether it lives. */
+export function isOnItsWay({ lifecycle, liveness, groups }: NodeView): boolean {
+  if (liveness === 'offline' || liveness === 'left') return false
+  const isBehind = groups.some(({ staged, active, stale }) => stale || staged !== active)
+  return !LASTING.has(lifecycle) || liveness === 'suspect' || isBehind
 }

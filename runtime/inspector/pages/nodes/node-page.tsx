@@ -1,18 +1,16 @@
 import type { NodeHealthView } from '../../../control/analytics-views.ts'
 import type { NodeView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/hindrance.ts'
+import { useHindranceAt } from '../../data/session.ts'
 import { useResource } from '../../data/resource.ts'
-import { Action } from '../../parts/action.tsx'
-import { Heading } from '../../parts/heading.tsx'
-import { Loaded, Panel } from '../../parts/panel.tsx'
-import { OnlyNow } from '../../parts/only-now.tsx'
+import { Action, OnlyNow } from '../../parts/action.tsx'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, plural } from '../../parts/words.ts'
 import { HealthCharts } from './health-charts.tsx'
-import { isOnItsWay } from './is-on-its-way.ts'
+import { isOnItsWay } from './node-cells.tsx'
 
 export function NodePage({ name }: { readonly name: string }) {
   const path = `/nodes/${encodeURIComponent(name)}`

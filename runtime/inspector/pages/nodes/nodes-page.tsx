@@ -2,14 +2,12 @@ import { useMemo } from 'preact/hooks'
 import type { NodeView } from '../../../control/views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
-import { Heading } from '../../parts/heading.tsx'
-import { LongTable } from '../../parts/long-table.tsx'
-import { Loaded } from '../../parts/panel.tsx'
+import { Heading, Loaded } from '../../parts/panel.tsx'
+import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { namesText } from '../../parts/words.ts'
-import { isOnItsWay } from './is-on-its-way.ts'
-import { NodeCells } from './node-cells.tsx'
+import { isOnItsWay, NodeCells } from './node-cells.tsx'
 
 /** The fleet as a map, by group, zone or any other label, and as a table, those in trouble first. */
 export function NodesPage() {

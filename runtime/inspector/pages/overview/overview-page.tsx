@@ -1,22 +1,20 @@
 import type { AlertView } from '../../../control/analytics-views.ts'
 import type { GroupView, JobView, NodeView } from '../../../control/views.ts'
 import { useAll, useList } from '../../app/list.ts'
-import { FirstOnes } from '../../parts/first-ones.tsx'
-import { Heading } from '../../parts/heading.tsx'
-import { Loaded, Panel } from '../../parts/panel.tsx'
-import { OnlyNow } from '../../parts/only-now.tsx'
-import { Reason } from '../../parts/reason.tsx'
-import { Status } from '../../parts/status.tsx'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Action, OnlyNow } from '../../parts/action.tsx'
+import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { namesText, plural } from '../../parts/words.ts'
 import { ToReview } from '../requests/requests-pages.tsx'
-import { Held } from '../groups/held.tsx'
+import { Held } from '../groups/truths.tsx'
 import { isOpen, isRolling } from '../groups/is-open.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
-import { isOnItsWay } from '../nodes/is-on-its-way.ts'
-import { NodeCells } from '../nodes/node-cells.tsx'
-import { Freeze } from './freeze.tsx'
+import { isOnItsWay, NodeCells } from '../nodes/node-cells.tsx'
+import { send } from '../../data/api.ts'
+import { useHindranceAt } from '../../data/session.ts'
+import { useResource } from '../../data/resource.ts'
 
 /** What is rolling out, what waits and why, what changed, and whether the fleet is well. */
 export function OverviewPage() {
@@ -197,4 +195,45 @@ function Alerts() {
       </ul>
     </Panel>
   )
+}
+
+/** Stops every rollout where it is, while nobody knows yet which change it was. */
+export function Freeze() {
+  const { data } = useResource<{ readonly frozen: boolean }>('/freeze')
+  const unless = useHindranceAt('cluster/main')
+  if (data === undefined) return null
+  const object = 'the cluster'
+  if (!data.frozen)
+    return (
+      <Action
+        {...{ object, unless }}
+        verb="freeze"
+        isGrave
+        command="konor freeze"
+        effect="No rollout reaches a further node until somebody thaws it. Going back stays possible."
+        act={() => send('POST', '/freeze')}
+      />
+    )
+  return (
+    <>
+      <strong class="warn">Frozen: no rollout reaches a further node.</strong>{' '}
+      <Action
+        {...{ object, unless }}
+        verb="thaw"
+        command="konor thaw"
+        effect="Rollouts go on, and those that wait begin."
+        act={() => send('POST', '/thaw')}
+      />
+    </>
+  )
+}
+
+interface FirstOnesProps {
+  readonly shown: number
+  readonly isMore: boolean
+}
+
+/** Under a list that goes on: nobody should take its beginning for all there is. */
+function FirstOnes({ shown, isMore }: FirstOnesProps) {
+  return isMore ? <p class="quiet">These are the first {shown.toLocaleString()}.</p> : null
 }

@@ -2,8 +2,7 @@ import { useState } from 'preact/hooks'
 import { Problem } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { goToProvider, refusedSignIn, signIn } from '../../data/session.ts'
-import { Heading } from '../../parts/heading.tsx'
-import { Refusal } from '../../parts/panel.tsx'
+import { Heading, Refusal } from '../../parts/panel.tsx'
 
 export function SignInPage() {
   const [problem, setProblem] = useState<Problem | undefined>(refusedSignIn.get())

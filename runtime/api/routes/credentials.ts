@@ -1,0 +1,188 @@
+import type { FastifyInstance } from 'fastify'
+import {
+  array,
+  boolean,
+  closed,
+  integer,
+  nullable,
+  object,
+  type Schema,
+  text,
+  time,
+} from '../../manifest/json-schema.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageOf } from '../schemas/components.ts'
+import { nameParam, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { parseDuration } from '../../../actors/vocabulary/duration.ts'
+import { timeout } from '../../../policies/kit/option-schemas.ts'
+
+interface KeyBody {
+  readonly name: string
+  readonly readOnly?: boolean
+  readonly teams?: readonly string[]
+  readonly person?: string
+  readonly expires?: string
+}
+
+const tag = 'keys'
+const person = text('whose it is: the same person as their other keys and their tokens')
+
+const made = object(
+  { id: text(), key: text(), readOnly: boolean, teams: array(text()) },
+  { person, expiresAt: time },
+)
+
+/** API keys of people and services. */
+export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  const schema = routeSchema({
+    tag,
+    summary: 'Create an API key; it is in this answer only',
+    body: closed(
+      { name: text() },
+      { readOnly: boolean, teams: array(text()), person, expires: expiresSchema },
+    ),
+    answers: { 201: made },
+  })
+  app.post<{ Body: KeyBody }>('/api/v1/keys', { schema }, async (request, reply) => {
+    const { expires, ...wanted } = request.body
+    const expiry = expires === undefined ? {} : { expiresInMs: expiryMs(expires) }
+    const created = await control.createApiKey({ ...wanted, ...expiry }, callerOf(request))
+    return reply.status(201).header('Location', `/api/v1/keys/${created.id}`).send(created)
+  })
+
+  const rotation = routeSchema({
+    tag,
+    summary:
+      'Replace the first key of the cluster, with which this is asked for; the new one is in this answer',
+    answers: { 201: made },
+  })
+  app.post('/api/v1/keys/rotation', { schema: rotation }, async (request, reply) =>
+    reply.status(201).send(await control.rotateFirstKey(callerOf(request))),
+  )
+
+  app.get<{ Querystring: PageQuery }>(
+    '/api/v1/keys',
+    {
+      schema: routeSchema({
+        tag,
+        summary: 'API keys, never the keys themselves',
+        query: pageQuery(),
+        answers: { 200: pageOf('ApiKey') },
+      }),
+    },
+    async ({ query }) => sealPage('keys', control.apiKeys(pageRequest('keys', query))),
+  )
+
+  app.delete<{ Params: { readonly id: string } }>(
+    '/api/v1/keys/:id',
+    {
+      schema: routeSchema({
+        tag,
+        summary: 'Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys',
+        params: { id: text() },
+        answers: { 204: null },
+      }),
+    },
+    async (request, reply) => {
+      await control.revokeApiKey(request.params.id, callerOf(request))
+      return reply.status(204).send()
+    },
+  )
+
+  app.post<{ Params: { readonly id: string } }>(
+    '/api/v1/keys/:id/allow',
+    {
+      schema: routeSchema({
+        tag,
+        summary: 'Let `person/NAME` in again; browsers have to sign in anew',
+        params: { id: text() },
+        answers: { 204: null },
+      }),
+    },
+    async (request, reply) => {
+      await control.allowPerson(request.params.id, callerOf(request))
+      return reply.status(204).send()
+    },
+  )
+}
+
+interface TokenBody {
+  readonly uses?: number
+  readonly expires?: string
+}
+
+export function tokenRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  const schema = routeSchema({
+    tag: 'tokens',
+    summary: 'Create a subscription token; its secret is in this answer only',
+    params: nameParam,
+    body: nullable(
+      closed(
+        {},
+        {
+          uses: { type: 'integer', minimum: 1, maximum: 1_000_000 },
+          expires: expiresSchema,
+        },
+      ),
+    ),
+    answers: { 201: object({ id: text(), token: text(), uses: integer, expiresAt: time }) },
+  })
+  app.post<{ Params: { readonly name: string }; Body: TokenBody | null | undefined }>(
+    '/api/v1/groups/:name/tokens',
+    { schema },
+    async (request, reply) => {
+      const { uses, expires } = request.body ?? {}
+      const wanted = {
+        ...(uses === undefined ? {} : { uses }),
+        ...(expires === undefined ? {} : { expiresInMs: expiryMs(expires) }),
+      }
+      const created = await control.createToken(request.params.name, wanted, callerOf(request))
+      return reply.status(201).header('Location', `/api/v1/tokens/${created.id}`).send(created)
+    },
+  )
+
+  app.get<{ Querystring: PageQuery }>(
+    '/api/v1/tokens',
+    {
+      schema: routeSchema({
+        tag: 'tokens',
+        summary: 'Tokens',
+        query: pageQuery(),
+        answers: { 200: pageOf('Token') },
+      }),
+    },
+    async ({ query }) => sealPage('tokens', control.tokens(pageRequest('tokens', query))),
+  )
+
+  app.delete<{ Params: { readonly id: string } }>(
+    '/api/v1/tokens/:id',
+    {
+      schema: routeSchema({
+        tag: 'tokens',
+        summary: 'Revoke a token',
+        params: { id: text() },
+        answers: { 204: null },
+      }),
+    },
+    async (request, reply) => {
+      await control.revokeToken(request.params.id, callerOf(request))
+      return reply.status(204).send()
+    },
+  )
+}
+
+/** `expires` in the body of what is good for a while. */
+const expiresSchema: Schema = { ...timeout, examples: ['30m', '24h', '7d'] }
+
+/** Milliseconds until it expires; `KONOR_API_INVALID_REQUEST` for none at all. */
+function expiryMs(text: string): number {
+  const expiresInMs = parseDuration(text)
+  if (expiresInMs !== undefined && expiresInMs > 0) return expiresInMs
+  const message = 'expected a duration above zero, and of less than a century, such as 30m, 24h or 7d'
+  throw new KonorError('KONOR_API_INVALID_REQUEST', `/expires: ${message}`, {
+    errors: [{ pointer: '/expires', message }],
+  })
+}

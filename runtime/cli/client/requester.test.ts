@@ -1,0 +1,22 @@
+import test from 'ava'
+import { KnownCentrals } from './requester.ts'
+
+test('given centrals are asked one after the other, and named ones after them', t => {
+  const centrals = new KnownCentrals('https://a:7600/, https://b:7600')
+  t.is(centrals.url, 'https://a:7600')
+  centrals.learn(['https://b:7600', 'https://c:7600', 'http://d:7600', 'nonsense'])
+  t.is(centrals.names, 'https://a:7600, https://b:7600, https://c:7600')
+  for (const url of ['https://b:7600', 'https://c:7600', 'https://a:7600']) {
+    const failed = centrals.url
+    // Two requests at once find the same one gone.
+    centrals.moveOn(failed)
+    centrals.moveOn(failed)
+    t.is(centrals.url, url)
+  }
+})
+
+test('a key that is meant for this machine stays on it', t => {
+  const centrals = new KnownCentrals('http://127.0.0.1:7600')
+  centrals.learn(['http://central.example:7600', 'http://127.0.0.1:7610'])
+  t.is(centrals.names, 'http://127.0.0.1:7600, http://127.0.0.1:7610')
+})

@@ -1,0 +1,138 @@
+import type { ParseError } from 'jsonc-parser'
+import type { Pair } from 'dot-properties'
+import { hintAtSpaces } from '../../manifest/as-typed.ts'
+import { readForeignYaml } from '../../manifest/read-documents.ts'
+import { stepsOf } from '../../manifest/json-pointer.ts'
+import { type FileFindings, lineFinder } from './file-findings.ts'
+
+/** The one document of a YAML file, by the rules that manifests have for values. */
+export function readYaml(text: string, findings: FileFindings): unknown {
+  const documents = readForeignYaml({ file: '', text }, (line, { message }) =>
+    findings.refuse(line, message + hintAtSpaces(text)),
+  )
+  const [first, second] = documents
+  if (second !== undefined)
+    findings.refuse(second.lineOf(''), 'another document begins here: give each a file and a path of its own')
+  for (const { pointer, message } of first?.asides ?? []) findings.note(stepsOf(pointer).join('.'), message)
+  return first?.value
+}
+
+/** JSON with comments and a comma too many, as editors and .NET allow them. */
+export async function readJson(text: string, findings: FileFindings): Promise<unknown> {
+  const { parseTree, printParseErrorCode } = await import('jsonc-parser')
+  const errors: ParseError[] = []
+  const tree = parseTree(text, errors, { allowTrailingComma: true })
+  const [first] = errors
+  const lineAt = lineFinder(text)
+  // What follows the first is mostly its echo.
+  if (first !== undefined) findings.refuse(lineAt(first.offset), wordsOf(printParseErrorCode(first.error)))
+  return tree && first === undefined ? valueOf(tree, { text, lineAt, findings }, '') : undefined
+}
+
+/** `CommaExpected`: `comma expected`. */
+function wordsOf(code: string): string {
+  if (code === 'InvalidSymbol') return 'JSON has texts in double quotes, numbers, true, false and null alone'
+  if (code === 'EndOfFileExpected') return 'another value begins here: give each a file and a path of its own'
+  return code.replaceAll(/(?!^)[A-Z]/g, letter => ` ${letter}`).toLowerCase()
+}
+
+type JsonNode = NonNullable<ReturnType<(typeof import('jsonc-parser'))['parseTree']>>
+
+interface Reading {
+  readonly text: string
+  readonly findings: FileFindings
+  lineAt(offset: number): number
+}
+
+function valueOf(node: JsonNode, reading: Reading, at: string): unknown {
+  const { type, value, children = [], offset, length } = node
+  const above = at === '' ? '' : `${at}.`
+  if (type === 'array') return children.map((child, place) => valueOf(child, reading, above + place))
+  if (type === 'number') {
+    const isExact = Number.isFinite(value) && (Number.isSafeInteger(value) || !Number.isInteger(value))
+    if (isExact) return value === 0 ? 0 : value
+    reading.findings.note(at, 'a text from here on, since many programs would round the number')
+    return reading.text.slice(offset, offset + length)
+  }
+  if (type !== 'object') return value
+  const members = new Map<string, unknown>()
+  for (const { children: [key, member] = [], offset: begin } of children) {
+    if (key === undefined || member === undefined) continue
+    const name = String(key.value)
+    if (members.has(name))
+      reading.findings.refuse(reading.lineAt(begin), `the key ${name} stands twice in one object: keep one`)
+    members.set(name, valueOf(member, reading, above + name))
+  }
+  return Object.fromEntries(members)
+}
+
+/** A date, a time or both, and before it what may look like one: comments, texts, bare keys. */
+const TIMES =
+  /#.*|"""(?:[^\\]|\\[^])*?"""+|'''[^]*?'''+|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(\d{4}-\d\d-\d\d(?:[Tt ]\d\d:\d\d[\d:.]*(?:[Zz]|[+-]\d\d:\d\d)?)?|\d\d:\d\d[\d:.]*)(?![\w-])|[\w-]+/g
+/** Begins a time on its way through the parser, which would round it and give it another form. */
+const TIME_MARK = '\u0000time '
+
+/** The tables of a TOML file. A time is the text that stands there: JSON has none, and not every text is a time. */
+export async function readToml(text: string, findings: FileFindings): Promise<unknown> {
+  const { parse, TomlError } = await import('smol-toml')
+  const marked = text.replaceAll(TIMES, (token, time?: string) =>
+    time === undefined ? token : JSON.stringify(TIME_MARK + time.replace(/[t ]/, 'T').replace('z', 'Z')),
+  )
+  try {
+    return plainTable(parse(marked, { integersAsBigInt: 'asNeeded' }), '', findings)
+  } catch (cause) {
+    if (!(cause instanceof TomlError)) throw cause
+    findings.refuse(cause.line, cause.message.replace('Invalid TOML document: ', '').split('\n', 1)[0] ?? '')
+    return undefined
+  }
+}
+
+const NO_JSON = 'a text from here on, since JSON holds no such'
+
+function plainTable(value: unknown, at: string, findings: FileFindings): unknown {
+  const isTime = typeof value === 'string' && value.startsWith(TIME_MARK)
+  if (isTime) findings.note(at, `${NO_JSON} times`)
+  if (isTime) return value.slice(TIME_MARK.length)
+  if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) {
+    findings.note(at, `${NO_JSON} numbers`)
+    return String(value).toLowerCase().replace('infinity', 'inf')
+  }
+  if (typeof value === 'number') return value === 0 ? 0 : value
+  if (typeof value !== 'object' || value === null) return value
+  const above = at === '' ? '' : `${at}.`
+  if (Array.isArray(value)) return value.map((item, place) => plainTable(item, above + place, findings))
+  const members = Object.entries(value).map(([marked, member]) => {
+    const key = marked.replace(TIME_MARK, '')
+    return [key, plainTable(member, above + key, findings)] as const
+  })
+  return Object.fromEntries(members)
+}
+
+/** An escape that Java refuses: its parser here would take the `u` for a letter. */
+const BROKEN_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![0-9a-fA-F]{4})/
+
+/** The entries of a `.properties` file as Java reads them: of a key that stands twice it takes the last. */
+export async function readProperties(text: string, findings: FileFindings): Promise<Record<string, string>> {
+  const { parseLines } = await import('dot-properties')
+  const lineAt = lineFinder(text)
+  const entries = new Map<string, { readonly line: number; readonly value: string }>()
+  for (const node of parseLines(text, true)) {
+    const [begin = 0, , , end = 0] = node.range
+    const line = lineAt(begin)
+    if (node.type === 'COMMENT' && /^[#!]---\s*$/.test(text.slice(begin, node.range[1])))
+      findings.refuse(
+        line,
+        'Spring reads another document from here on: give each a file and a path of its own',
+      )
+    if (node.type !== 'PAIR') continue
+    const { key, value } = node as Pair
+    if (BROKEN_ESCAPE.test(text.slice(begin, end)))
+      findings.refuse(line, `${key} has a \\u without four hexadecimal digits: write \\\\ for a backslash`)
+    if (/\s$/.test(value)) findings.note(key, 'with the blank at its end, as Java reads it')
+    const earlier = entries.get(key)
+    if (earlier !== undefined && earlier.value !== value)
+      findings.note(key, `stands in lines ${earlier.line} and ${line}; the last one counts`)
+    entries.set(key, { line, value })
+  }
+  return Object.fromEntries([...entries].map(([key, { value }]) => [key, value]))
+}

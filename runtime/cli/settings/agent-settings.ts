@@ -1,0 +1,78 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { decodeToken, holdsToken } from '../../../actors/vocabulary/token.ts'
+import { readText } from '../text-file.ts'
+import type { Settings } from './resolve-settings.ts'
+
+/**
+ * The tokens in some files. A token is needed once, and people delete its file then: `start` gets those of the files
+ * that are there, and only an agent that has never joined throws for one that is missing.
+ */
+export async function withTokensOf<Started>(
+  files: readonly string[],
+  note: (line: string) => void,
+  start: (tokens: readonly string[]) => Promise<Started>,
+): Promise<Started> {
+  const gone = files.filter(file => !existsSync(file))
+  // The name of a missing file is printed, and this one would be the secret.
+  if (gone.some(holdsToken))
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      '--token-file was given a token, not the name of a file: write it into a file, or use --token',
+    )
+  const tokens = files.filter(file => !gone.includes(file)).map(tokenIn)
+  try {
+    const started = await start(tokens)
+    for (const file of gone)
+      note(`${file} is not there; this agent goes on with the groups that it has joined`)
+    return started
+  } catch (thrown) {
+    if (isKonorError(thrown, 'KONOR_AGENT_NOT_JOINED')) gone.forEach(tokenIn)
+    throw thrown
+  }
+}
+
+/** Lines with a `#` in front are comments. The token is read here already, so that an error names its file. */
+function tokenIn(file: string): string {
+  const lines = readText(file, 'the token').split(/\r\n?|\n/)
+  const text = lines.filter(line => !line.trim().startsWith('#')).join('\n')
+  if (text.trim() === '')
+    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} should hold the token, and is empty`, {
+      help: 'Write it there with `konor token create GROUP > FILE`, and look whether that command fails.',
+    })
+  decodeToken(text, `the token in ${file}`)
+  return text
+}
+
+/** Who may use the agent's socket, as `--socket-group` and `--socket-mode` say. Throws `KONOR_CLI_USAGE`. */
+export function socketAccess(settings: Pick<Settings, 'text'>): { mode?: number; gid?: number } {
+  const group = settings.text('socket-group')
+  const mode = settings.text('socket-mode')
+  return {
+    ...(group === undefined ? {} : { gid: numberOfGroup(group) }),
+    ...(mode === undefined ? {} : { mode: parseMode(mode) }),
+  }
+}
+
+function parseMode(text: string): number {
+  if (/^(?:0o?)?[0-7]{3}$/.test(text)) return Number.parseInt(text.slice(-3), 8)
+  throw new KonorError('KONOR_CLI_USAGE', `--socket-mode ${text}: give three octal digits, as 0660`)
+}
+
+function numberOfGroup(group: string): number {
+  if (/^\d+$/.test(group)) return Number(group)
+  const line = groupLines(group).find(one => one.startsWith(`${group}:`))
+  const gid = Number(line?.split(':')[2] ?? Number.NaN)
+  if (Number.isInteger(gid)) return gid
+  throw new KonorError('KONOR_CLI_USAGE', `--socket-group ${group}: this machine has no such group`)
+}
+
+/** getent also knows the groups of a directory service; the smallest containers have the file alone. */
+function groupLines(group: string): string[] {
+  try {
+    return execFileSync('getent', ['group', group], { encoding: 'utf8' }).split('\n')
+  } catch {
+    return readFileSync('/etc/group', 'utf8').split('\n')
+  }
+}

@@ -1,0 +1,179 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { accessSync, constants, readFileSync, statSync } from 'node:fs'
+import { createSecureContext } from 'node:tls'
+import { resolve } from 'node:path'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
+import type { TlsFiles, TlsPair } from '../../api/renew-certificate.ts'
+import type { Reloads } from '../../ports/reloads.ts'
+import { isLoopback } from '../../control/rest-terms.ts'
+import type { OidcSettings } from '../../identity/identity-provider.ts'
+import { readText, readWord } from '../text-file.ts'
+import { RETENTION_MS } from '../../analytics/health-store.ts'
+import { type Webhook, webhookOf, WEBHOOKS_MAX, webhookSecrets } from '../../webhooks/webhook.ts'
+import type { AnalyticsSettings } from '../../central/central-analytics.ts'
+import { PROBE_NAME_PATTERN } from '../../../policies/kit/check-options.ts'
+import type { CheckSettings } from '../../central/open-checks.ts'
+import { prometheusAddressOf } from '../../checks/prometheus/prometheus.ts'
+import { webAddressOf } from '../../checks/web-address.ts'
+import type { Settings } from './resolve-settings.ts'
+import { reloadedSecret } from './reloads.ts'
+
+/** The certificate and the key of REST, checked; undefined where it speaks no TLS. */
+export function tlsSettings(settings: Settings, reloads: Reloads): TlsFiles | undefined {
+  const [cert, key] = [settings.text('tls-cert'), settings.text('tls-key')]
+  if (cert === undefined && key === undefined) return undefined
+  if (cert === undefined || key === undefined)
+    throw new KonorError('KONOR_CLI_USAGE', '--tls-cert and --tls-key belong together')
+  const reread = (): TlsPair => readPair(cert, key)
+  return { ...reread(), reread, reloads }
+}
+
+function readPair(certFile: string, keyFile: string): TlsPair {
+  const pair = { cert: readPem(certFile), key: readPem(keyFile) }
+  try {
+    createSecureContext(pair)
+    // OpenSSL takes a key of another algorithm as that of a second certificate, and then fails every handshake.
+    if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
+      throw new Error('the key is not that of the certificate')
+    return pair
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause)
+    const message = `--tls-cert ${certFile}, --tls-key ${keyFile}: not a pair in PEM: ${why}`
+    throw new KonorError('KONOR_CLI_USAGE', message, { cause })
+  }
+}
+
+function readPem(file: string): Buffer {
+  try {
+    return readFileSync(file)
+  } catch (cause) {
+    throw unreadableFile(`cannot read ${file}`, cause)
+  }
+}
+
+const SCOPES = ['openid', 'profile', 'email']
+
+/** What `konor up` was told of an identity provider, checked; undefined when there is none. */
+export function identitySettings(settings: Settings, reloads: Reloads): OidcSettings | undefined {
+  const issuer = settings.text('oidc-issuer')
+  const clientId = settings.text('oidc-client-id')
+  if (issuer === undefined && clientId === undefined) return undefined
+  if (issuer === undefined || clientId === undefined)
+    throw new KonorError('KONOR_CLI_USAGE', '--oidc-issuer and --oidc-client-id belong together')
+  const clientSecret = secretOf(settings, reloads)
+  return {
+    issuer: issuerOf(issuer),
+    clientId,
+    ...(clientSecret === undefined ? {} : { clientSecret }),
+    audiences: [clientId, ...settings.list('oidc-audience')],
+    nameClaim: settings.text('oidc-name-claim') ?? '',
+    scopes: [...new Set([...SCOPES, ...settings.list('oidc-scope')])],
+  }
+}
+
+function secretOf(settings: Settings, reloads: Reloads): (() => string) | undefined {
+  const file = settings.text('oidc-client-secret-file')
+  if (file !== undefined)
+    return reloadedSecret(reloads, 'the secret for the identity provider', () =>
+      readWord(file, 'the secret of the client'),
+    )
+  const secret = settings.text('oidc-client-secret')
+  return secret === undefined ? undefined : () => secret
+}
+
+function issuerOf(text: string): URL {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  const host = url?.hostname.replaceAll(/^\[|\]$/g, '') ?? ''
+  const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(host))
+  if (url !== undefined && isSafe && url.username === '' && url.search === '' && url.hash === '') return url
+  const expected = 'expected https://HOST[/PATH], or http on this machine'
+  throw new KonorError('KONOR_CLI_USAGE', `--oidc-issuer: ${expected}, got ${JSON.stringify(text)}`)
+}
+
+/** What `konor up` was told of analytics and alerts, checked: a webhook that cannot work is an error at the start. */
+export function analyticsSettings(settings: Settings, reloads: Reloads): AnalyticsSettings {
+  const retention = {
+    '10s': settings.durationMs('analytics-keep-fine') ?? RETENTION_MS['10s'],
+    '1m': settings.durationMs('analytics-keep-minutes') ?? RETENTION_MS['1m'],
+    '1h': settings.durationMs('analytics-keep-hours') ?? RETENTION_MS['1h'],
+  }
+  const targets = webhooksIn(settings.list('alert-webhook'))
+  const notices = noticeSettings(settings)
+  const file = settings.text('alert-webhook-secret-file')
+  if (targets.length === 0 && file === undefined) return { retention, notices }
+  if (file === undefined)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      '--alert-webhook needs --alert-webhook-secret-file: receivers must be able to tell who speaks',
+    )
+  const secrets = reloadedSecret(reloads, 'the secrets of webhooks', () =>
+    webhookSecrets(readText(file, 'the secret'), file),
+  )
+  return { retention, notices, webhooks: { targets, secrets } }
+}
+
+function noticeSettings(settings: Settings): NonNullable<AnalyticsSettings['notices']> {
+  const hosts = settings.list('notify-host')
+  const url = settings.text('public-url')
+  if (url !== undefined && !/^https?:\/\/[^/?#@]+$/.test(url))
+    throw new KonorError('KONOR_CLI_USAGE', `--public-url: expected https://HOST, got ${JSON.stringify(url)}`)
+  return {
+    ...(hosts.length === 0 ? {} : { hosts }),
+    ...(url === undefined ? {} : { publicUrl: url }),
+  }
+}
+
+function webhooksIn(urls: readonly string[]): readonly Webhook[] {
+  const byId = new Map(urls.map(webhookOf).map(webhook => [webhook.id, webhook]))
+  if (byId.size <= WEBHOOKS_MAX) return [...byId.values()]
+  throw new KonorError('KONOR_CLI_USAGE', `--alert-webhook: at most ${WEBHOOKS_MAX} of them`)
+}
+
+/** What `konor up` allows the checks of policies to ask. One that cannot work is an error at the start. */
+export function checkSettings(settings: Settings): CheckSettings {
+  const prometheus = settings.text('prometheus')
+  return {
+    ...(prometheus === undefined ? {} : { prometheus: prometheusAddressOf(prometheus) }),
+    probes: {
+      urls: byName(settings, 'check-url', 'an address such as https://HOST/health', webAddressOf),
+      programs: byName(
+        settings,
+        'check-program',
+        'the path of an executable file, without arguments',
+        programAt,
+      ),
+    },
+  }
+}
+
+/** Errors do not repeat what follows the name: it may hold a password. */
+function byName<Value>(
+  settings: Settings,
+  setting: string,
+  expected: string,
+  read: (text: string) => Value | undefined,
+): ReadonlyMap<string, Value> {
+  const refuse = (why: string): never => {
+    throw new KonorError('KONOR_CLI_USAGE', `--${setting}${why}`)
+  }
+  const named = new Map<string, Value>()
+  for (const item of settings.list(setting)) {
+    const [, name = '', text = ''] = /^([^=]*)=(.*)$/s.exec(item) ?? []
+    if (!new RegExp(PROBE_NAME_PATTERN).test(name))
+      refuse(`: expected a name in lower case such as smoke, then = and ${expected}`)
+    if (named.has(name)) refuse(` ${name}: the name is given twice`)
+    named.set(name, read(text) ?? refuse(` ${name}: expected ${expected}`))
+  }
+  return named
+}
+
+function programAt(text: string): string | undefined {
+  const path = resolve(text)
+  try {
+    accessSync(path, constants.X_OK)
+    return statSync(path).isFile() ? path : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,105 @@
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { connect } from 'node:tls'
+import test from 'ava'
+import type { ChildProgram } from '../../../simulations/kit/child-program.ts'
+import { selfSigned } from '../../../simulations/kit/self-signed.ts'
+import { spawnKonor } from '../../../simulations/kit/spawn-konor.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { testWith } from '../../../simulations/kit/test-with.ts'
+import { runKonor } from '../run-konor.test.kit.ts'
+
+const UP = ['up', '--data', 'central', '--http', '127.0.0.1:0', '--link', '127.0.0.1:0']
+const GROUP =
+  '{ apiVersion: konorkestra/v1, kind: Group, metadata: { name: shop }, spec: { sets: [/shop], policy: eventual } }'
+
+const testWithOpenssl = await testWith('openssl')
+
+/** Sends SIGHUP, and answers what was logged from then until the reload was over. */
+async function reload(program: ChildProgram): Promise<string> {
+  const from = program.stderr.length
+  program.signal('SIGHUP')
+  await program.waitUntil('it has reloaded', () => /reloaded: .*\n/.test(program.stderr.slice(from)))
+  return program.stderr.slice(from)
+}
+
+testWithOpenssl(
+  'SIGHUP takes up what is new and good, and names and leaves what is bad',
+  async (t, openssl) => {
+    const home = tempDir(t)
+    const at = (name: string): string => join(home, name)
+    const [old, renewed] = [selfSigned(openssl, home, 'old'), selfSigned(openssl, home, 'renewed')]
+    writeFileSync(at('hook.secret'), 'the first of two secrets')
+    writeFileSync(at('konor.yaml'), 'up: { log-level: error }')
+    const files = [
+      '--tls-cert',
+      old.certFile,
+      '--tls-key',
+      old.keyFile,
+      '--alert-webhook-secret-file',
+      'hook.secret',
+    ]
+    const central = spawnKonor(t, [...UP, ...files, '--value-keys', at('values.keys')], { cwd: home })
+    const [, port] = await central.waitForOutput(/https:\/\/127\.0\.0\.1:(\d+)/)
+    const shown = async (): Promise<unknown> => {
+      const socket = connect({ port: Number(port), host: '127.0.0.1', rejectUnauthorized: false })
+      await once(socket, 'secureConnect')
+      const { subject } = socket.getPeerCertificate()
+      socket.destroy()
+      return subject.CN
+    }
+
+    writeFileSync(at('konor.yaml'), 'up: { log-level: info, rate-limit: 7 }')
+    t.regex(await reload(central), /at the next start: rate-limit".*took up the settings of konor\.yaml"/s)
+
+    const ring = readFileSync(at('values.keys'))
+    execFileSync(openssl, ['genpkey', '-algorithm', 'ed25519', '-out', old.keyFile])
+    writeFileSync(at('hook.secret'), 'too-short')
+    writeFileSync(at('values.keys'), 'not-a-key')
+    writeFileSync(at('konor.yaml'), 'up:\n  prometheus: http://ana:a-password@host: [')
+    const refused = await reload(central)
+    for (const file of [old.keyFile, 'hook.secret', 'values.keys', 'konor.yaml'])
+      t.true(
+        refused.split('\n').some(line => line.includes('cannot reload') && line.includes(file)),
+        refused,
+      )
+    t.notRegex(refused, /too-short|not-a-key|a-password/)
+    t.is(await shown(), 'old')
+
+    copyFileSync(renewed.certFile, old.certFile)
+    copyFileSync(renewed.keyFile, old.keyFile)
+    writeFileSync(at('hook.secret'), 'the second of two secrets')
+    writeFileSync(at('values.keys'), ring)
+    writeFileSync(at('konor.yaml'), '')
+    t.regex(
+      await reload(central),
+      /took up the secrets of webhooks, the keys of sealed values, the certificate of REST"/,
+    )
+    t.is(await shown(), 'renewed')
+    t.is((await central.stop()).code, 0)
+  },
+)
+
+test('an agent takes up its log level at SIGHUP and goes on; `get nodes` shows its version', async t => {
+  const home = tempDir(t)
+  const [, url = ''] = await spawnKonor(t, UP, { cwd: home }).waitForOutput(/http +(\S+)\n/)
+  const env = { KONOR_URL: url, KONOR_DATA: join(home, 'central') }
+  const konor = async (...args: string[]): Promise<string> => (await runKonor(home, args, { env })).out
+  await konor('config', 'set', '/shop', 'greeting=hello')
+  await runKonor(home, ['apply', '-f', '-'], { env, input: GROUP })
+  writeFileSync(join(home, 'token'), await konor('token', 'create', 'shop'))
+  writeFileSync(join(home, 'konor.yaml'), 'agent: { log-level: silent }')
+  const own = ['--data', 'agent', '--socket', join(home, 'socket'), '--name', 'n1', '--token-file', 'token']
+  const agent = spawnKonor(t, ['agent', ...own], { cwd: home })
+  await agent.waitForOutput(/socket +\S+/)
+
+  writeFileSync(join(home, 'konor.yaml'), 'agent: { log-level: info }')
+  t.regex(await reload(agent), /took up the settings/)
+  const version = (await konor('version')).replace('konor ', '').trim()
+  await agent.waitUntil('central shows its version', async () =>
+    (await konor('get', 'nodes')).includes(` ${version} `),
+  )
+  t.is((await agent.stop()).code, 0)
+})

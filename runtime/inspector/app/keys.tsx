@@ -1,0 +1,78 @@
+import { SECTIONS } from './pages.tsx'
+import { atThisMoment, go } from './route.ts'
+
+/** What keys do on every page, besides `g` and a letter, which go to a section. */
+export const KEYS = [
+  {
+    key: '/',
+    does: 'Search everything',
+    press: () => document.querySelector<HTMLElement>('#search')?.focus(),
+  },
+  {
+    key: 'f',
+    does: 'Find in the list of this page',
+    press: () => document.querySelector<HTMLElement>('main input[type=search]')?.focus(),
+  },
+  {
+    key: '?',
+    does: 'Show these keys',
+    press: () => document.querySelector<HTMLDialogElement>('#keys')?.showModal(),
+  },
+] as const
+
+/** Whoever types into a field is left alone. */
+export function listenToKeys(): () => void {
+  let isGoing = false
+  const press = (event: KeyboardEvent): void => {
+    const { target, key, metaKey, ctrlKey, altKey } = event
+    if (
+      metaKey ||
+      ctrlKey ||
+      altKey ||
+      (target as Element).closest('input, textarea, select, dialog') !== null
+    )
+      return
+    const section = isGoing ? SECTIONS.find(one => one.key === key) : undefined
+    isGoing = key === 'g' && !isGoing
+    if (section !== undefined) go(atThisMoment(section.path))
+    const known = section === undefined ? KEYS.find(one => one.key === key) : undefined
+    if (known === undefined) return
+    event.preventDefault()
+    known.press()
+  }
+  document.addEventListener('keydown', press)
+  return () => document.removeEventListener('keydown', press)
+}
+
+/** The keys, for those who would rather not use a mouse. */
+export function KeysHelp() {
+  const all = [
+    ...KEYS.map(({ key, does }) => [key, does] as const),
+    ...SECTIONS.map(({ key, title }) => [`g ${key}`, title] as const),
+  ]
+  return (
+    <>
+      <button type="button" onClick={() => document.querySelector<HTMLDialogElement>('#keys')?.showModal()}>
+        Keys
+      </button>
+      <dialog id="keys" aria-label="Keys">
+        <h2>Keys</h2>
+        <dl class="keys">
+          {all.map(([key, does]) => (
+            <div key={key}>
+              <dt>
+                <kbd>{key}</kbd>
+              </dt>
+              <dd>{does}</dd>
+            </div>
+          ))}
+        </dl>
+        <footer>
+          <form method="dialog">
+            <button>Close</button>
+          </form>
+        </footer>
+      </dialog>
+    </>
+  )
+}
