@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { fileURLToPath } from 'node:url'
 import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
+import { quantile } from '../../simulations/kit/statistics.ts'
 import { openAgentConnection } from './agent-connection.ts'
 import { connect } from './connect.ts'
 import type { KonorClient } from './konor-client.ts'
@@ -60,7 +61,7 @@ async function measureSocketGets(path: string): Promise<SocketFigures['socketGet
     if (run >= 0) timesUs[run] = (performance.now() - startMs) * 1_000
   }
   connection.destroy()
-  return { p50: quantile(timesUs, 0.5), p99: quantile(timesUs, 0.99), p999: quantile(timesUs, 0.999) }
+  return { p50: quantileUs(timesUs, 0.5), p99: quantileUs(timesUs, 0.99), p999: quantileUs(timesUs, 0.999) }
 }
 
 function measureSdkRate(client: KonorClient): number {
@@ -80,12 +81,11 @@ function measureSdkGets(client: KonorClient): SocketFigures['sdkGetMicroseconds'
     client.get('key-7', '')
     timesUs[run] = Number(process.hrtime.bigint() - startNs) / 1_000
   }
-  return { p50: quantile(timesUs, 0.5), p99: quantile(timesUs, 0.99) }
+  return { p50: quantileUs(timesUs, 0.5), p99: quantileUs(timesUs, 0.99) }
 }
 
-function quantile(values: Float64Array, fraction: number): number {
-  const sorted = Float64Array.from(values).sort()
-  return Math.round((sorted[Math.floor(sorted.length * fraction)] ?? 0) * 100) / 100
+function quantileUs(timesUs: Float64Array, fraction: number): number {
+  return Math.round(quantile(timesUs, fraction) * 100) / 100
 }
 
 // Run by itself it prints its figures; the benchmark of the whole product imports the function.

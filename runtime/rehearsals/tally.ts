@@ -164,7 +164,7 @@ function quantilesOf(times: readonly number[]): Quantiles {
 }
 
 /** The nearest rank: a value that was really seen. */
-function quantileOf(sorted: readonly number[], quantile: number): number {
+export function quantileOf(sorted: readonly number[], quantile: number): number {
   const rank = Math.max(1, Math.ceil(quantile * sorted.length))
   return sorted[Math.min(rank, sorted.length) - 1] ?? Infinity
 }

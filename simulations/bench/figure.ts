@@ -1,3 +1,5 @@
+import { mean, quantile } from '../kit/statistics.ts'
+
 /** What a goal speaks of: the main number, the 99th percentile, or the ratio to what runs beside. */
 export type GoalOf = 'value' | 'p99' | 'ratio'
 
@@ -44,4 +46,14 @@ export function isMet(figure: Figure): boolean | undefined {
     const found = of === 'ratio' ? ratioOf(figure) : figure.ours[of]
     return found !== undefined && found >= atLeast && found <= atMost
   })
+}
+
+/** Median and 99th percentile. */
+export function spreadOf(values: readonly number[]): Measured & { readonly p99: number } {
+  return { value: quantile(values, 0.5), p99: quantile(values, 0.99) }
+}
+
+/** Mean and 99th percentile, where a goal speaks of the mean. */
+export function meanOf(values: readonly number[]): Measured & { readonly p99: number } {
+  return { value: mean(values), p99: quantile(values, 0.99) }
 }

@@ -1,4 +1,4 @@
-import { isLinearizable } from './linearizable.ts'
+import { findImpossible } from './linearizable.ts'
 import type { Evidence, Violation } from './evidence.ts'
 
 type Operations = Evidence['operations']
@@ -14,8 +14,10 @@ export function freshReads({ operations, restores }: Evidence): Violation[] {
     return ends.flatMap((untilMs, index) => {
       const age = ofAge(ofKey, ends[index - 1] ?? 0, untilMs)
       const known = ofKey.flatMap(({ did }) => (did.kind === 'read' ? [] : [did.value]))
-      const isFit = (index === 0 ? [null] : [null, ...known]).some(initial => isLinearizable(age, initial))
-      const what = `reads and writes of ${key} fit no order: ${age.map(told).join('; ')}`
+      const isFit = (index === 0 ? [null] : [null, ...known]).some(
+        initial => findImpossible(age, initial) === undefined,
+      )
+      const what = `reads and writes of ${key} fit no order: ${age.map(describeOperation).join('; ')}`
       return [...(isFit ? [] : [{ promise: 13, what }]), ...checkVersions(key, age)]
     })
   })
@@ -45,7 +47,7 @@ function checkVersions(key: string, operations: Operations): Violation[] {
   })
 }
 
-function told({ startedAt, endedAt, did }: Evidence['operations'][number]): string {
+function describeOperation({ startedAt, endedAt, did }: Evidence['operations'][number]): string {
   const fields = Object.entries(did).map(([name, value]) =>
     name === 'kind' ? value : `${name} ${String(value)}`,
   )

@@ -1,7 +1,8 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { isLinearizable, type Operation, type RegisterValue } from './linearizable.ts'
+import { findImpossible, type Operation, type RegisterValue } from './linearizable.ts'
 
+const isLinearizable = (operations: readonly Operation[]) => findImpossible(operations) === undefined
 const read = (startedAt: number, endedAt: number, value: RegisterValue): Operation => ({
   startedAt,
   endedAt,
@@ -46,6 +47,18 @@ test('what nobody answered may have happened late or never, but not twice', t =>
   t.true(isLinearizable([open, read(2, 3, null), read(4, 5, 'a')]))
   t.true(isLinearizable([open, read(2, 3, null), write(4, 5, 'b'), read(6, 7, 'b')]))
   t.false(isLinearizable([open, read(2, 3, 'a'), read(4, 5, null)]))
+})
+
+test('the operation that cannot be explained is named, also at the end of a long history', t => {
+  const swaps = Array.from({ length: 1_000 }, (_, at) => swap(at * 10, at * 10 + 25, at, at + 1, true))
+  t.is(findImpossible(swaps, 0), undefined)
+  const [lostWrite, staleRead] = [swap(60_000, 60_001, 7, 'b', true), read(60_000, 60_001, 7)]
+  const [unknownValue, wrongRefusal] = [read(60_000, 60_001, 'x'), swap(60_000, 60_001, 1_000, 'b', false)]
+  for (const bad of [lostWrite, staleRead, unknownValue, wrongRefusal])
+    t.is(findImpossible([...swaps, bad, read(60_002, 60_003, 1_000)], 0), bad)
+  const early = read(0, 5, 'a')
+  t.is(findImpossible([early, write(10, 20, 'a')]), early)
+  t.is(findImpossible([early, write(5, 20, 'a')]), undefined)
 })
 
 test('whatever a register really did is accepted, however long the calls took', t => {

@@ -1,4 +1,4 @@
-/** One call on a register: what it did, and the interval in which that happened. Instants are whole and distinct. */
+/** One call on a register: what it did, and the interval in which that happened. Calls that share an instant overlap. */
 export interface Operation {
   readonly startedAt: number
   /** `Infinity` when no answer came: it may have happened at any later time, or never. */
@@ -21,37 +21,60 @@ export type RegisterValue = string | number | null
 /** States that a search looks at before it gives up: a history that needs more was made too wide. */
 export const STATES_MAX = 500_000
 
+/** A point of the search. Operations are named by their place in the order of their starts. */
+interface Configuration {
+  /** All operations before this one have begun. */
+  readonly next: number
+  /** Those among them that have not taken effect, rising. */
+  readonly open: readonly number[]
+  readonly value: RegisterValue
+}
+
 /**
- * Whether there is one order of the operations of one register that respects who ended before whom and gives what each
- * got (Wing and Gong's search, with Lowe's memory of configurations that were seen). Registers are independent: check
+ * Looks for one order of the operations of a register in which each takes effect within its interval and gives what it
+ * got (Wing and Gong's search, with Lowe's memory of configurations that were seen). Undefined when there is one: the
+ * history is linearizable. Else the first operation whose answer no order explains. Registers are independent: check
  * each by itself. Throws `RangeError` past `STATES_MAX`.
  */
-export function isLinearizable(operations: readonly Operation[], initial: RegisterValue = null): boolean {
+export function findImpossible(
+  operations: readonly Operation[],
+  initial: RegisterValue = null,
+): Operation | undefined {
   const all = operations.toSorted((a, b) => a.startedAt - b.startedAt)
   const seen = new Set<string>()
-  const stack: Configuration[] = [{ done: new Set(), value: initial }]
+  const stack: Configuration[] = [{ next: 0, open: [], value: initial }]
+  let furthest: Operation | undefined
   for (let now = stack.pop(); now !== undefined; now = stack.pop()) {
-    const left = all.filter((_, index) => !now.done.has(index))
-    // What nobody was answered may as well never happen.
-    if (left.every(({ endedAt }) => endedAt === Infinity)) return true
-    const key = keyOf(now, all.length)
+    const { next, open, firstToEnd } = candidates(all, now)
+    // Calls without an answer may as well never happen.
+    if (firstToEnd === undefined) return undefined
+    if (firstToEnd.endedAt > (furthest?.endedAt ?? -Infinity)) furthest = firstToEnd
+    const key = JSON.stringify([next, open, now.value])
     if (seen.has(key)) continue
     if (seen.add(key).size > STATES_MAX)
       throw new RangeError(`more than ${STATES_MAX} states: the history is too wide`)
-    const firstEnd = Math.min(...left.map(({ endedAt }) => endedAt))
-    for (const [index, operation] of all.entries()) {
-      if (operation.startedAt > firstEnd) break
-      if (now.done.has(index)) continue
-      for (const value of outcomes(operation.did, now.value))
-        stack.push({ done: new Set(now.done).add(index), value })
-    }
+    for (const index of open)
+      for (const value of outcomes((all[index] as Operation).did, now.value))
+        stack.push({ next, open: open.filter(other => other !== index), value })
   }
-  return false
+  return furthest
 }
 
-interface Configuration {
-  readonly done: ReadonlySet<number>
-  readonly value: RegisterValue
+/** What may take effect next: the operations that began before the first answer of an open one. */
+function candidates(all: readonly Operation[], now: Configuration) {
+  const open = [...now.open]
+  let firstToEnd: Operation | undefined
+  const firstEnd = (): number => firstToEnd?.endedAt ?? Infinity
+  const note = (operation: Operation): void => {
+    if (operation.endedAt < firstEnd()) firstToEnd = operation
+  }
+  for (const index of open) note(all[index] as Operation)
+  let { next } = now
+  for (let one = all[next]; one !== undefined && one.startedAt <= firstEnd(); one = all[++next]) {
+    open.push(next)
+    note(one)
+  }
+  return { next, open, firstToEnd }
 }
 
 /** What the register may hold after the operation happened now; nothing when it cannot have. */
@@ -67,12 +90,4 @@ function outcomes(did: Operation['did'], value: RegisterValue): RegisterValue[] 
       return did.isDone === holds ? [holds ? did.value : value] : []
     }
   }
-}
-
-/** The done ones up to the first gap as a number, the others by name. */
-function keyOf({ done, value }: Configuration, count: number): string {
-  let prefix = 0
-  while (prefix < count && done.has(prefix)) prefix++
-  const rest = [...done].filter(index => index > prefix).toSorted((a, b) => a - b)
-  return `${prefix} ${rest.join()} ${typeof value} ${String(value)}`
 }

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks'
-import { quantile } from '../bench/quantile.ts'
+import { quantile } from '../kit/statistics.ts'
 import { needSystemProgram } from '../kit/system-program.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 

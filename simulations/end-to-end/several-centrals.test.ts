@@ -4,13 +4,13 @@ import type { ExecutionContext } from 'ava'
 import type { CentralView } from '../../runtime/control/fleet-views.ts'
 import type { JobView } from '../../runtime/control/views.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { findImpossible } from '../checkers/linearizable.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { spawnKonor } from '../kit/spawn-konor.ts'
 import { testWith } from '../kit/test-with.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 import { strike } from './centrals-trouble.ts'
 import { EventReader } from './event-reader.ts'
-import { findImpossible } from './linearizable.ts'
 import { askAny, SwappingClient } from './swapping-client.ts'
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'
@@ -155,7 +155,7 @@ testWithNats(
 
     for (const key of KEYS) {
       const history = clients.flatMap(({ histories }) => histories.get(key) ?? [])
-      t.is(findImpossible(INITIAL, history), undefined, `${key} has no single history; seed ${SEED}`)
+      t.is(findImpossible(history, INITIAL), undefined, `${key} has no single history; seed ${SEED}`)
     }
     const jobs = clients.flatMap(client => client.jobs)
     t.true(jobs.length > 10, `only ${jobs.length} writes were accepted`)

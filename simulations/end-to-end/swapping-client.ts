@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { JobView, KeyView } from '../../runtime/control/views.ts'
 import type { Random } from '../../runtime/ports/random.ts'
+import type { Operation } from '../checkers/linearizable.ts'
 import type { Answer } from '../crash/control-client.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import type { Central } from './centrals-cluster.ts'
-import type { Operation } from './linearizable.ts'
 
 /** The longest that any request waits for some central that answers it: no fault lasts half as long. */
 const ANSWER_TIMEOUT_MS = 120_000
@@ -64,17 +64,17 @@ export class SwappingClient {
   }
 
   async #read(key: string, history: Operation[]): Promise<KeyView> {
-    const sentMs = performance.now()
+    const startedAt = performance.now()
     const request = { method: 'GET', path: `/api/v1/config${key}?fresh=true` }
     const { status, body } = await askAny<KeyView>(this.#centrals, this.#first, request)
     if (status !== 200) throw new Error(`a read was answered ${status}: ${JSON.stringify(body)}`)
-    history.push({ kind: 'read', value: `${body.value}`, sentMs, answeredMs: performance.now() })
+    history.push({ startedAt, endedAt: performance.now(), did: { kind: 'read', value: `${body.value}` } })
     return body
   }
 
   async #swap(key: string, history: Operation[], from: string, version: number): Promise<void> {
     const to = randomUUID()
-    const sentMs = performance.now()
+    const startedAt = performance.now()
     const { status, body } = await askAny<JobView>(this.#centrals, this.#first, {
       method: 'PUT',
       path: `/api/v1/config${key}`,
@@ -83,8 +83,12 @@ export class SwappingClient {
     })
     if (status !== 202 && status !== 412)
       throw new Error(`a write was answered ${status}: ${JSON.stringify(body)}`)
-    const isRefused = status === 412
-    history.push({ kind: 'swap', from, to, isRefused, sentMs, answeredMs: performance.now() })
-    if (!isRefused) this.jobs.push(body.id)
+    const isDone = status === 202
+    history.push({
+      startedAt,
+      endedAt: performance.now(),
+      did: { kind: 'swap', expected: from, value: to, isDone },
+    })
+    if (isDone) this.jobs.push(body.id)
   }
 }

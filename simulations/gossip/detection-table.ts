@@ -1,7 +1,7 @@
 import { PRESETS, type PresetName } from '../../runtime/gossip/core/config.ts'
 import type { Protocol } from './cluster.ts'
 import { type CrashRun, runCrash } from './crash-run.ts'
-import { mean, quantile } from './distribution.ts'
+import { mean, quantile } from '../kit/statistics.ts'
 import { MEMBERLIST_LAN } from './memberlist/memberlist-config.ts'
 import { runSpread, type SpreadRun } from './spread-run.ts'
 

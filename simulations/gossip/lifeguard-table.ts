@@ -2,7 +2,7 @@ import type { Protocol } from './cluster.ts'
 import { ours } from './detection-table.ts'
 import { LIFEGUARD, PLAIN_SWIM } from './memberlist/memberlist-config.ts'
 import { runStalls, type StallPoint, type StallRun } from './stall-run.ts'
-import { quantile } from './distribution.ts'
+import { quantile } from '../kit/statistics.ts'
 
 /** The same cluster three times: without Lifeguard, with it, and ours. */
 export const MODES: readonly Protocol[] = [

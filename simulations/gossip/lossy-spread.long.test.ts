@@ -1,6 +1,6 @@
 import test from 'ava'
 import { ours } from './detection-table.ts'
-import { quantile } from './distribution.ts'
+import { quantile } from '../kit/statistics.ts'
 import { runSpread } from './spread-run.ts'
 
 const full = process.env.KONOR_TEST === 'full'

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import { Arrivals } from '../arrivals.ts'
 import type { Bench, BenchContext } from '../bench.ts'
-import type { Beside, Figure, Measured } from '../figure.ts'
+import { type Beside, type Figure, type Measured, spreadOf } from '../figure.ts'
 import { type AgentProgram, startAgentProgram } from '../programs/agent.ts'
 import {
   applyManifests,
@@ -17,7 +17,7 @@ import { expectStatus } from '../programs/http-client.ts'
 import { connectProcesses } from '../programs/processes.ts'
 import { residentBytes } from '../programs/resident-bytes.ts'
 import { startWatchers, type Watchers } from '../programs/watchers.ts'
-import { quantile, spreadOf } from '../quantile.ts'
+import { quantile } from '../../kit/statistics.ts'
 import { measureSyncFloor } from './disk.ts'
 
 const AGENTS = 10

@@ -4,8 +4,7 @@ import { performance } from 'node:perf_hooks'
 import { benchSqliteJournal } from '../../../runtime/journal/sqlite-journal.bench.ts'
 import { tempDir } from '../../kit/temp-dir.ts'
 import type { Bench, BenchContext } from '../bench.ts'
-import type { Figure, Measured } from '../figure.ts'
-import { spreadOf } from '../quantile.ts'
+import { type Figure, type Measured, spreadOf } from '../figure.ts'
 
 const FLOOR_WRITES = 1_000
 const FLOOR_BYTES = 1_024

@@ -2,8 +2,7 @@ import { type Duel, duel, type DuelSide } from '../../gossip-lab/duel.ts'
 import type { KillRound } from '../../gossip-lab/kill-rounds.ts'
 import type { Rate } from '../../gossip-lab/usage.ts'
 import type { Bench } from '../bench.ts'
-import type { Beside, Figure, Goal } from '../figure.ts'
-import { meanOf } from '../quantile.ts'
+import { type Beside, type Figure, type Goal, meanOf } from '../figure.ts'
 
 const KILLS = 20
 const IDLE_MS = 60_000

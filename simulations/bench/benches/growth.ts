@@ -3,7 +3,7 @@ import type { Figure } from '../figure.ts'
 import { startCentralScript } from '../programs/central-script.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
 import { saidAfter } from '../programs/said-after.ts'
-import { quantile } from '../quantile.ts'
+import { quantile } from '../../kit/statistics.ts'
 
 const FEW = 200
 const MANY = 2_000

@@ -5,6 +5,7 @@ import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
 import { silentLogger } from '../../../runtime/ports/logger.ts'
 import { needSystemProgram } from '../../kit/system-program.ts'
 import { tempDir } from '../../kit/temp-dir.ts'
+import { quantile } from '../../kit/statistics.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { startCentralProgram } from '../programs/central.ts'
@@ -51,15 +52,18 @@ export const inspectorBench: Bench = {
       const heldMb = ((heaps.at(-1) ?? 0) / 1e6).toFixed(1)
       context.say(`round ${round + 1}: ${took.join(', ')} ms; the page holds ${heldMb} MB`)
     }
-    const sorted = clicks.toSorted((a, b) => a - b)
-    const quantile = (share: number): number => sorted[Math.floor(share * (sorted.length - 1))] ?? 0
     const note = `${NODES} nodes, ${events} events in the journal`
     return [
-      { name: 'a click until its page is painted, median', unit: 'ms', ours: { value: quantile(0.5) }, note },
+      {
+        name: 'a click until its page is painted, median',
+        unit: 'ms',
+        ours: { value: quantile(clicks, 0.5) },
+        note,
+      },
       {
         name: 'a click until its page is painted, 95 of 100',
         unit: 'ms',
-        ours: { value: quantile(0.95) },
+        ours: { value: quantile(clicks, 0.95) },
         note,
       },
       ...[1, Math.ceil(ROUNDS / 2), ROUNDS].map(rounds => ({

@@ -3,11 +3,10 @@ import { performance } from 'node:perf_hooks'
 import { ClientProgram, GROUP } from '../../../agent/conformance/client-program.test.kit.ts'
 import { LANGUAGES } from '../../../agent/conformance/languages.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
-import type { Figure } from '../figure.ts'
+import { type Figure, spreadOf } from '../figure.ts'
 import { startAgentProgram } from '../programs/agent.ts'
 import { applyManifests, createToken, startCentralProgram, untilServed } from '../programs/central.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
-import { spreadOf } from '../quantile.ts'
 
 const GETS = 2_000_000
 const WARMUP_CHANGES = 100

@@ -2,9 +2,8 @@ import type { Etcd3 } from 'etcd3'
 import { performance } from 'node:perf_hooks'
 import { benchSocket } from '../../../agent/sdk/socket.bench.ts'
 import type { Bench } from '../bench.ts'
-import type { Beside } from '../figure.ts'
+import { type Beside, spreadOf } from '../figure.ts'
 import { startEtcd } from '../programs/etcd.ts'
-import { spreadOf } from '../quantile.ts'
 
 const ETCD_WARMUP = 500
 const ETCD_GETS = 3_000

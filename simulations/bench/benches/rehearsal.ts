@@ -1,7 +1,7 @@
 import { loadavg } from 'node:os'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
-import { quantile } from '../quantile.ts'
+import { quantile } from '../../kit/statistics.ts'
 import { contains, isTypical, runsAlike, SLACK_MS } from '../rehearsal/contains.ts'
 import { type Played, playTrial, SEEDS } from '../rehearsal/play-trial.ts'
 import { startRealCluster } from '../rehearsal/real-cluster.ts'

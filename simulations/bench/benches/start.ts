@@ -14,7 +14,7 @@ import {
   startCentralProgram,
   untilServed,
 } from '../programs/central.ts'
-import { spreadOf } from '../quantile.ts'
+import { spreadOf } from '../figure.ts'
 
 const STARTS = 15
 const GROUP = 'start'

@@ -2,11 +2,11 @@ import type { Etcd3 } from 'etcd3'
 import { performance } from 'node:perf_hooks'
 import { pollUntil } from '../../kit/poll-until.ts'
 import type { Bench, BenchContext } from '../bench.ts'
-import type { Figure, Measured } from '../figure.ts'
+import { type Figure, type Measured, spreadOf } from '../figure.ts'
 import { type CentralProgram, startCentralProgram } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
 import { expectStatus } from '../programs/http-client.ts'
-import { quantile, spreadOf } from '../quantile.ts'
+import { quantile } from '../../kit/statistics.ts'
 import { measureSyncFloor } from './disk.ts'
 
 const ROUNDS = 4

@@ -8,7 +8,7 @@ import { tempDir } from '../../kit/temp-dir.ts'
 import type { BenchContext } from '../bench.ts'
 import { applyManifests, createToken, groupManifests } from '../programs/central.ts'
 import { createHttpClient, type HttpClient } from '../programs/http-client.ts'
-import { quantile } from '../quantile.ts'
+import { quantile } from '../../kit/statistics.ts'
 import { NODES } from './trials.ts'
 
 export const GROUP = 'web'
