@@ -1,5 +1,5 @@
-// What `npm test` draws at random is the same each time: a rare case that fails belongs to the one who looks for it, with
-// `npm run test:full`, and not to the next change that lands.
+// What `npm test` draws at random is the same each time, so that a rare case does not fail a change that has no part
+// in it. `npm run test:full` looks for those.
 import fc from 'fast-check'
 
 fc.configureGlobal({ seed: 1 })
