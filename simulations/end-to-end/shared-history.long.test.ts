@@ -24,8 +24,9 @@ async function konor(t: ExecutionContext, ...args: readonly string[]) {
   return { code, text: program.stdout + program.stderr }
 }
 
+/** For `first` and `last`. A whole page of records would be read from NATS at each call. */
 function records({ control }: Central): Promise<RecordsView> {
-  return control.get<RecordsView>('/api/v1/records')
+  return control.get<RecordsView>('/api/v1/records?limit=1')
 }
 
 /** Kills a copy once it `hasBegun`; no central starts on what it left, and the same command ends it. */
