@@ -1,4 +1,9 @@
 import { performance } from 'node:perf_hooks'
+import type { Etcd3, Watcher } from 'etcd3'
+import { connect } from '../../agent/sdk/connect.ts'
+import type { KonorClient } from '../../agent/sdk/konor-client.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import type { BenchContext } from './bench.ts'
 
 /** Names that are remembered although nobody has asked for them yet. */
 const NAMES_MAX = 10_000
@@ -36,5 +41,65 @@ export class Arrivals {
     this.#completeAtMs.delete(name)
     if (atMs !== undefined) return Promise.resolve(atMs)
     return new Promise(resolve => this.#waiting.set(name, resolve))
+  }
+}
+
+/** Processes of one group, spread evenly over agents, that tell when all of them have swapped to a value of `key`. */
+export interface Processes {
+  readonly swapped: Arrivals
+  close(): Promise<void>
+}
+
+/** They live in this process, each with its own connection and its own name. */
+export async function connectProcesses(
+  count: number,
+  options: { readonly group: string; readonly sockets: readonly string[]; readonly prepare: boolean },
+): Promise<Processes> {
+  const { group, sockets, prepare } = options
+  const swapped = new Arrivals(count)
+  const clients: KonorClient[] = []
+  for (let index = 0; index < count; index++) {
+    const socket = sockets[index % sockets.length] ?? ''
+    const client = await connect({ group, process: `bench-${index}`, socket, prepare })
+    client.onChange(() => swapped.arrived(client.get('key', '')))
+    clients.push(client)
+  }
+  return {
+    swapped,
+    close: async () => {
+      await Promise.all(clients.map(client => client.close()))
+    },
+  }
+}
+
+const KEY = 'bench/watched'
+
+export interface Watchers {
+  /** Puts a new value; answers after how many milliseconds the last watcher had it. */
+  change(): Promise<number>
+}
+
+/** Watchers of one key of etcd, as its Node client makes them. */
+export async function startWatchers(context: BenchContext, etcd: Etcd3, count: number): Promise<Watchers> {
+  const seen = new Arrivals(count)
+  const watchers: Watcher[] = []
+  for (let index = 0; index < count; index++) {
+    const watcher = await etcd.watch().key(KEY).create()
+    watcher.on('put', pair => seen.arrived(pair.value.toString()))
+    watchers.push(watcher)
+  }
+  context.teardown(async () => {
+    await Promise.all(watchers.map(watcher => watcher.cancel()))
+  })
+  await pollUntil('the watchers stand', () => watchers.every(watcher => watcher.id !== null))
+  let turn = 0
+  return {
+    async change() {
+      const value = `value-${++turn}`
+      const all = seen.all(value)
+      const startMs = performance.now()
+      await etcd.put(KEY).value(value)
+      return (await all) - startMs
+    },
   }
 }

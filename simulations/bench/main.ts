@@ -4,7 +4,7 @@ import { allBenches } from './all-benches.ts'
 import { type Figure, isMet, ratioOf } from './figure.ts'
 import { describeMachine, machineLine } from './machine.ts'
 import { renderMarkdown, renderTable } from './render-table.ts'
-import { withinScope } from './scope.ts'
+import { withinScope } from './bench.ts'
 
 // npm run bench -- [NAME…] [--json FILE] [--markdown FILE]
 // Measures, prints tables on the standard output, and writes the same as JSON and as Markdown.

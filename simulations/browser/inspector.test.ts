@@ -148,7 +148,7 @@ testInBrowser(
     await other.route('**/api/v1/session', route => route.abort(), { times: 1 })
     await other.reload()
     await other.getByText('1 group is steady.').waitFor()
-    // Who signs out in one tab is out in the other as soon as its stream ends, and is not told that central is away.
+    // Signing out in one tab signs the other out as soon as its stream ends, with no word of central being away.
     await other.getByRole('button', { name: 'Sign out' }).click()
     await other.getByRole('heading', { name: 'Sign in' }).waitFor()
     const fifth = control.put('web/limit', 5)

@@ -159,7 +159,7 @@ const showsWhatMatters: Story = async (t, { person, page }) => {
   t.is((await asked).headers()['if-match'], undefined)
 }
 
-/** Who looks into the past stays there; after a quiet night a page knows that it was up to date until now. */
+/** A page that shows the past stays there; after a quiet night a page knows that it was up to date until now. */
 const tellsPastFromPresent: Story = async (t, { person, page }) => {
   await page.route('**/api/v1/groups?*at=4*', route => route.abort(), { times: 1 })
   await person.goTo('/jobs?at=4')

@@ -56,7 +56,7 @@ const takesUpTheSessionOfTheBrowser: Story = async (_, { ben, person, page }) =>
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
   await person.sees('Frozen: no rollout reaches a further node')
 
-  // It ends while somebody types: nothing of that is lost, and who signs in at one tab goes on at the other.
+  // It ends while somebody types: nothing of that is lost, and signing in at one tab lets the other go on.
   await ben('POST', 'thaw')
   await person.goTo('/config/edited')
   await page.getByRole('button', { name: 'change on' }).click()

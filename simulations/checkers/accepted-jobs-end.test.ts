@@ -1,10 +1,10 @@
 import test from 'ava'
 import type { Deed } from '../workload/deed.ts'
 import { acceptedJobsEnd } from './accepted-jobs-end.ts'
-import { evidenceOf, journalOf, type Told, wireOf } from './evidence.test.kit.ts'
+import { evidenceOf, journalOf, type Output, wireOf } from './evidence.test.kit.ts'
 
 const accepted = ['job.accepted', { job: 'j1' }] as const
-const audit: Told = ['audit', { outcome: 'accepted', detail: { job: 'j1' } }]
+const audit: Output = ['audit', { outcome: 'accepted', detail: { job: 'j1' } }]
 const ended = ['job.ended', { job: 'j1' }] as const
 const job = (state: string, reason?: string) => ({ id: 'j1', state, reason }) as never
 

@@ -1,6 +1,5 @@
 import { STALE_MACHINE } from '../cluster/stale-central.ts'
-import type { Evidence, ReadRecord, Violation } from './evidence.ts'
-import { jobsIn, revisionsIn } from './names-in-record.ts'
+import { type Evidence, jobsIn, type ReadRecord, revisionsIn, type Violation } from './evidence.ts'
 
 /**
  * Promise 1: an accepted job is in the journal and ends, once, or is paused and says why; and nobody hears of a

@@ -3,7 +3,7 @@ import type { Sighting } from '../cluster/simulated-process.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import { allowedRevisions } from './allowed-revisions.ts'
 import { announcedReturns } from './announced-returns.ts'
-import { evidenceOf, journalOf, type Told, wireOf } from './evidence.test.kit.ts'
+import { evidenceOf, journalOf, type Output, wireOf } from './evidence.test.kit.ts'
 
 const seen = (revision: number, activation: number, values: object = { left: 1, right: 1 }, atMs = 9_000) =>
   ({
@@ -12,15 +12,15 @@ const seen = (revision: number, activation: number, values: object = { left: 1, 
     process: 'a',
     snapshot: { group: 'web', revision, activation, digest: `d${revision}`, stale: false, values },
   }) as unknown as Sighting
-const committed = (revision: number): Told => ['group.committed', { group: 'web', revision }]
-const started = (revision: number): Told => ['rollout.started', { group: 'web', revision }]
+const committed = (revision: number): Output => ['group.committed', { group: 'web', revision }]
+const started = (revision: number): Output => ['rollout.started', { group: 'web', revision }]
 const group = (uses: 'strong' | 'eventual'): GroupPlan => ({
   name: 'web',
   sets: [],
   policy: { uses, with: {} },
 })
 /** What is seen of revisions is judged by two promises. */
-const judge = (uses: 'strong' | 'eventual', told: Told[], sightings: Sighting[], more = {}) => {
+const judge = (uses: 'strong' | 'eventual', told: Output[], sightings: Sighting[], more = {}) => {
   const topology = { groups: [group(uses)], nodes: [] }
   const evidence = evidenceOf({ topology, records: journalOf([[], told]), sightings, ...more })
   return [...allowedRevisions(evidence), ...announcedReturns(evidence)].map(({ promise }) => promise)
@@ -77,7 +77,7 @@ test('a number that a restore forgot may name another content, and its content w
 })
 
 test('a rollout that begins while the cluster is frozen is found; a rollback is none', t => {
-  const frozen: Told = ['cluster.frozen', {}]
+  const frozen: Output = ['cluster.frozen', {}]
   t.deepEqual(judge('strong', [frozen, started(1)], []), [2])
   t.deepEqual(
     judge('strong', [frozen, ['rollout.started', { group: 'web', revision: 1, policy: '' }]], []),

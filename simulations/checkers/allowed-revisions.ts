@@ -1,8 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Sighting } from '../cluster/simulated-process.ts'
-import { everWritten } from './journal-ages.ts'
-import type { Evidence, Violation } from './evidence.ts'
-import { revisionsIn } from './names-in-record.ts'
+import { everWritten, type Evidence, revisionsIn, type Violation } from './evidence.ts'
 
 /**
  * Promise 2: whatever a process sees is one revision as a whole, and one that its policy allowed by then. While the
@@ -66,7 +64,7 @@ function thawed({ records }: Evidence): string[] {
   )
 }
 
-/** Who saw what, for people. */
+/** Which process saw what, in words. */
 export function toldOf({ atMs, node, process, snapshot }: Sighting): string {
   const { group, revision, activation } = snapshot
   return `${node}/${process} saw ${group}@${revision} (activation ${activation}) at ${atMs} ms`

@@ -1,14 +1,14 @@
 import test from 'ava'
 import { announcedReturns } from './announced-returns.ts'
 import { conflictsWait } from './conflicts-wait.ts'
-import { evidenceOf, journalOf, type Told, wireOf } from './evidence.test.kit.ts'
+import { evidenceOf, journalOf, type Output, wireOf } from './evidence.test.kit.ts'
 
-const started = (job: string, revision: number): Told => [
+const started = (job: string, revision: number): Output => [
   'rollout.started',
   { job, group: 'web', revision, policy: 'p' },
 ]
-const ended = (job: string): Told => ['job.ended', { job }]
-const judge = (...told: Told[]) => {
+const ended = (job: string): Output => ['job.ended', { job }]
+const judge = (...told: Output[]) => {
   const evidence = evidenceOf({ records: journalOf([[], told]) })
   return [...announcedReturns(evidence), ...conflictsWait(evidence)].map(({ promise }) => promise)
 }

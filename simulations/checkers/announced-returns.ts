@@ -1,7 +1,6 @@
 import type { Sighting } from '../cluster/simulated-process.ts'
 import { toldOf } from './allowed-revisions.ts'
-import type { Evidence, Violation } from './evidence.ts'
-import { everWritten } from './journal-ages.ts'
+import { everWritten, type Evidence, type Violation } from './evidence.ts'
 import type { WireEntry } from './wire-history.ts'
 
 /**
@@ -95,7 +94,7 @@ function usedAgain({ records }: Evidence): string[] {
   )
 }
 
-/** One bundle for a revision as long as its timeline lasts, whoever speaks of it. */
+/** One bundle for a revision as long as its timeline lasts, in every message that names it. */
 function renamed({ wire }: Evidence): string[] {
   const bundles = new Map<string, string>()
   return wire.flatMap(entry => {

@@ -1,11 +1,11 @@
 import test from 'ava'
 import { auditedChanges } from './audited-changes.ts'
-import { evidenceOf, journalOf, type Said, type Told } from './evidence.test.kit.ts'
+import { evidenceOf, journalOf, type Input, type Output } from './evidence.test.kit.ts'
 
-const asked: Said = ['declare', { idempotency: { key: 'k', digest: 'd' } }, 'key/a']
-const audit: Told = ['audit', { actor: 'key/a', outcome: 'accepted' }]
-const refused: Told = ['audit', { actor: 'key/a', outcome: 'refused' }]
-const change: Told = ['configset.declared', {}]
+const asked: Input = ['declare', { idempotency: { key: 'k', digest: 'd' } }, 'key/a']
+const audit: Output = ['audit', { actor: 'key/a', outcome: 'accepted' }]
+const refused: Output = ['audit', { actor: 'key/a', outcome: 'refused' }]
+const change: Output = ['configset.declared', {}]
 
 test('one entry for each thing asked, none for a repetition, and again one for what was refused before', t => {
   const once = journalOf([[asked], [audit, change]], [[asked], []], [[['report', {}]], []])
@@ -35,7 +35,7 @@ test('a token lets in as many keys as it has uses, each of them again, and nobod
       [['redeem', { token: 't', key }, `node/${key}`]],
       [['audit', { actor: `node/${key}`, action: 'token.redeem', outcome: 'accepted', resource: 'token/t' }]],
     ] as const
-  const told = (...records: (readonly [readonly Said[], readonly Told[]])[]) =>
+  const told = (...records: (readonly [readonly Input[], readonly Output[]])[]) =>
     auditedChanges(evidenceOf({ records: journalOf(...records) })).filter(({ what }) =>
       what.includes('used up'),
     ).length

@@ -95,7 +95,7 @@ function tokens({ records }: Evidence): Violation[] {
       const [id, token, key] = [String(body['id']), String(body['token']), String(body['key'])]
       if (route === 'create-token' && has('token.created', id)) uses.set(id, Number(body['uses']))
       if (route === 'revoke-token' && has('token.revoked', id)) uses.set(id, 0)
-      // Of several who came together nobody can tell from outside which one was let in.
+      // Of several simultaneous requests, it cannot be seen from outside which one was let in.
       const isAlone = route === 'redeem' && inputs.length === 1
       if (!isAlone || !outputs.some(({ data }) => isLetIn(data, token))) return []
       const known = (keys.get(token) ?? new Set()).add(key)

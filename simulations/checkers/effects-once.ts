@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Evidence, Violation } from './evidence.ts'
-import { jobsIn } from './names-in-record.ts'
+import { type Evidence, jobsIn, type Violation } from './evidence.ts'
 
 /**
  * Promise 7: an effect takes effect once. It is settled with one result; a delivery comes again only after somebody

@@ -21,12 +21,12 @@ export function evidenceOf(given: Partial<Evidence>): Evidence {
 }
 
 /** `[type, data]` of an output, `[route, body, by]` of an input. */
-export type Told = readonly [string, object]
-export type Said = readonly [string, object, string?]
+export type Output = readonly [string, object]
+export type Input = readonly [string, object, string?]
 
 /** A journal of these records, each `[inputs, outputs]`, whole and of epoch 1, a second apart. */
 export function journalOf(
-  ...contents: readonly (readonly [readonly Said[], readonly Told[]])[]
+  ...contents: readonly (readonly [readonly Input[], readonly Output[]])[]
 ): ReadRecord[] {
   const read = contents.map(([said, told]) => ({
     inputs: said.map(([route, body, by = 'system']) => ({ route, by, body })),
@@ -58,7 +58,7 @@ export function wireOf(
   return { atMs, isSent: how === 'sent', from, to, link, t: body.t, body } as unknown as WireEntry
 }
 
-export const CLAIM: readonly [readonly Said[], readonly Told[]] = [
+export const CLAIM: readonly [readonly Input[], readonly Output[]] = [
   [['claim', {}]],
   [['leader.claimed', { timeline: 1, epoch: 1 }]],
 ]

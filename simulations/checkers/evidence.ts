@@ -13,7 +13,7 @@ import type { FaultSpan } from '../faults/fault.ts'
 import type { Answer } from '../workload/admins.ts'
 import type { Repetition } from '../workload/odd-deeds.ts'
 import type { KeyOperation } from '../workload/register-race.ts'
-import type { ProgramLife } from '../world/program-life.ts'
+import type { ProgramLife } from '../world/program.ts'
 import type { StateSeen } from './same-fold.ts'
 import type { WireEntry } from './wire-history.ts'
 
@@ -24,7 +24,7 @@ export interface ReadRecord {
   readonly record: JournalRecord
   /** True time at which it became durable. */
   readonly atMs: number
-  /** Who handed it to the journal; left out where nobody noted it. */
+  /** The program that appended it; left out where that was not noted. */
   readonly writer?: ProgramLife | undefined
   readonly inputs: readonly { readonly route: string; readonly by: string; readonly body: Fields }[]
   readonly outputs: readonly { readonly type: string; readonly address: string; readonly data: Fields }[]
@@ -40,7 +40,7 @@ export interface Restore {
   readonly lost: readonly ReadRecord[]
 }
 
-/** What a run leaves for those who judge it. */
+/** What a run leaves for the checkers. */
 export interface Evidence {
   readonly topology: Topology
   readonly records: readonly ReadRecord[]
@@ -163,4 +163,47 @@ function readAll(
     read.set(record, known)
     return { record, atMs: writtenAtMs[index] ?? 0, writer: writers.get(record.id), ...known }
   })
+}
+
+type Written = Pick<Evidence, 'records' | 'restores'>
+
+/** From one restore that lost records to the next: the whole journal as it stood at the end of that time. */
+export interface JournalAge {
+  readonly fromMs: number
+  readonly untilMs: number
+  readonly records: readonly ReadRecord[]
+}
+
+/** The ages of a journal, the earliest first; one, where nothing was ever lost. */
+export function journalAges({ records, restores }: Written): readonly JournalAge[] {
+  const ages: JournalAge[] = []
+  let [known, untilMs] = [records, Infinity]
+  for (const { atMs, keptSeq, lost } of restores.toReversed()) {
+    ages.unshift({ fromMs: atMs, untilMs, records: known })
+    known = [...known.slice(0, keptSeq), ...lost]
+    untilMs = atMs
+  }
+  return [{ fromMs: 0, untilMs, records: known }, ...ages]
+}
+
+/** All that was ever durable, in the order in which it became so: also what restores took away. */
+export function everWritten({ records, restores }: Written): readonly ReadRecord[] {
+  if (restores.length === 0) return records
+  return [...records, ...restores.flatMap(({ lost }) => lost)].toSorted((a, b) => a.atMs - b.atMs)
+}
+
+type Outputs = Pick<ReadRecord, 'outputs'>
+
+/** `GROUP@REVISION` of each revision that a record begins to roll out or commits. */
+export function revisionsIn({ outputs }: Outputs): readonly string[] {
+  return outputs.flatMap(({ type, data }) =>
+    type === 'rollout.started' || type === 'group.committed'
+      ? [`${String(data['group'])}@${String(data['revision'])}`]
+      : [],
+  )
+}
+
+/** Ids of the jobs that a record accepts. */
+export function jobsIn({ outputs }: Outputs): readonly string[] {
+  return outputs.flatMap(({ type, data }) => (type === 'job.accepted' ? [String(data['job'])] : []))
 }

@@ -1,15 +1,15 @@
 import test from 'ava'
 import type { GroupPlan } from '../cluster/topology.ts'
-import { evidenceOf, journalOf, type Said, type Told } from './evidence.test.kit.ts'
+import { evidenceOf, journalOf, type Input, type Output } from './evidence.test.kit.ts'
 import { lawfulCommits } from './lawful-commits.ts'
 
-const joined = (node: string): Told => ['subscription.joined', { group: 'web', node }]
-const report = (node: string, phase: string, revision = 2): Said => [
+const joined = (node: string): Output => ['subscription.joined', { group: 'web', node }]
+const report = (node: string, phase: string, revision = 2): Input => [
   'report',
   { node, groups: [{ group: 'web', progress: { revision, phase } }] },
 ]
-const commit = (kind = 'apply'): Told => ['group.committed', { group: 'web', revision: 2, kind }]
-const judge = (uses: 'strong' | 'eventual', said: readonly Said[], ...told: Told[]) => {
+const commit = (kind = 'apply'): Output => ['group.committed', { group: 'web', revision: 2, kind }]
+const judge = (uses: 'strong' | 'eventual', said: readonly Input[], ...told: Output[]) => {
   const group: GroupPlan = { name: 'web', sets: [], policy: { uses, with: {} } }
   const records = journalOf([[], [joined('n1'), joined('n2'), joined('n3')]], [said, told])
   return lawfulCommits(evidenceOf({ topology: { groups: [group], nodes: [] }, records })).length

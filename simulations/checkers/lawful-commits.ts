@@ -7,7 +7,7 @@ interface Report {
 
 /**
  * Promise 3, by what nodes had said: `strong` commits only what each of them has staged, `eventual` what at least a
- * third of them has applied, every other policy what somebody has. Its whole quorum, which depends on who is away, is
+ * third of them has applied, every other policy what somebody has. Its whole quorum, which depends on absences, is
  * asked of each state (`same-fold.ts`). And what a node calls staged outlives a loss of power.
  */
 export function lawfulCommits({ topology, records, wire }: Evidence): Violation[] {
@@ -56,7 +56,7 @@ function commitsIn({ outputs }: ReadRecord): { readonly group: string; readonly 
 
 const RESTORING: ReadonlySet<string> = new Set(['rollback', 'restore', 'adopted'])
 
-/** Who belongs to a group, as the journal told it. */
+/** The nodes of a group, according to the journal. */
 class Members {
   readonly #groups = new Map<string, Set<string>>()
 

@@ -1,4 +1,4 @@
-/** One call on a register: what it did, and the interval in which that happened. Calls that share an instant overlap. */
+/** One call on a register: what it did, and the interval in which that happened. Equal instants overlap. */
 export interface Operation {
   readonly startedAt: number
   /** `Infinity` when no answer came: it may have happened at any later time, or never. */

@@ -1,7 +1,7 @@
 import test from 'ava'
 import type { GossipSighting, MemberLife } from '../cluster/gossip-log.ts'
 import type { Fault } from '../faults/fault.ts'
-import type { ProgramLife } from '../world/program-life.ts'
+import type { ProgramLife } from '../world/program.ts'
 import { liveNodes, publishedBoundMs } from './live-nodes.ts'
 import { evidenceOf, journalOf } from './evidence.test.kit.ts'
 import type { Evidence } from './evidence.ts'

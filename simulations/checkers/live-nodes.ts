@@ -1,14 +1,13 @@
 import type { GossipSighting, MemberLife } from '../cluster/gossip-log.ts'
 import type { FaultKind } from '../faults/fault.ts'
 import type { Evidence, Violation } from './evidence.ts'
-import { GOSSIP_PROMISES, LONGEST_SUSPICION } from './gossip-promises.ts'
 
 /** So long after a disturbance a member may still be slower than the bound says: its health comes back by and by. */
 const RECOVERY_MS = 30_000
 /** News of a fresh member needs that long to be everywhere. */
 const SETTLED_MS = 10_000
 
-/** Faults of paths: whoever is asked over one of them may seem dead. */
+/** Faults of paths: a member that is probed over such a path may seem dead. */
 const PATH_FAULTS = new Set<FaultKind>([
   'partition',
   'flap',
@@ -165,3 +164,14 @@ function broken(what: string): Violation {
 function told(ms: number): string {
   return `${(ms / 1_000).toFixed(3)} s`
 }
+
+/** What the presets promise, written down a second time: from `docs/guides/gossip.md`, not from the product. */
+const GOSSIP_PROMISES = {
+  lan: { periodMs: 1_000, tail: 0.8, patience: 3, roundMs: 200 },
+  safe: { periodMs: 1_000, tail: 1, patience: 4, roundMs: 200 },
+  fast: { periodMs: 500, tail: 0.6, patience: 4, roundMs: 100 },
+  wan: { periodMs: 5_000, tail: 1, patience: 6, roundMs: 500 },
+} as const
+
+/** A suspicion that nobody confirms lasts so many times the shortest. */
+const LONGEST_SUSPICION = 6

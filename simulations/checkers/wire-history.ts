@@ -1,6 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { messageKind } from '../world/message-kind.ts'
+import { messageKind } from '../world/simulated-link.ts'
 import type { WireMessage, World } from '../world/world.ts'
 
 type Fields = { readonly [key: string]: CborValue }

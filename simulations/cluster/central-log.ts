@@ -1,5 +1,5 @@
 import type { RecordDraft } from '../../runtime/journal/journal.ts'
-import type { ProgramLife } from '../world/program-life.ts'
+import type { ProgramLife } from '../world/program.ts'
 
 /** A job that a central spoke of to an admin. */
 export interface CentralReply {

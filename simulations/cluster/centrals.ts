@@ -76,7 +76,7 @@ export class Centrals {
     return this.all.find(({ machine }) => machine.name === name)
   }
 
-  /** Who leads: of several that think so, the one with the highest epoch. */
+  /** The leader: of several that think so, the one with the highest epoch. */
   get leading(): SimulatedCentral | undefined {
     const epochOf = (one: SimulatedCentral): number => one.composed?.leader.position.epoch ?? -1
     const [best] = this.all
@@ -89,7 +89,7 @@ export class Centrals {
     return this.leading?.composed
   }
 
-  /** Of who leads. */
+  /** Of the leader. */
   get control(): Control | undefined {
     return this.leading?.control
   }

@@ -39,7 +39,7 @@ export class Cluster {
   readonly central: Centrals
   readonly staleCentral: StaleCentral
   readonly gossip = new GossipLog()
-  /** Who is told of alerts, where somebody is. */
+  /** The receiver of alerts, if there is one. */
   readonly receiver: SimulatedReceiver | undefined
   readonly agents = new Map<string, SimulatedAgent>()
   readonly processes = new Map<string, SimulatedProcess>()
@@ -182,7 +182,7 @@ export class Cluster {
   }
 
   /**
-   * The machine loses power and is not seen again, nor another that took its name, whoever would set it up
+   * The machine loses power and is not seen again, nor another that took its name, even if an admin would set it up
    * anew.
    */
   loseForGood(machine: string): void {

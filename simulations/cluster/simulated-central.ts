@@ -17,8 +17,7 @@ import { ANOMALIES, type AnomalyConfig } from '../../runtime/analytics/anomalies
 import type { FaultPoint, Faults } from '../../runtime/ports/fault-points.ts'
 import type { CentralLog } from './central-log.ts'
 import type { GossipLog } from './gossip-log.ts'
-import { type SimulatedReceiver, webhooksOf } from './simulated-receiver.ts'
-import { observableWebhook } from './observable-webhook.ts'
+import { observableWebhook, type SimulatedReceiver, webhooksOf } from './simulated-receiver.ts'
 import { centralGossip } from './gossip-ports.ts'
 
 /** Where agents find central, whatever happens to it. */
@@ -39,7 +38,7 @@ const ALERTED_SOON: AnomalyConfig = {
 }
 const WEBHOOK_SECRET = 'a secret of the simulated receiver'
 
-/** How a central takes part in gossip, and who writes down what its member tells. */
+/** How a central takes part in gossip, and where the events of its member are noted. */
 export interface CentralGossip {
   readonly preset: PresetName
   readonly log: GossipLog
@@ -54,7 +53,7 @@ export interface CentralWays {
   readonly sharedLog?: SharedLog
   /** What tokens tell agents to connect to, where it is not this central alone. */
   readonly advertise?: string
-  /** Who is told of alerts, as by how many webhooks. */
+  /** The receiver of alerts, and how many webhooks lead to it. */
   readonly alerts?: { readonly receiver: SimulatedReceiver; readonly targets: number }
   /** How many of the next steps fail at a point. */
   readonly failing: Map<FaultPoint, number>
@@ -165,7 +164,7 @@ export class SimulatedCentral {
         const { program, control } = this
         if (program === undefined || control === undefined)
           return answer(() => reject(unreachable('nobody listens')))
-        // Its kernel tells whoever is connected; a machine without power tells nobody anything.
+        // The operating system closes its connections; a machine without power closes nothing.
         program.onEnd(end => {
           if (end !== 'power') answer(() => reject(unreachable('the connection broke')))
         })
@@ -182,7 +181,7 @@ export class SimulatedCentral {
     })
   }
 
-  /** It ends itself; whoever supervises it starts it again. */
+  /** It ends itself; its supervisor starts it again. */
   #superseded(program: Program): void {
     program.kill('exit')
     program.machine.world.after(SUPERVISOR_MS, () => this.start())
@@ -281,7 +280,7 @@ export class SimulatedCentral {
   }
 }
 
-/** Who asks: an admin with every right. */
+/** The caller: an admin with every right. */
 export function adminCaller(name: string): Caller {
   return { principal: `key/${name}`, scopes: ['admin'] }
 }

@@ -1,9 +1,11 @@
+import { createHash } from 'node:crypto'
 import { DELIVERY_HEADER, type PostDelivery } from '../../runtime/webhooks/delivery.ts'
 import { type Webhook, webhookOf } from '../../runtime/webhooks/webhook.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Network } from '../world/network.ts'
 import type { Program } from '../world/program.ts'
+import type { StepExecutor } from '../../runtime/engine/step-runner.ts'
 
 /**
  * How the receiver of webhooks behaves: it takes what comes, refuses it, takes it without a word (so that nobody
@@ -96,4 +98,30 @@ export class SimulatedReceiver {
       })
     })
   }
+}
+
+/** Deliveries are given up sooner than outside, so that a run sees how that ends. */
+const DELIVERY_RETRY = { attemptsMax: 10, minMs: 100, maxMs: 4_000 }
+
+/** Deliveries that can be observed, as the receiver can be asked: recovery has to look before it repeats. */
+export function observableWebhook(
+  executor: StepExecutor,
+  program: Program,
+  receiver: SimulatedReceiver,
+): StepExecutor {
+  return {
+    class: executor.class,
+    retry: DELIVERY_RETRY,
+    async observe({ key }) {
+      const found = await receiver.lookUp(program, deliveryOf(key))
+      return found === 'there' ? () => ({ event: { type: 'DELIVERED' } }) : found
+    },
+    perform: effect => executor.perform(effect),
+    failed: (effect, cause) => executor.failed(effect, cause),
+  }
+}
+
+/** By which a receiver tells one delivery from another, as the guide of alerts has it. */
+function deliveryOf(key: string): string {
+  return createHash('sha256').update(key).digest('hex').slice(0, 32)
 }

@@ -1,6 +1,6 @@
 import { decodeCentralMessage } from '../../runtime/links/link-codec.ts'
 import type { KeyPair, Link, LinkHandler } from '../../runtime/links/link.ts'
-import { messageKind } from '../world/message-kind.ts'
+import { messageKind } from '../world/simulated-link.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Network } from '../world/network.ts'
 import { Program } from '../world/program.ts'

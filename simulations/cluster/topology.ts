@@ -34,7 +34,7 @@ export interface Topology {
   readonly centrals?: number
   /** What they share; left out, a plain one. */
   readonly log?: SharedLogKind
-  /** Central and agents are members of gossip; left out, links alone say who lives. */
+  /** Central and agents are members of gossip; left out, links alone say which nodes live. */
   readonly gossip?: PresetName
   /** Records between two checkpoints of central; left out, as many as the product takes by itself. */
   readonly checkpointRecords?: number

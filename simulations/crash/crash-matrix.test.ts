@@ -4,8 +4,7 @@ import type { Random } from '../../runtime/ports/random.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { checkJournal } from './check-journal.ts'
 import { CrashCluster } from './crash-cluster.ts'
-import { runCrashMatrix } from './crash-matrix.ts'
-import { CRASH_GROUPS } from './drive-workload.ts'
+import { CRASH_GROUPS, runCrashMatrix } from './crash-matrix.ts'
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'
 /**

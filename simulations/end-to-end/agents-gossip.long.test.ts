@@ -9,8 +9,8 @@ import { pollUntil } from '../kit/poll-until.ts'
 import { spawnKonor } from '../kit/spawn-konor.ts'
 import { tempDir } from '../kit/temp-dir.ts'
 
-/** Fields of the log lines that tell what an agent believes of others, and who it is itself. */
-interface Told {
+/** Fields of the log lines that tell what an agent believes of others, and its own name. */
+interface LogFields {
   readonly msg?: string
   readonly event?: string
   readonly member?: string
@@ -34,9 +34,9 @@ class AgentProgram {
     this.program = this.#start(this.name, undefined)
   }
 
-  get told(): readonly Told[] {
+  get told(): readonly LogFields[] {
     const lines = this.program.stderr.split('\n').filter(line => line.startsWith('{') && line.endsWith('}'))
-    return lines.map(line => JSON.parse(line) as Told)
+    return lines.map(line => JSON.parse(line) as LogFields)
   }
 
   get id(): string | undefined {

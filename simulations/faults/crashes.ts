@@ -1,6 +1,5 @@
 import { FAULT_POINTS, type FaultPoint } from '../../runtime/ports/fault-points.ts'
-import { seconds } from './amounts.ts'
-import type { Recipes } from './recipe.ts'
+import { type Recipes, seconds } from './recipe.ts'
 
 const POINTS_OF = {
   central: FAULT_POINTS.filter(point => /^(journal|engine|central)\./.test(point)),

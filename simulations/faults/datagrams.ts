@@ -1,8 +1,7 @@
 import { adminCaller } from '../cluster/simulated-central.ts'
 import { type DatagramConditions, GOOD_DATAGRAMS } from '../world/datagrams.ts'
-import { percent, seconds } from './amounts.ts'
+import { percent, type Recipes, seconds, type Strike } from './recipe.ts'
 import type { Draw } from './draw.ts'
-import type { Recipes, Strike } from './recipe.ts'
 
 export interface Shared {
   readonly machine: string

@@ -2,7 +2,7 @@ import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { centralNames } from '../cluster/centrals.ts'
 import type { NodePlan, Topology } from '../cluster/topology.ts'
 
-/** What one fault is drawn from: chance, and whom the cluster has to harm. */
+/** What one fault is drawn from: chance, and the parts of the cluster that can be harmed. */
 export class Draw {
   readonly topology: Topology
   readonly centrals: readonly string[]

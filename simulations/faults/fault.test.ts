@@ -1,8 +1,7 @@
 import test from 'ava'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
-import { drawFaults } from './draw-faults.ts'
-import { describeFault, FAULT_KINDS } from './fault.ts'
+import { describeFault, drawFaults, FAULT_KINDS } from './fault.ts'
 
 const nodes = ['n1', 'n2'].map(name => ({
   name,

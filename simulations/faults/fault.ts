@@ -1,3 +1,5 @@
+import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { Topology } from '../cluster/topology.ts'
 import { CRASHES } from './crashes.ts'
 import { DATAGRAM_FAULTS } from './datagrams.ts'
 import { JOURNAL_FAULTS } from './journal.ts'
@@ -9,6 +11,7 @@ import { PATH_FAULTS } from './paths.ts'
 import type { Recipe } from './recipe.ts'
 import { SOCKET_FAULTS } from './sockets.ts'
 import { STEP_FAULTS } from './steps.ts'
+import { Draw } from './draw.ts'
 
 /** All that can go wrong. Lists, plans, stories and sweeps follow from this table. */
 const FAULTS = {
@@ -48,7 +51,7 @@ export interface FaultSpan {
   toMs: number | undefined
 }
 
-/** The recipe of a kind; whoever asks gives it details of that kind alone. */
+/** The recipe of a kind; callers must give it details of that kind alone. */
 export function recipeOf(kind: FaultKind): Recipe<object> {
   return FAULTS[kind] as unknown as Recipe<object>
 }
@@ -56,4 +59,29 @@ export function recipeOf(kind: FaultKind): Recipe<object> {
 /** A fault as a story tells it. */
 export function describeFault(fault: Fault): string {
   return `${fault.id}: ${recipeOf(fault.kind).tell(fault)}`
+}
+
+export interface FaultPlanOptions {
+  readonly kinds: readonly FaultKind[]
+  /** At most so many: a kind that has nothing to harm in this cluster is passed over. */
+  readonly count: number
+  /** Faults begin within so much time. */
+  readonly withinMs: number
+}
+
+/** The faults of one run, earliest first. Each is drawn from a stream of its own: none moves another. */
+export function drawFaults(
+  random: SeededRandom,
+  topology: Topology,
+  { kinds, count, withinMs }: FaultPlanOptions,
+): readonly Fault[] {
+  if (kinds.length === 0) return []
+  const faults = Array.from({ length: count }, (_, index) => {
+    const draw = new Draw(random.fork(`fault ${index}`), topology)
+    const kind = draw.pick(kinds)
+    const atMs = draw.integer(withinMs)
+    const detail = recipeOf(kind).draw(draw)
+    return detail === undefined ? [] : [{ id: `f${index + 1}`, atMs, kind, ...detail } as Fault]
+  })
+  return faults.flat().toSorted((a, b) => a.atMs - b.atMs)
 }

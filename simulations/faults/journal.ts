@@ -1,7 +1,6 @@
 import { type JournalConditions, USUAL_APPEND_MS } from '../world/simulated-journal.ts'
-import { percent, seconds } from './amounts.ts'
+import { percent, type Recipes, seconds, type Strike } from './recipe.ts'
 import type { Draw } from './draw.ts'
-import type { Recipes, Strike } from './recipe.ts'
 
 const GOOD = { isFull: false, ambiguous: 0, appendMs: USUAL_APPEND_MS }
 

@@ -1,9 +1,8 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import { USUAL_APPEND_MS } from '../world/simulated-journal.ts'
-import { seconds } from './amounts.ts'
+import { type Recipes, seconds } from './recipe.ts'
 import type { Draw } from './draw.ts'
 import { cut, STOPS, type Stops, WAYS } from './paths.ts'
-import type { Recipes } from './recipe.ts'
 
 export interface Lasting {
   readonly forMs: number
@@ -20,7 +19,7 @@ export const LEADER_FAULTS: Recipes<{
   'leader-off-log': Lasting & { readonly stops: Stops }
   /** It leads, and nobody but the log hears it. */
   'leader-alone': Lasting
-  /** Nobody leads and the log is slow: those who claim meet there. */
+  /** Nobody leads and the log is slow: the claims of several centrals race there. */
   'claim-race': Lasting & { readonly appendMs: number }
 }> = {
   'leader-crash': {

@@ -1,9 +1,8 @@
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { messageKind } from '../world/message-kind.ts'
+import { messageKind } from '../world/simulated-link.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import type { WireMessage } from '../world/world.ts'
-import { seconds } from './amounts.ts'
-import type { Recipes } from './recipe.ts'
+import { type Recipes, seconds } from './recipe.ts'
 
 /** Messages at which a link breaks. */
 export const CUT_AT = [
@@ -96,7 +95,7 @@ export const LINK_FAULTS: Recipes<{
   },
 }
 
-/** One bit of a bundle is another one than whoever sent it had stored. */
+/** One bit of a bundle differs from what its sender had stored. */
 function spoil(message: Uint8Array): void {
   if (messageKind(message) !== 'chunk') return
   const { bytes } = decodeCbor(message) as { readonly bytes: Uint8Array }

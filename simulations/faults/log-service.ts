@@ -1,7 +1,6 @@
 import { GOOD_LOG, type LogConditions } from '../world/log-service/log-conditions.ts'
-import { percent, seconds } from './amounts.ts'
+import { percent, type Recipe, type Recipes, seconds } from './recipe.ts'
 import type { Draw } from './draw.ts'
-import type { Recipe, Recipes } from './recipe.ts'
 
 export interface Shared {
   readonly share: number

@@ -1,6 +1,5 @@
 import { DISK_STEPS, type DiskStep, GOOD_DISK } from '../world/simulated-files.ts'
-import { percent, seconds } from './amounts.ts'
-import type { Recipes, Strike } from './recipe.ts'
+import { percent, type Recipes, seconds, type Strike } from './recipe.ts'
 
 /** Power, disks and clocks of machines. */
 export const MACHINE_FAULTS: Recipes<{

@@ -1,7 +1,6 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import { GOOD_PATH, type PathConditions } from '../world/network.ts'
-import { percent, seconds } from './amounts.ts'
-import type { Recipes, Strike } from './recipe.ts'
+import { percent, type Recipes, seconds, type Strike } from './recipe.ts'
 
 /** What is stopped of the traffic between some and others. */
 export type Stops = 'both' | 'in' | 'out'

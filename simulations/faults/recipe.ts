@@ -7,7 +7,7 @@ export interface Recipe<Detail> {
   draw(draw: Draw): Detail | undefined
   /** As a story tells it. */
   tell(fault: Detail): string
-  /** Does the harm, and says through `strike` how it is taken back. Who finds nothing to harm says nothing. */
+  /** Does the harm, and says through `strike` how it is taken back. With nothing to harm it does not call `strike`. */
   begin(strike: Strike, fault: Detail): void
 }
 
@@ -28,4 +28,13 @@ export interface Strike {
   later(afterMs: number, act: () => void): void
   /** It waits for its moment, at most so long. */
   waits(forMs: number, giveUp: () => void): void
+}
+
+/** Amounts as stories tell them. */
+export function seconds(ms: number): string {
+  return `${Number((ms / 1_000).toFixed(1))} s`
+}
+
+export function percent(share: number): string {
+  return `${Math.round(share * 100)} %`
 }

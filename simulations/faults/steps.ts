@@ -1,6 +1,5 @@
 import type { ReceiverMood } from '../cluster/simulated-receiver.ts'
-import { seconds } from './amounts.ts'
-import type { Recipes } from './recipe.ts'
+import { type Recipes, seconds } from './recipe.ts'
 
 const MOODS: Readonly<Record<ReceiverMood, string>> = {
   takes: 'takes its time to say so',
@@ -12,7 +11,7 @@ const MOODS: Readonly<Record<ReceiverMood, string>> = {
 /** More than an effect is tried, now and then. */
 const FAILURES_MAX = 16
 
-/** What goes wrong with the steps of jobs, and with whoever is told of alerts. */
+/** What goes wrong with the steps of jobs, and with the receiver of alerts. */
 export const STEP_FAULTS: Recipes<{
   receiver: { readonly mood: ReceiverMood; readonly slowMs: number; readonly forMs: number }
   /** The next so many steps fail, before they do anything or after they did it. */

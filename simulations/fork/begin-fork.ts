@@ -72,7 +72,7 @@ function stateOf(
     name: node.name,
     cluster: { id: known.clusterId, address: cluster.central.linkAddress, key: cluster.central.publicKey },
     tokens: node.groups.map(group => ({ id: `fork-${group}`, group, secret: null, state: 'redeemed' })),
-    groups: node.standings.map(standing => recordOf(known, standing, timeline, fork)),
+    groups: node.subscriptions.map(subscription => recordOf(known, subscription, timeline, fork)),
   }
 }
 

@@ -17,7 +17,7 @@ export interface ForkedNode extends NodePlan {
   readonly reportSeq: number
   /** Counted as offline, or gone: nobody stands in for it. */
   readonly isAway: boolean
-  readonly standings: readonly SubscriptionContext[]
+  readonly subscriptions: readonly SubscriptionContext[]
 }
 
 export interface ForkedCluster {
@@ -57,12 +57,12 @@ function groupOf(state: KernelState, { name, sets, policy }: GroupContext): Grou
   return { name, sets, policy: { uses, with: declared?.with ?? {} } }
 }
 
-function nodeOf(state: KernelState, context: NodeContext, standing: string): ForkedNode {
+function nodeOf(state: KernelState, context: NodeContext, stateName: string): ForkedNode {
   const { name, key, reportSeq, groups } = context
-  const standings = Object.keys(groups)
+  const subscriptions = Object.keys(groups)
     .toSorted()
     .flatMap(group => contextAt(state, subscriptionAddress(group, name)))
-  const processes = standings.flatMap(one =>
+  const processes = subscriptions.flatMap(one =>
     Array.from({ length: one.processes }, (_, index) => ({
       name: `${one.group}-${index + 1}`,
       group: one.group,
@@ -70,12 +70,12 @@ function nodeOf(state: KernelState, context: NodeContext, standing: string): For
   )
   return {
     name,
-    groups: standings.map(({ group }) => group),
+    groups: subscriptions.map(({ group }) => group),
     processes,
     key: Uint8Array.from(Buffer.from(key, 'hex')),
     reportSeq,
-    isAway: AWAY.test(standing),
-    standings,
+    isAway: AWAY.test(stateName),
+    subscriptions,
   }
 }
 

@@ -5,7 +5,6 @@ import { fillPack, type KillRound, killOnce } from './kill-rounds.ts'
 import { findNamespaces } from './namespaces.ts'
 import { OurPack } from './our-pack.ts'
 import type { Pack } from './pack.ts'
-import { pass } from './pass.ts'
 import { SerfPack } from './serf-pack.ts'
 import { type Rate, rateBetween, readUsage } from './usage.ts'
 
@@ -90,4 +89,9 @@ async function idleRates(packs: readonly Pack[], { idleMs, members }: DuelOption
     const later = after[index]
     return later === undefined ? [] : [rateBetween(usage, later, members)]
   })
+}
+
+/** Lets so much time go by: for experiments in which nothing is to happen, or a fault is to last. */
+export function pass(ms: number): Promise<void> {
+  return new Promise(resume => setTimeout(resume, ms))
 }

@@ -5,7 +5,7 @@ export const HASTY: Partial<GossipConfig> = {
   probeIntervalMs: 250,
   // So patient that a test machine which lets a process wait for two seconds has called nobody dead.
   suspicionMinFactor: 10,
-  // Who is alone with its suspicion is not to keep a test waiting.
+  // A suspicion that no other member confirms must not keep a test waiting.
   suspicionMaxFactor: 2,
   directTimeoutMinMs: 50,
   directTimeoutMaxMs: 100,

@@ -7,7 +7,7 @@ import { createMemberIdentity } from '../../runtime/gossip/wire/member-identity.
 import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/ports/node/node-random.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
-import { FIRST_KEY, type Report, type SightKind, type Told } from './member-words.ts'
+import { FIRST_KEY, type Report, type SightKind, type MemberNews } from './member-words.ts'
 
 const CLUSTER_ID = 'c-gossip-lab'
 
@@ -56,7 +56,7 @@ export async function startHostedMember(options: HostedMemberOptions): Promise<U
   })
 }
 
-function toldOf(event: MemberEvent): Told | undefined {
+function toldOf(event: MemberEvent): MemberNews | undefined {
   switch (event.type) {
     case 'MEMBER_CONFLICT':
     case 'SELF_WELCOMED':

@@ -3,7 +3,7 @@ import type { GossipConfig, PresetName } from '../../runtime/gossip/core/config.
 import { ChildProgram } from '../kit/child-program.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import type { TeardownContext } from '../kit/teardown-context.ts'
-import type { Command, ProcessBoot, Report, Told } from './member-words.ts'
+import type { Command, ProcessBoot, Report, MemberNews } from './member-words.ts'
 import { insideNamespace } from './namespaces.ts'
 import { nowMs, type Pack, SEEDS, watchForCrash } from './pack.ts'
 import { Sightings } from './sightings.ts'
@@ -72,7 +72,7 @@ export class OurPack implements Pack {
   }
 
   /** How often members said this of themselves; one of them, or all together. */
-  told(what: Told, by?: string): number {
+  told(what: MemberNews, by?: string): number {
     return this.#told.get(by === undefined ? what : `${what} ${by}`) ?? 0
   }
 

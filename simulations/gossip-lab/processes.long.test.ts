@@ -40,7 +40,7 @@ async function frozenFor(pack: OurPack, member: string, ms: number): Promise<voi
   await pollUntil('it stood still for long enough', () => performance.now() - stoppedAtMs >= ms)
 }
 
-/** After this it stood still, knows it, and whoever suspected it meanwhile has heard its objection or decided. */
+/** After this it stood still, knows it, and each member that suspected it has heard its objection or decided. */
 async function toldOfStall(pack: OurPack, member: string, act: () => void): Promise<void> {
   const before = pack.told('SELF_STALLED', member)
   act()

@@ -19,7 +19,7 @@ export interface ChaosResult {
   /** Of every event of every member, in order. */
   readonly eventHash: string
   readonly steps: number
-  /** Who disagrees with the truth after the calm, in words. */
+  /** The members that disagree with the truth after the calm, in words. */
   readonly disagreements: readonly string[]
   readonly faults: number
 }

@@ -1,9 +1,9 @@
 import { PRESETS, type PresetName } from '../../runtime/gossip/core/config.ts'
-import type { Protocol } from './cluster.ts'
-import { type CrashRun, runCrash } from './crash-run.ts'
 import { mean, quantile } from '../kit/statistics.ts'
+import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import { createCluster, type Protocol } from './cluster.ts'
 import { MEMBERLIST_LAN } from './memberlist/memberlist-config.ts'
-import { runSpread, type SpreadRun } from './spread-run.ts'
+import type { NetworkOptions } from './network.ts'
 
 /** One protocol at one size, over many seeds. Times in ms. */
 export interface DetectionRow {
@@ -104,4 +104,106 @@ export const SPREAD_GOALS: Readonly<Record<number, { readonly medianMs: number; 
   100: { medianMs: 300, p99Ms: 650 },
   1_000: { medianMs: 500, p99Ms: 750 },
   10_000: { medianMs: 700, p99Ms: 900 },
+}
+
+export interface CrashRun {
+  /** From the crash to the first member that suspects it. */
+  readonly firstSuspectMs: number
+  /** From the crash to the first member that calls it dead. */
+  readonly firstDeadMs: number
+  /** From then until all living members do. */
+  readonly allDeadMs: number
+  /** Deaths of members that live. */
+  readonly falseDeaths: number
+  /** Before the crash, for each member and second. */
+  readonly datagramsPerSecond: number
+  readonly bytesPerSecond: number
+}
+
+/** Undisturbed time before the crash, at least; traffic is counted in it. */
+const CRASH_CALM_MS = 5_000
+/** The crash comes at random within some passes of a small cluster; a large one is far from its second pass anyway. */
+const CRASH_JITTER_MS = 40_000
+const CRASH_JITTER_MEMBERS_MAX = 200
+/** After that the run has failed. */
+const CRASH_GIVE_UP_MS = 120_000
+
+/** Lets one member of a calm cluster crash, at a random moment. */
+function runCrash(protocol: Protocol, members: number, seed: string, network: NetworkOptions = {}): CrashRun {
+  const victim = 0
+  const spreadMs = members <= CRASH_JITTER_MEMBERS_MAX ? CRASH_JITTER_MS : 0
+  const calmMs = CRASH_CALM_MS + new SeededRandom(`${seed}/crash`).fraction() * spreadMs
+  let firstSuspectMs = NaN
+  let firstDeadMs = NaN
+  let allDeadMs = NaN
+  let falseDeaths = 0
+  const convinced = new Set<number>()
+  const cluster = createCluster(protocol, {
+    members,
+    seed,
+    network,
+    onBelief: (observer, belief, subject, nowMs) => {
+      if (belief === 'dead' && subject !== victim) falseDeaths++
+      if (subject !== victim || observer === victim) return
+      if (belief === 'suspect' && Number.isNaN(firstSuspectMs)) firstSuspectMs = nowMs
+      if (belief !== 'dead') return
+      if (convinced.size === 0) firstDeadMs = nowMs
+      convinced.add(observer)
+      allDeadMs = nowMs
+    },
+  })
+  cluster.runUntil(calmMs)
+  const { datagrams, bytes } = cluster.traffic
+  cluster.crash(victim)
+  cluster.runUntil(calmMs + CRASH_GIVE_UP_MS, () => convinced.size === members - 1)
+  return {
+    firstSuspectMs: firstSuspectMs - calmMs,
+    firstDeadMs: firstDeadMs - calmMs,
+    allDeadMs: convinced.size === members - 1 ? allDeadMs - firstDeadMs : Infinity,
+    falseDeaths,
+    datagramsPerSecond: (datagrams * 1_000) / (members * calmMs),
+    bytesPerSecond: (bytes * 1_000) / (members * calmMs),
+  }
+}
+
+export interface SpreadRun {
+  /** Until the last member has heard of the change; Infinity when some did not in time. */
+  readonly allMs: number
+  /** Copies of the news that each member sent, on average, on top of its steady traffic. */
+  readonly extraDatagrams: number
+}
+
+const SPREAD_CALM_MS = 3_000
+const SPREAD_GIVE_UP_MS = 60_000
+
+/** One member changes its metadata: how fast, and with how many datagrams, do all others learn of it? */
+export function runSpread(
+  protocol: Protocol,
+  members: number,
+  seed: string,
+  network: NetworkOptions = {},
+): SpreadRun {
+  const heard = new Set<number>()
+  let lastMs = 0
+  const cluster = createCluster(protocol, {
+    members,
+    seed,
+    network,
+    onBelief: (observer, belief, subject, nowMs) => {
+      if (belief !== 'updated' || subject !== 0) return
+      heard.add(observer)
+      lastMs = nowMs
+    },
+  })
+  cluster.runUntil(SPREAD_CALM_MS)
+  const steady = cluster.traffic.datagrams / SPREAD_CALM_MS
+  cluster.update(0)
+  const before = cluster.traffic.datagrams
+  cluster.runUntil(SPREAD_CALM_MS + SPREAD_GIVE_UP_MS, () => heard.size === members - 1)
+  const allMs = heard.size === members - 1 ? lastMs - SPREAD_CALM_MS : Infinity
+  // What is still queued goes out too.
+  const settleMs = cluster.nowMs + 3_000
+  cluster.runUntil(settleMs)
+  const extra = cluster.traffic.datagrams - before - steady * (settleMs - SPREAD_CALM_MS)
+  return { allMs, extraDatagrams: extra / members }
 }

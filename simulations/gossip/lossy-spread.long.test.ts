@@ -1,7 +1,6 @@
 import test from 'ava'
-import { ours } from './detection-table.ts'
+import { ours, runSpread } from './detection-table.ts'
 import { quantile } from '../kit/statistics.ts'
-import { runSpread } from './spread-run.ts'
 
 const full = process.env.KONOR_TEST === 'full'
 const LOSS = 0.25
@@ -26,7 +25,7 @@ for (const [members, runs, medianMs] of GOALS) {
     )
     const times = spreads.map(({ allMs }) => allMs)
     t.true(quantile(times, 0.5) <= medianMs, `${quantile(times, 0.5)}`)
-    // A run ends after a minute: whoever was missed learned of it before, by a digest.
+    // A run ends after a minute: a member that was missed learned of it before, by a digest.
     t.true(quantile(times, 1) < 30_000, `${quantile(times, 1)}`)
   })
 }

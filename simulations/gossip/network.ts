@@ -1,4 +1,3 @@
-import { onGrid } from './time-grid.ts'
 import type { GossipRandom } from '../../runtime/gossip/core/config.ts'
 
 /** What the network does to datagrams. Streams repeat what is lost and take longer; partitions cut both. */
@@ -62,4 +61,15 @@ export class Network {
   #chance(probability: number): boolean {
     return probability > 0 && this.#random.fraction() < probability
   }
+}
+
+/** Steps of virtual time in a millisecond: a power of two, so that sums of them are exact. */
+const STEPS_PER_MS = 64
+
+/**
+ * The next point of the grid on which virtual time lies. Timers of a host have a grain too; here it makes a run
+ * independent of where a member's own time begins.
+ */
+export function onGrid(timeMs: number): number {
+  return Math.ceil(timeMs * STEPS_PER_MS) / STEPS_PER_MS
 }

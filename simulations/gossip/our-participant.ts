@@ -11,7 +11,7 @@ import {
   type Sender,
 } from '../../runtime/gossip/core/messages.ts'
 import { messageSizeBytes } from '../../runtime/gossip/core/message-size.ts'
-import { onGrid } from './time-grid.ts'
+import { onGrid } from './network.ts'
 import type { Participant, Wire } from './world.ts'
 
 /** What our processes say to one another: messages with their sender, and the probe of a stream. */

@@ -4,7 +4,7 @@ import { assemble, isWhole } from './assembled.test.kit.ts'
 import { createCluster } from './cluster.ts'
 import { ours } from './detection-table.ts'
 import { GRID, type GridOptions, measureGrid, MODES } from './lifeguard-table.ts'
-import { runLossy } from './lossy-run.ts'
+import { runLossy } from './experiment.ts'
 import { idOf } from './our-participant.ts'
 
 const full = process.env.KONOR_TEST === 'full'

@@ -2,11 +2,10 @@ import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Readable, Writable } from 'node:stream'
 import { holds, type Holding, pollUntil, type PollOptions } from './poll-until.ts'
-import { killAtEnd, killGroup } from './process-group.ts'
 import type { TeardownContext } from './teardown-context.ts'
 
 /** What is kept of a program's output; a program that says more has its oldest words dropped. */
-export const CHILD_OUTPUT_CHARACTERS_MAX = 1024 * 1024
+const CHILD_OUTPUT_CHARACTERS_MAX = 1024 * 1024
 /** How long a program may take to end after SIGTERM before it is killed. */
 const STOP_GRACE_MS = 10_000
 const CLOSE_PATIENCE_MS = 500
@@ -175,7 +174,7 @@ export class ChildProgram {
   }
 
   /**
-   * `close` comes after the last output: who awaited the exit may read all that was said. But a program that
+   * `close` comes after the last output: a test that awaited the exit may read all that was said. But a program that
    * this one started may hold its streams open for long, so there is a bound to it.
    */
   async #lastOutput(closed: Promise<void>): Promise<void> {
@@ -196,5 +195,46 @@ function linesTo(onLine: ((line: string) => void) | undefined): (text: string) =
     const lines = (unfinished + text).split('\n')
     unfinished = lines.pop() ?? ''
     for (const line of lines) onLine(line)
+  }
+}
+
+/** Process groups that are to die with this process, by the id of their leader. */
+const groups = new Set<number>()
+let watching = false
+
+/**
+ * Has the process group killed when this process ends in any way that it can notice: the end of the test run,
+ * an uncaught exception, or SIGTERM, with which AVA ends a test file that takes too long. Returns how to
+ * forget it.
+ */
+function killAtEnd(groupId: number): () => void {
+  watchEnd()
+  groups.add(groupId)
+  return () => {
+    groups.delete(groupId)
+  }
+}
+
+/** Kills a whole process group; one that is gone, or never was, is fine. */
+export function killGroup(groupId: number): void {
+  // 0 would name the group of this process itself.
+  if (groupId === 0) return
+  try {
+    process.kill(-groupId, 'SIGKILL')
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error
+  }
+}
+
+function watchEnd(): void {
+  if (watching) return
+  watching = true
+  process.once('exit', () => groups.forEach(killGroup))
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
+    process.once(signal, () => {
+      groups.forEach(killGroup)
+      // The handler is gone by now: the second time, the signal does what it does by default.
+      process.kill(process.pid, signal)
+    })
   }
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 /**
- * Systems give ports above these to whoever connects somewhere: a test that opens thousands of connections would take
+ * Systems give ports above these to outgoing connections: a test that opens thousands of connections would take
  * the port of another test between its choice and its use, or while a program that had it is started again.
  */
 const FROM = 20_000

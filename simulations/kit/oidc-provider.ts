@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose'
 import type { TeardownContext } from './teardown-context.ts'
 
-/** What a token says besides who made it, for whom, and when. */
+/** What a token says besides its issuer, audience and times. */
 export type TestClaims = Readonly<Record<string, unknown>>
 
 interface Asked {
@@ -18,7 +18,7 @@ interface Asked {
 export const CLIENT = { clientId: 'konor', clientSecret: (): string => 'of-the-client' }
 
 /**
- * An identity provider on loopback for one test: it signs tokens, and lets a browser in as whoever `as` says. It
+ * An identity provider on loopback for one test: it signs tokens, and lets a browser in as the person in `as`. It
  * refuses what a real one refuses: a wrong verifier, another address to return to, a code that was used.
  */
 export class TestOidcProvider {

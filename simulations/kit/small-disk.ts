@@ -11,7 +11,7 @@ const run = promisify(execFile)
 const SMALL_DISK_BYTES = 24 * 1024 * 1024
 
 /**
- * Declares tests with a disk that fills up without harming anybody, which only those can have who may mount; see
+ * Declares tests with a disk that fills up without harming anybody, which needs the right to mount; see
  * `testWithout` for the others.
  */
 export const testWithSmallDisk = (await canMount())

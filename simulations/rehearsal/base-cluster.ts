@@ -22,9 +22,9 @@ import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import {
   type NodeShape,
   REHEARSAL_PROCESSES_MAX,
+  type RehearsalChange,
   type RehearsalTopology,
 } from '../../runtime/rehearsals/rehearsal-spec.ts'
-import { placeholderDocuments } from './placeholders.ts'
 
 export const CLUSTER_ID = 'rehearsal'
 /** The sequence of the report with which every node begins. */
@@ -47,7 +47,7 @@ export interface BaseCluster {
 
 /**
  * Brings a topology about through the real engine: declares what it holds with placeholders for values, joins
- * its nodes as they join by tokens, and journals who is away.
+ * its nodes as they join by tokens, and journals which are away.
  */
 export async function buildBaseCluster(topology: RehearsalTopology): Promise<BaseCluster> {
   const journal = new MemoryJournal()
@@ -200,4 +200,39 @@ async function submit(leader: RunningLeader, input: Input): Promise<void> {
 async function submitAll(leader: RunningLeader, inputs: readonly Input[]): Promise<void> {
   for (let from = 0; from < inputs.length; from += FACTS_AT_ONCE)
     await Promise.all(inputs.slice(from, from + FACTS_AT_ONCE).map(input => leader.submitFact(input)))
+}
+
+const ORIGIN = { file: 'rehearsal', line: 1 }
+
+/**
+ * The documents of a change whose values nobody needs to know: each path holds one key with a number, and
+ * another number is another content. Keys are the paths' own, so that no set hides the change of another.
+ */
+export function placeholderDocuments(
+  { policies, groups, paths }: RehearsalChange,
+  value: number,
+): readonly ManifestDocument[] {
+  return [
+    ...policies.map((policy): ManifestDocument => ({
+      kind: 'Policy',
+      ...policy,
+      labels: {},
+      origin: ORIGIN,
+    })),
+    ...paths.map((path): ManifestDocument => ({
+      kind: 'ConfigSet',
+      path,
+      labels: {},
+      entries: { [`at${path.replaceAll('/', '-')}`]: value },
+      origin: ORIGIN,
+    })),
+    ...groups.map(({ name, sets, policy }): ManifestDocument => ({
+      kind: 'Group',
+      name,
+      sets,
+      policy,
+      labels: {},
+      origin: ORIGIN,
+    })),
+  ]
 }

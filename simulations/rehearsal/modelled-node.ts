@@ -9,8 +9,7 @@ import { emptyRecord, type GroupRecord } from '../../agent/store/group-record.ts
 import type { NodeShape } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { World } from '../world/world.ts'
-import { ModelledProcess, type ProcessModel } from './modelled-process.ts'
-import { nextAttemptMs } from './next-attempt.ts'
+import { ModelledProcess, nextAttemptMs, type ProcessModel } from './modelled-process.ts'
 import { programsAtRest } from './base-cluster.ts'
 
 /** A generation is fetched in so much on average, and a record is durable after so much. */

@@ -7,7 +7,7 @@ import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { World } from '../world/world.ts'
-import { nextAttemptMs } from './next-attempt.ts'
+import { type Backoff, backoffMs } from '../../runtime/ports/backoff.ts'
 
 /** An exponential distribution has its 99th percentile at so many means. */
 const MEANS_AT_P99 = Math.log(100)
@@ -145,4 +145,14 @@ export class ModelledProcess {
   }: Pick<ServedState, 'revision' | 'digest' | 'activation'>): Snapshot {
     return { group: this.#options.group, revision, digest, activation, stale: false, values: {} }
   }
+}
+
+/**
+ * How long it is until a client tries again that has tried in vain for `triedMs`. The failed attempts are added up and
+ * not played, so that a long outage costs no events.
+ */
+export function nextAttemptMs(backoff: Backoff, triedMs: number, random: SeededRandom): number {
+  let atMs = 0
+  for (let failures = 1; atMs < triedMs; failures++) atMs += backoffMs(backoff, failures, random.fraction())
+  return atMs - triedMs
 }

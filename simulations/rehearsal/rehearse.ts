@@ -9,14 +9,12 @@ import type { RehearsalSpec } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
 import { World } from '../world/world.ts'
-import type { BaseCluster } from './base-cluster.ts'
-import { kernelOf, slowJournal } from './forked-central.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type BaseCluster, placeholderDocuments } from './base-cluster.ts'
+import { kernelOf, ModelledCentral, slowJournal } from './modelled-central.ts'
 import { describeMishap, drawMishaps, type Mishap, mishapOf } from './mishap.ts'
-import { ModelledCentral } from './modelled-central.ts'
 import { ModelledNode } from './modelled-node.ts'
-import { placeholderDocuments } from './placeholders.ts'
 import { laggards, RolloutWatch } from './rollout-watch.ts'
-import { storyLine } from './story-line.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
@@ -29,7 +27,7 @@ const PROMOTE_AFTER_MS = 1_000
 
 /**
  * Plays a change once: the cluster as it is, the change, what goes wrong by the seed, until it has ended and
- * everybody who can has come to rest. The same base, specification and seed give the same outcome.
+ * every node that can has come to rest. The same base, specification and seed give the same outcome.
  */
 export async function rehearse(
   base: BaseCluster,
@@ -276,7 +274,7 @@ class Rehearsal {
     return !this.#absent.has(name) && (this.#cuts.get(name) ?? 0) === 0
   }
 
-  /** After a commit a rejection may still take it back: until everybody who is there has applied it. */
+  /** After a commit a rejection may still take it back: until every live node has applied it. */
   async #rest(): Promise<void> {
     for (let passedMs = 0; passedMs < REST_MS_MAX; passedMs += LOOK_MS) {
       const { end } = this.#watch.verdict ?? {}
@@ -336,4 +334,28 @@ function isRolling(value: unknown): boolean {
 
 function isUnderWay(phase: string | undefined): boolean {
   return phase === 'staging' || phase === 'staged' || phase === 'activated'
+}
+
+type Data = Readonly<Record<string, CborValue>>
+
+const LINES: Readonly<Record<string, (data: Data) => string>> = {
+  'rollout.started': ({ group, revision, policy }) =>
+    `begins to roll out revision ${text(revision)} of ${text(group)} by ${text(policy)}`,
+  'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
+  'rollout.undone': ({ group, revision, reason }) =>
+    `takes revision ${text(revision)} of ${text(group)} back: ${text(reason)}`,
+  'group.committed': ({ group, revision }) => `commits revision ${text(revision)} of ${text(group)}`,
+  'subscription.rejected': ({ group, node, revision, reason }) =>
+    `hears that ${text(node)} rejects revision ${text(revision)} of ${text(group)}: ${text(reason)}`,
+  'node.liveness': ({ node, liveness }) => `counts ${text(node)} as ${text(liveness)}`,
+  'job.ended': ({ state }) => `the change has ${text(state)}`,
+}
+
+/** What a person is told of an event of the journal; undefined for what they need not hear. */
+export function storyLine(type: string, data: Data): string | undefined {
+  return LINES[type]?.(data)
+}
+
+function text(value: CborValue | undefined): string {
+  return typeof value === 'string' ? value : JSON.stringify(value ?? null)
 }

@@ -15,11 +15,11 @@ interface Verdict {
   readonly atMs: number
 }
 
-/** Follows one job by the events of the journal: how it ends, why, and who ran what was taken back. */
+/** Follows one job by the events of the journal: how it ends, why, and which nodes ran what was taken back. */
 export class RolloutWatch {
   readonly #job: string
   readonly #membersOf: (group: string) => number
-  /** Whether a group began with that revision: who refuses it does not refuse the change. */
+  /** Whether a group began with that revision: a node that refuses it does not refuse the change. */
   readonly #wasThere: (group: string, revision: number) => boolean
   readonly #activated = new Map<string, Set<string>>()
   readonly #refusals = new Map<string, string[]>()
@@ -137,7 +137,7 @@ export class RolloutWatch {
   }
 }
 
-/** Whom a rollout waits for: who is away, else where a program is gone, else who has not come as far as the others. */
+/** The nodes that a rollout waits for: those away, else those that miss a program, else those behind the others. */
 export function laggards(view: StateView, group: string, revision: number | undefined): string | null {
   const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf(record))
   const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))

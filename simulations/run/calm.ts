@@ -3,7 +3,8 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupNodeView, GroupView } from '../../runtime/control/views.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { forgottenNodes, type Violation } from '../checkers/evidence.ts'
-import { gossipDisagreements } from './gossip-calm.ts'
+import type { MemberRecord } from '../../runtime/gossip/core/member-record.ts'
+import type { MemberLife } from '../cluster/gossip-log.ts'
 
 /**
  * How long the cluster may take, once everything is good again, until nothing moves and everybody agrees: so long after
@@ -140,4 +141,39 @@ function unsettledProcesses(cluster: Cluster, lost: ReadonlySet<string>, group: 
       `${name} reads activation ${read.activation} of ${group}, and its agent serves ${served.activation}`,
     ]
   })
+}
+
+/** Why members of gossip do not agree yet, with one another and with what is so; empty when they do. */
+function gossipDisagreements({ gossip, topology }: Cluster): string[] {
+  return topology.gossip === undefined ? [] : disagreements(gossip.lives, id => gossip.nameOf(id))
+}
+
+/** The same of members without a cluster. */
+export function disagreements(
+  lives: readonly MemberLife[],
+  nameOf: (id: string) => string = id => id,
+): string[] {
+  const present = lives.filter(
+    ({ program, silentSinceMs }) => program.end === undefined && silentSinceMs === undefined,
+  )
+  const ids = new Set(present.map(({ id }) => id))
+  return present.flatMap(observer => {
+    const held = new Map([...observer.member.records()].map(record => [record.id, record]))
+    const missed = present
+      .filter(({ id }) => held.get(id)?.status !== 'alive')
+      .map(
+        ({ id, machine }) => `${observer.machine} holds ${machine} for ${held.get(id)?.status ?? 'nobody'}`,
+      )
+    const stale = present
+      .filter(({ id, member }) => held.get(id)?.status === 'alive' && !isAsItSays(held.get(id), member.self))
+      .map(({ machine }) => `${observer.machine} knows ${machine} as it was before`)
+    const ghosts = [...held.values()]
+      .filter(({ id, status }) => !ids.has(id) && (status === 'alive' || status === 'suspect'))
+      .map(({ id, status }) => `${observer.machine} holds ${nameOf(id)}, which is gone, for ${status}`)
+    return [...missed, ...stale, ...ghosts]
+  })
+}
+
+function isAsItSays(held: MemberRecord | undefined, self: MemberLife['member']['self']): boolean {
+  return held?.epoch === self.epoch && held.address === self.address && held.metaHash === self.metaHash
 }

@@ -1,7 +1,6 @@
 import type { Violation } from '../checkers/evidence.ts'
 import type { FaultKind } from '../faults/fault.ts'
-import type { DeedCount } from '../workload/count-deeds.ts'
-import type { DeedKind } from '../workload/deed.ts'
+import type { DeedCount, DeedKind } from '../workload/deed.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 import type { SimulationResult } from './simulate.ts'
 

@@ -12,8 +12,7 @@ import type { Fault, FaultKind } from '../faults/fault.ts'
 import { beginFork } from '../fork/begin-fork.ts'
 import { Injector } from '../faults/injector.ts'
 import { Admins } from '../workload/admins.ts'
-import { countDeeds, type DeedCount } from '../workload/count-deeds.ts'
-import type { Deed, DeedKind } from '../workload/deed.ts'
+import { countDeeds, type Deed, type DeedCount, type DeedKind } from '../workload/deed.ts'
 import { runStory } from '../story/run-story.ts'
 import type { StoryLine } from '../world/story.ts'
 import { NeverRests } from '../world/event-budget.ts'
@@ -48,7 +47,7 @@ export interface SimulationResult {
   readonly traceMarks: readonly string[]
   /** When the storm began, in true time. */
   readonly stormAtMs: number
-  /** Who did what when, put together when it is asked for. */
+  /** The story of the run, put together when it is asked for. */
   readonly story: () => readonly StoryLine[]
   readonly events: number
   readonly virtualMs: number
@@ -186,7 +185,7 @@ class Simulation {
   /** The cluster settles; then it takes one more change everywhere, and settles again. */
   async #calm(lost: ReadonlySet<string>): Promise<Violation[]> {
     await this.#untilAnswered(this.#ask('thaw', control => control.thaw(adminCaller('calm'))))
-    // Of a cluster that went on from a journal it is asked who waits for a person.
+    // A cluster that went on from a journal is asked which jobs wait for a person.
     if (this.#plan.origin === undefined) await this.#resumeAll()
     const first = await awaitCalm(this.#cluster, lost, this.#plan.patienceMs)
     if (first.length > 0 || this.#plan.finale === 'settle') return first

@@ -29,7 +29,7 @@ export async function playScenario(scenario: Scenario): Promise<SimulationResult
   return simulate(options, plan)
 }
 
-/** What a scenario is about, who takes part, and its story. Times are told to tenths of a second. */
+/** What a scenario is about, its cluster, and its story. Times are told to tenths of a second. */
 export function tellScenario(
   scenario: Scenario,
   result: Pick<SimulationResult, 'story' | 'stormAtMs'>,

@@ -1,6 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Evidence, ReadRecord } from '../checkers/evidence.ts'
-import { journalAges } from '../checkers/journal-ages.ts'
+import { type Evidence, journalAges, type ReadRecord } from '../checkers/evidence.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import type { StoryLine } from '../world/story.ts'
 
@@ -184,7 +183,7 @@ class JournalTeller {
     return `committed revision ${text(revision)}${back}: ${count} nodes${away}`
   }
 
-  /** Who kept a rollout from its end, when its reason names nobody. */
+  /** The nodes that kept a rollout from its end, when its reason names none. */
   #laggards({ group, revision, reason }: Data): string {
     if (text(reason).startsWith('rejected')) return ''
     const phases = this.#phasesOf(text(group), revision)

@@ -7,7 +7,7 @@ const AGAIN_MS = 30_000
 /** Names that one line has room for. */
 const NAMES_MAX = 5
 
-interface Told {
+interface JoinedLine {
   readonly atMs: number
   readonly who: string[]
   readonly what: string
@@ -36,11 +36,11 @@ export function renderStory(lines: readonly StoryLine[], { digits = 3 }: StoryFo
     .join('')
 }
 
-function together(lines: readonly StoryLine[]): Told[] {
-  const told: Told[] = []
+function together(lines: readonly StoryLine[]): JoinedLine[] {
+  const told: JoinedLine[] = []
   /** What was said since the last turn, and by one alone. */
-  let open = new Map<string, Told>()
-  const said = new Map<string, Told>()
+  let open = new Map<string, JoinedLine>()
+  const said = new Map<string, JoinedLine>()
   for (const { atMs, who, what, kind } of lines) {
     const alike = open.get(what)
     const again = said.get(`${who} ${what}`)

@@ -1,9 +1,7 @@
-import type { Evidence } from '../checkers/evidence.ts'
-import { everWritten } from '../checkers/journal-ages.ts'
+import { everWritten, type Evidence, type ReadRecord } from '../checkers/evidence.ts'
 import type { Reaction, Sighting } from '../cluster/simulated-process.ts'
 import type { StoryLine } from '../world/story.ts'
 import { journalLines } from './journal-lines.ts'
-import { nameJobs } from './name-jobs.ts'
 
 /** What is told of a process that did not simply take a value. */
 const BEHAVED: Readonly<Partial<Record<Reaction['behaviour'], string>>> = {
@@ -15,9 +13,9 @@ const BEHAVED: Readonly<Partial<Record<Reaction['behaviour'], string>>> = {
 }
 
 /** What a story is made of. */
-export type Told = Pick<Evidence, 'records' | 'restores' | 'topology' | 'sightings'> & {
+export type StorySources = Pick<Evidence, 'records' | 'restores' | 'topology' | 'sightings'> & {
   readonly reactions: readonly Reaction[]
-  /** What lies before is known to whoever reads the story; its jobs keep their ids. */
+  /** What lies before is known to the reader of the story; its jobs keep their ids. */
   readonly afterSeq?: number
 }
 
@@ -25,14 +23,16 @@ export type Told = Pick<Evidence, 'records' | 'restores' | 'topology' | 'sightin
  * The story of a run: what the world wrote down while it went on, what the journal knows, and how processes behaved, in
  * the order of true time. Jobs are numbered as they were accepted.
  */
-export function runStory(world: readonly StoryLine[], told: Told): readonly StoryLine[] {
-  const lines = [...processLines(told), ...journalLines(told), ...world].toSorted((a, b) => a.atMs - b.atMs)
-  if (told.afterSeq !== undefined) return lines
-  const rename = nameJobs(everWritten(told))
+export function runStory(world: readonly StoryLine[], sources: StorySources): readonly StoryLine[] {
+  const lines = [...processLines(sources), ...journalLines(sources), ...world].toSorted(
+    (a, b) => a.atMs - b.atMs,
+  )
+  if (sources.afterSeq !== undefined) return lines
+  const rename = nameJobs(everWritten(sources))
   return lines.map(line => ({ ...line, who: rename(line.who), what: rename(line.what) }))
 }
 
-function processLines({ reactions, sightings }: Pick<Told, 'reactions' | 'sightings'>): StoryLine[] {
+function processLines({ reactions, sightings }: Pick<StorySources, 'reactions' | 'sightings'>): StoryLine[] {
   const stale = sightings
     .filter(({ snapshot }) => snapshot.stale)
     .map(({ atMs, node, process, snapshot: { revision, group } }) => {
@@ -63,4 +63,15 @@ function revisionOf(
       snapshot.group === group &&
       snapshot.activation === activation,
   )?.snapshot.revision
+}
+
+const JOB_ID = /(?:job[ /])?\b([0-9a-hjkmnp-tv-z]{26})\b/g
+
+/** Gives jobs their names in texts: `job 1`, `job 2` …, in the order in which they were accepted. */
+function nameJobs(records: Pick<ReadRecord, 'outputs'>[] | readonly ReadRecord[]): (text: string) => string {
+  const names = new Map<string, string>()
+  for (const { outputs } of records)
+    for (const { type, data } of outputs)
+      if (type === 'job.accepted') names.set(String(data['job']), `job ${names.size + 1}`)
+  return text => text.replaceAll(JOB_ID, (whole, id: string) => names.get(id) ?? whole)
 }

@@ -1,7 +1,6 @@
 import { DOORS, ENGINE_ROOM, isTestOnly, type Layer, LAYERS } from './layers.ts'
 import type { Import } from './imports.ts'
-import { isInside } from './is-inside.ts'
-import type { SourceFile } from './project-files.ts'
+import { isInside, type SourceFile } from './project-files.ts'
 
 /**
  * Every import against the direction of the layers, as `FILE:LINE imports TARGET: WHY`. Tests and benchmarks

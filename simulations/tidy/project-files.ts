@@ -63,3 +63,8 @@ export function asSource(file: ProjectFile): SourceFile {
 export function sourcesOf(files: readonly ProjectFile[]): SourceFile[] {
   return files.filter(file => file.path.endsWith('.ts')).map(asSource)
 }
+
+/** Whether a path is that file, or lies in that folder. */
+export function isInside(path: string, fileOrFolder: string): boolean {
+  return path === fileOrFolder || path.startsWith(`${fileOrFolder}/`)
+}

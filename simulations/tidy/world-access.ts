@@ -1,7 +1,6 @@
 import { isTestOnly } from './layers.ts'
 import { lineAt } from './imports.ts'
-import { isInside } from './is-inside.ts'
-import type { SourceFile } from './project-files.ts'
+import { isInside, type SourceFile } from './project-files.ts'
 
 /** One thing of the outside world that a core must not touch, and where a core gets it from instead. */
 interface WorldThing {

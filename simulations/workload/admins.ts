@@ -21,7 +21,7 @@ const SOON_MS = 1_000
 
 type Outcome = Pick<Answer, 'job' | 'index' | 'refusal'>
 
-/** What became of one deed, as the one who did it knows. */
+/** What became of one deed, as its admin knows. */
 export interface Answer {
   readonly deed: Deed
   readonly askedAtMs: number

@@ -68,7 +68,7 @@ export function askOf(deed: Asked): Ask {
   }
 }
 
-/** `left` and `right` of one path are always written together: whoever reads two different ones read a mix. */
+/** `left` and `right` of one path are always written together: a process that sees them differ has read a mix. */
 function entriesOf({ value, behave, sizeBytes }: Extract<Deed, { kind: 'change' }>) {
   return { left: value, right: value, behave, filler: 'x'.repeat(sizeBytes) }
 }

@@ -9,7 +9,7 @@ import type { Wish } from './contention.ts'
 
 type Of<Kind extends Deed['kind']> = Extract<Deed, { readonly kind: Kind }>
 
-/** Where writers who come with old inputs write: no group layers it. */
+/** The path for writes with old inputs: no group layers it. */
 const OLD_PATH = '/old'
 /** How long after the freeze a group is tried again. */
 const RETRY_AFTER_MS = 100
@@ -52,7 +52,7 @@ async function relayer({ cluster, ask, wait }: Hands, deed: Of<'contend'>): Prom
   await declares(one.sets, 'own')
 }
 
-/** Somebody who may do nothing tries to. */
+/** A caller without any right tries to write. */
 async function trespass({ cluster }: Hands): Promise<void> {
   // Where several share a log, each request more goes to another of them.
   if (cluster.central.all.length > 1) return
@@ -89,7 +89,7 @@ function documentOf(kind: string, metadata: object, spec: object): string {
 }
 
 /**
- * Makes inputs from the state as it is and hands them in later, as whoever prepares elsewhere than in the fold would:
+ * Makes inputs from the state as it is and hands them in later, as code that prepares outside the fold would:
  * the fold alone must find out which of them are too late.
  */
 export async function writeFromOldState(hands: Hands, deed: Of<'old-write'>): Promise<void> {
@@ -117,7 +117,7 @@ export async function writeFromOldState(hands: Hands, deed: Of<'old-write'>): Pr
   await Promise.all(made.map(handIn))
 }
 
-/** As whoever watches the health of nodes would; central finds soon that it is over. */
+/** As central's watch over the health of nodes would; central finds soon that it is over. */
 export async function raiseAlarm({ cluster }: Hands, { node }: Of<'alarm'>): Promise<void> {
   const { central, admin, topology } = cluster
   const body = {

@@ -19,7 +19,7 @@ export type ContentionDetail =
       readonly relayers: readonly [string, string] | null
       readonly relayersAfterMs: number
     }
-  /** Writers who made their inputs from one and the same state hand them in one after the other. */
+  /** Writers that made their inputs from one and the same state hand them in one after the other. */
   | { readonly kind: 'old-write'; readonly writers: number; readonly gapMs: number }
   /** Something out of the ordinary is noticed of a node. */
   | { readonly kind: 'alarm'; readonly node: string }

@@ -1,6 +1,7 @@
+import type { Behaviour } from '../cluster/simulated-process.ts'
 import type { BulkDetail } from './bulk.ts'
 import type { ContentionDetail } from './contention.ts'
-import type { Behaviour } from '../cluster/simulated-process.ts'
+import type { Answer } from './admins.ts'
 
 /** One thing that an admin or an operator does, decided before the run begins. */
 export type Deed = {
@@ -119,3 +120,19 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   'slow-to-prepare',
   'crash-loop',
 ]
+
+export interface DeedCount {
+  readonly done: number
+  readonly refused: number
+}
+
+/** What became of the deeds of each kind. */
+export function countDeeds(answers: readonly Answer[]): ReadonlyMap<DeedKind, DeedCount> {
+  const counts = new Map<DeedKind, DeedCount>()
+  for (const { deed, refusal } of answers) {
+    const { done, refused } = counts.get(deed.kind) ?? { done: 0, refused: 0 }
+    const isDone = refusal === undefined
+    counts.set(deed.kind, { done: done + (isDone ? 1 : 0), refused: refused + (isDone ? 0 : 1) })
+  }
+  return counts
+}

@@ -1,6 +1,6 @@
 import type { MemberIdentity } from '../../runtime/gossip/wire/member-identity.ts'
 
-/** Of what an identity proves, so much is verified by whoever gets it first: whether it can sign at all. */
+/** So many proofs of an identity are really verified by their first receiver, to see that it can sign. */
 const VERIFIED_FIRST = 4
 
 /**
@@ -9,7 +9,7 @@ const VERIFIED_FIRST = 4
  * has signed is verified as outside: nothing that is forged or garbled is known.
  */
 export class KnownProofs {
-  /** What was proven, and of whom, by proof. */
+  /** What was proven, and by which identity, by proof. */
   readonly #statements = new Map<string, string>()
 
   /** An identity of this world. */

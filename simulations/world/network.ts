@@ -4,7 +4,6 @@ import type { Pipe } from './pipe.ts'
 import { Datagrams } from './datagrams.ts'
 import { KnownProofs } from './known-proofs.ts'
 import type { LinkListener } from './link-listener.ts'
-import { LinkTroubles } from './link-troubles.ts'
 import type { StreamDoor } from './simulated-gossip.ts'
 import type { World } from './world.ts'
 
@@ -38,11 +37,11 @@ export class Network {
   readonly #machines = new Map<string, Machine>()
   /** By where they begin, then by where they end. */
   readonly #paths = new Map<string, Map<string, Path>>()
-  /** Who listens for links, by address. */
+  /** The listeners for links, by address. */
   readonly listeners = new Map<string, LinkListener>()
   /** Machines whose links end somewhere else than where they dial to, with the address. */
   readonly detours = new Map<string, string>()
-  /** UDP, which gossip alone uses, and who accepts its TCP connections, by `IP:PORT`. */
+  /** UDP, which gossip alone uses, and the listeners for its TCP connections, by `IP:PORT`. */
   readonly datagrams = new Datagrams(this)
   readonly doors = new Map<string, StreamDoor>()
   readonly proofs = new KnownProofs()
@@ -137,5 +136,34 @@ export class Network {
     const outgoing = this.#paths.get(from) ?? new Map<string, Path>()
     this.#paths.set(from, outgoing.set(to, path))
     return path
+  }
+}
+
+/** What goes wrong on the links of one machine while the connection itself is well. */
+class LinkTroubles {
+  /** Links that were there since so long ago have hardly any room left: their other end does not read. */
+  readonly #jams = new Map<string, { readonly sinceMs: number; readonly waiting: (() => void)[] }>()
+  /** By machine, what happens to each message that is sent to it. */
+  readonly spoils = new Map<string, (message: Uint8Array) => void>()
+
+  /** From now on links of a machine take only what is small; the answer ends it. */
+  jam(machine: string, nowMs: number): () => void {
+    const jam = { sinceMs: nowMs, waiting: [] as (() => void)[] }
+    this.#jams.set(machine, jam)
+    return () => {
+      if (this.#jams.get(machine) === jam) this.#jams.delete(machine)
+      for (const resolve of jam.waiting.splice(0)) resolve()
+    }
+  }
+
+  isJammed(machine: string, openedAtMs: number): boolean {
+    const jam = this.#jams.get(machine)
+    return jam !== undefined && jam.sinceMs > openedAtMs
+  }
+
+  /** Resolves when the links of a machine have room again. */
+  async passed(machine: string): Promise<void> {
+    const jam = this.#jams.get(machine)
+    if (jam !== undefined) await new Promise<void>(resolve => jam.waiting.push(resolve))
   }
 }

@@ -3,8 +3,7 @@ import type { Faults } from '../../runtime/ports/fault-points.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import type { Machine } from './machine.ts'
-import type { ProgramLife } from './program-life.ts'
-import { createStoryLogger } from './story-logger.ts'
+import { createStoryLogger } from './story.ts'
 
 /** `exit`: in good order. `crash`: the system closes its sockets. `power`: nobody is told anything. */
 export type EndOfProgram = 'exit' | 'crash' | 'power'
@@ -148,4 +147,14 @@ export class Program {
       })
     })
   }
+}
+
+/** When a program ran, stood still and ended, in true time: for the checkers. Open spans have no `toMs` yet. */
+export interface ProgramLife {
+  readonly name: string
+  readonly machine: string
+  readonly fromMs: number
+  toMs: number | undefined
+  end: EndOfProgram | undefined
+  readonly stands: { readonly fromMs: number; toMs: number | undefined }[]
 }

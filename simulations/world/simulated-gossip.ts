@@ -12,7 +12,7 @@ const SYN_RETRIES_MAX = 6
 /** Ports that nobody asked for by number. */
 const FIRST_FREE_PORT = 40_000
 
-/** Who accepts connections at an address. */
+/** The listener for connections at an address. */
 export interface StreamDoor {
   readonly program: Program
   readonly handlers: StreamHandlers
@@ -71,7 +71,7 @@ export function createSimulatedSockets(network: Network, program: Program): Goss
     // All that had arrived was given to the program before its timers: there is nothing to wait for but its promises.
     nextTurn(act) {
       let isCancelled = false
-      // As `queueMicrotask`, without its bookkeeping of who asked.
+      // As `queueMicrotask`, without its bookkeeping of async contexts.
       void Promise.resolve().then(() => program.enter(() => isCancelled || act()))
       return () => {
         isCancelled = true

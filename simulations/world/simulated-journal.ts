@@ -47,7 +47,7 @@ export class JournalStore {
   readonly disk = new MemoryDisk()
   readonly conditions: JournalConditions = { ...GOOD_JOURNAL }
   readonly random: SeededRandom
-  /** What the next timeline is called, above that one: whoever restores a backup has a clock of his own. */
+  /** What the next timeline is called, above that one: a restore names it by its own clock. */
   nameTimeline: (above: number) => number = above => above + 1
   /** True time at which each record became durable. */
   readonly writtenAtMs: number[] = []

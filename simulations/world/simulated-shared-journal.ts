@@ -2,12 +2,13 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { AppendRequest, JournalHead, JournalRecord } from '../../runtime/journal/journal.ts'
 import { MemoryJournal } from '../../runtime/journal/memory-journal.ts'
 import type { JournalFollower, SharedJournal } from '../../runtime/journal/shared-journal.ts'
+import { StreamJournal } from '../../runtime/journal/stream/stream-journal.ts'
 import type { Machine } from './machine.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'
-import { openSimulatedStreamJournal } from './log-service/open-stream-journal.ts'
 import { SimulatedLog } from './log-service/simulated-log.ts'
 import { drawAppendMs, FIRST_TRY_MS, type JournalStore, unclear } from './simulated-journal.ts'
+import { LogConnection } from './log-service/log-connection.ts'
 
 /** What a central waits for an answer of the log. */
 const ANSWER_MS = 4_000
@@ -225,4 +226,10 @@ class Subscription {
 
 function silent(): KonorError {
   return new KonorError('KONOR_JOURNAL_IO', 'the log did not answer in time')
+}
+
+/** The shared journal of the product, for one life of a central, on the log service of the world. */
+export function openSimulatedStreamJournal(service: SimulatedLog, program: Program): StreamJournal {
+  const { clock, random, logger, faults } = program
+  return new StreamJournal({ service: new LogConnection(service, program), clock, random, logger, faults })
 }

@@ -168,7 +168,7 @@ export class SimulatedStream implements LocalStream {
     if (peer !== undefined) this.#arrive(() => peer.#hearEnd(isGone))
   }
 
-  /** `isGone`: over there nobody reads any more. Whoever waits to write hears of that also while he does not read. */
+  /** `isGone`: the other end reads no more. A blocked writer gets EPIPE then, even while it is paused. */
   #hearEnd(isGone = false): void {
     if (isGone && this.#isPaused && this.writableLength > 0)
       return this.#close(Object.assign(new Error('EPIPE'), { code: 'EPIPE' }))

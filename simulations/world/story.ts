@@ -1,5 +1,8 @@
+import type { Logger } from '../../runtime/ports/logger.ts'
+import type { Program } from './program.ts'
+
 /** Lines that a story keeps; of a longer run the last ones. */
-export const STORY_LINES_MAX = 20_000
+const STORY_LINES_MAX = 20_000
 
 export interface StoryLine {
   readonly atMs: number
@@ -22,4 +25,31 @@ export class Story {
   get lines(): readonly StoryLine[] {
     return this.#lines
   }
+}
+
+/** What a program warns of belongs to the story; the rest would hide it. */
+export function createStoryLogger(program: Pick<Program, 'name' | 'machine' | 'isAlive'>): Logger {
+  const { world } = program.machine
+  const tell = (level: string) => (fields: object, message: string) => {
+    if (program.isAlive) world.tell(program.name, `${level}: ${message}${textOf(fields)}`, 'log')
+  }
+  const logger: Logger = {
+    debug() {},
+    info: fields => program.isAlive && world.onInfo(program, fields),
+    warn: tell('warned'),
+    error: tell('failed'),
+    child: () => logger,
+  }
+  return logger
+}
+
+function textOf(fields: object): string {
+  const texts = Object.entries(fields).map(([name, value]) => `${name}=${valueText(value)}`)
+  return texts.length === 0 ? '' : ` (${texts.join(' ')})`
+}
+
+function valueText(value: unknown): string {
+  if (value instanceof Error)
+    return 'code' in value ? `${String(value.code)}: ${value.message}` : value.message
+  return typeof value === 'string' ? value : (JSON.stringify(value) ?? 'undefined')
 }

@@ -3,8 +3,7 @@ import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import { createDrain } from './drain-microtasks.ts'
 import { EventBudget } from './event-budget.ts'
-import type { Program } from './program.ts'
-import type { ProgramLife } from './program-life.ts'
+import type { Program, ProgramLife } from './program.ts'
 import { Story, type StoryLine } from './story.ts'
 import { Trace } from './trace.ts'
 
@@ -61,10 +60,10 @@ export class World {
   readonly #budget: EventBudget
   #events = 0
   #stop = false
-  /** Set by whoever injects faults. */
+  /** Set by the injector of faults. */
   onPoint: PointListener = () => {}
   onInfo: InfoListener = () => {}
-  /** Set by who judges what programs said to one another. */
+  /** Set by the checker of what programs said to one another. */
   onWire: (message: WireMessage) => void = () => {}
   /** Asked of each message, whether its link breaks there: on its way, or as soon as it is taken. */
   readonly cuts = new Set<(message: WireMessage) => boolean>()
@@ -107,7 +106,7 @@ export class World {
     return build
   }
 
-  /** Does something after `delayMs` of true time, whoever is alive then. */
+  /** Does something after `delayMs` of true time, whichever programs live then. */
   after(delayMs: number, act: () => void): () => void {
     return this.clock.startTimer(delayMs, act)
   }

@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks'
-import { Arrivals } from '../arrivals.ts'
+import { readFile } from 'node:fs/promises'
+import { Arrivals, connectProcesses, startWatchers, type Watchers } from '../arrivals.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import { type Beside, type Figure, type Measured, spreadOf } from '../figure.ts'
 import { type AgentProgram, startAgentProgram } from '../programs/agent.ts'
@@ -12,11 +13,7 @@ import {
   untilServed,
 } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
-import { followEvents } from '../programs/event-stream.ts'
-import { expectStatus } from '../programs/http-client.ts'
-import { connectProcesses } from '../programs/processes.ts'
-import { residentBytes } from '../programs/resident-bytes.ts'
-import { startWatchers, type Watchers } from '../programs/watchers.ts'
+import { expectStatus, followEvents } from '../programs/http-client.ts'
 import { quantile } from '../../kit/statistics.ts'
 import { measureSyncFloor } from './disk.ts'
 
@@ -150,4 +147,15 @@ async function startFleet(context: BenchContext): Promise<Fleet> {
     if (type === 'job.ended') ended.arrived(String(data['job']))
   })
   return { central, agents, ended }
+}
+
+/** Resident memory of another process, in bytes; undefined where there is no /proc. */
+export async function residentBytes(pid: number): Promise<number | undefined> {
+  try {
+    const status = await readFile(`/proc/${pid}/status`, 'utf8')
+    const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]
+    return kilobytes === undefined ? undefined : Number(kilobytes) * 1_024
+  } catch {
+    return undefined
+  }
 }

@@ -4,9 +4,8 @@ import { ChildProgram } from '../../kit/child-program.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { applyManifests, createToken, groupManifests, untilServed } from '../programs/central.ts'
-import { startCentralScript } from '../programs/central-script.ts'
+import { saidAfter, startCentralScript } from '../programs/central-script.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
-import { saidAfter } from '../programs/said-after.ts'
 
 /** The first agents also pay for code and pools that are there once: they are not counted. */
 const WARMUP_AGENTS = 100

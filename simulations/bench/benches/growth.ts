@@ -1,8 +1,7 @@
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
-import { startCentralScript } from '../programs/central-script.ts'
+import { saidAfter, startCentralScript } from '../programs/central-script.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
-import { saidAfter } from '../programs/said-after.ts'
 import { quantile } from '../../kit/statistics.ts'
 
 const FEW = 200

@@ -18,7 +18,7 @@ import { spreadOf } from '../figure.ts'
 
 const STARTS = 15
 const GROUP = 'start'
-/** How often the agent is asked: it shares the processors with whoever asks. */
+/** How often the agent is asked: it shares the processors with this benchmark. */
 const ASK_INTERVAL_MS = 2
 
 export const startBench: Bench = {

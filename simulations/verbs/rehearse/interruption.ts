@@ -2,7 +2,7 @@ import process from 'node:process'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Tells who plays for long that a person, or a machine, wants it to end. */
+/** Tells a long rehearsal that a person, or a supervisor, wants it to end. */
 export interface Interruption {
   readonly signal: AbortSignal
   /** From here on signals end the program as always. */

@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { buildBaseCluster } from '../../rehearsal/base-cluster.ts'
 import { rehearse } from '../../rehearsal/rehearse.ts'
 import type { RehearsalSpec } from '../../../runtime/rehearsals/rehearsal-spec.ts'
-import type { SeedMessage, WorkerMessage } from './worker-messages.ts'
+import type { SeedMessage, WorkerMessage } from './worker-rehearser.ts'
 
 /** One thread of a rehearsal: builds the cluster once, and plays every seed that it is sent on a copy. */
 const NICENESS = 10

@@ -45,7 +45,7 @@ test('a rehearsal plays the cluster as the journal knows it, and changes nothing
   t.like(JSON.parse(well.out), { scene: { away: { count: 0 } } })
   t.regex(well.out, /no process reports in payments: --reject and --slow cannot strike there/)
 
-  // Who says farewell is not counted any more; one that vanished is missed.
+  // A node that says farewell is not counted any more; one that vanished is missed.
   await node.kill()
   const isGone = async (): Promise<boolean> => {
     const { liveness } = (await (await call('/api/v1/nodes/n7')).json()) as { liveness: string }

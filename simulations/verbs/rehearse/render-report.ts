@@ -33,7 +33,7 @@ export function renderOutcome(report: RehearsalReport, outcome: RehearsalOutcome
   return `${renderHead(report)}\n\n${outcome.story.join('\n')}\n\n${verdictOf(outcome)}\n`
 }
 
-/** Which rehearsal it is, what changes in it, who is not there, and what it cannot show. */
+/** Which rehearsal it is, what changes in it, which nodes are away, and what it cannot show. */
 function renderHead({ identity, scene, notes, runs, wanted }: RehearsalReport): string {
   const { groups, paths, away } = scene
   const changes = [groups, paths].filter(({ count }) => count > 0).map(namesOf)
@@ -79,7 +79,7 @@ function renderTimes({ commitMs, blastRadius, rejected }: RehearsalReport): stri
   return `time to commit   ${times.join(', ')}\n${harm}`
 }
 
-/** A quorum commits over the heads of those who rejected: of them the numbers of ends say nothing. */
+/** A quorum commits even though some nodes rejected, and the counts of outcomes do not show these. */
 function renderRejected({ mean, maxCommitted, worst }: RehearsalReport['rejected']): string {
   if (worst === null) return 'rejected by      no node'
   const { nodes, of, group, end } = worst

@@ -2,10 +2,10 @@ import { Worker } from 'node:worker_threads'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { PlayOptions, Rehearser } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
 import type { RehearsalSpec } from '../../../runtime/rehearsals/rehearsal-spec.ts'
-import type { WorkerMessage } from './worker-messages.ts'
+import type { RehearsalOutcome } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
 
 /** Memory of one thread, past which it ends: what ten thousand nodes need, twice over. */
-export const WORKER_MEMORY_MB_MAX = 2_048
+const WORKER_MEMORY_MB_MAX = 2_048
 
 /** Plays rehearsals in at most so many threads, each with a cluster and a bound of memory of its own. */
 export function createWorkerRehearser(threads: number): Rehearser {
@@ -63,3 +63,11 @@ function lost(seed: number | undefined, cause: unknown): KonorError {
   const details = seed === undefined ? {} : { seed }
   return new KonorError('KONOR_REHEARSAL_WORKER', `${what}: ${why}`, { cause, details })
 }
+
+/** To a worker: the next seed. */
+export interface SeedMessage {
+  readonly seed: number
+}
+
+/** From a worker: it has built its cluster, or it has played a seed. Either asks for the next one. */
+export type WorkerMessage = { readonly ready: true } | { readonly outcome: RehearsalOutcome }

@@ -12,10 +12,9 @@ import { renderStory } from '../../story/render-story.ts'
 import type { JobView } from '../../../runtime/control/views.ts'
 import type { Journal } from '../../../runtime/journal/journal.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
-import { programCommit } from './program-commit.ts'
+import { programCommit, violationsText } from './render-run.ts'
 import { seedsOf } from './parse-simulate.ts'
 import { excerptOf, marked } from './render-failure.ts'
-import { violationsText } from './render-run.ts'
 
 /** Names that the first lines have room for. */
 const NAMES_MAX = 8

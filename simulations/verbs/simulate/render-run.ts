@@ -1,6 +1,7 @@
 import type { Violation } from '../../checkers/evidence.ts'
 import type { RunSummary } from '../../run/run-summary.ts'
 import { describeOptions, type SimulationOptions } from '../../run/simulation-options.ts'
+import { programVersion } from '../../../runtime/cli/program-version.ts'
 
 /** The promises by their numbers, as the architecture lists them; last, what the API promises of fresh reads. */
 const PROMISES: readonly string[] = [
@@ -59,4 +60,10 @@ export function violationsText(violations: readonly Violation[]): string {
       return `  broken: ${promise}. ${PROMISES[promise] ?? ''}\n${told.slice(0, TOLD_OF_EACH_MAX).join('')}${more}`
     })
     .join('')
+}
+
+/** What was run: the commit that was built, or the version where the build names none. */
+export function programCommit(): string {
+  const version = programVersion()
+  return /\+([0-9a-f]+(?:\.changed)?)$/.exec(version)?.[1] ?? `v${version}`
 }

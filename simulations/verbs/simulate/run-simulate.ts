@@ -1,3 +1,4 @@
+import process from 'node:process'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { shrink } from '../../run/shrink.ts'
 import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
@@ -9,6 +10,8 @@ import { nodeClock } from '../../../runtime/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/ports/node/node-random.ts'
 import { ExitWith } from '../../../runtime/cli/run-program.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
+import { FAULT_KINDS, type FaultKind } from '../../faults/fault.ts'
+import { DEED_KINDS, type DeedCount, type DeedKind } from '../../workload/deed.ts'
 import {
   durationOf,
   givenOptions,
@@ -17,14 +20,11 @@ import {
   seedsOf,
   type SimulateFlags,
 } from './parse-simulate.ts'
-import { programCommit } from './program-commit.ts'
-import { commandOf, identityOf, verdictOf } from './render-run.ts'
+import { commandOf, identityOf, programCommit, verdictOf } from './render-run.ts'
 import { simulateCaught } from './catch-strays.ts'
 import { excerptOf, marked } from './render-failure.ts'
 import { runScenario } from './run-scenario.ts'
 import { runSeeds } from './run-seeds.ts'
-import { stopOnce } from './stop-once.ts'
-import { Sweep } from './sweep.ts'
 
 /** Without a seed: so many random ones. */
 const RANDOM_SEEDS = 100
@@ -191,4 +191,71 @@ function sweepText(
     ...(holes.length === 0 ? [] : [`FAILED: never seen in this sweep: ${holes.join(', ')}`]),
     '',
   ].join('\n')
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+
+/** Whether a person asked to stop. */
+export interface Stop {
+  readonly isAsked: boolean
+}
+
+/**
+ * The first Ctrl-C, or the first signal of a supervisor, asks for an end in good order, and is told; a
+ * second one ends the program as always.
+ */
+function stopOnce(onAsked: () => void): Stop {
+  const stop = { isAsked: false }
+  const ask = (): void => {
+    for (const signal of SIGNALS) process.off(signal, ask)
+    stop.isAsked = true
+    onAsked()
+  }
+  for (const signal of SIGNALS) process.on(signal, ask)
+  return stop
+}
+
+/** From so many seeds on, a fault that never struck and a deed that was never done are holes in the sweep. */
+const SEEDS_FOR_COVERAGE = 200
+
+const NONE: DeedCount = { done: 0, refused: 0 }
+
+/** What many runs have shown together. */
+export class Sweep {
+  readonly failed: RunSummary[] = []
+  readonly struck = new Map<FaultKind, number>()
+  readonly done = new Map<DeedKind, DeedCount>()
+  runs = 0
+  events = 0
+  virtualMs = 0
+  commits = 0
+
+  add(run: RunSummary): void {
+    this.runs++
+    this.events += run.events
+    this.virtualMs += run.virtualMs
+    this.commits += run.commits
+    for (const kind of FAULT_KINDS) {
+      const times = run.struck[kind] ?? 0
+      if (times > 0) this.struck.set(kind, (this.struck.get(kind) ?? 0) + times)
+    }
+    for (const kind of DEED_KINDS) {
+      const { done, refused } = run.done[kind] ?? NONE
+      const before = this.done.get(kind) ?? NONE
+      this.done.set(kind, { done: before.done + done, refused: before.refused + refused })
+    }
+    if (run.violations.length > 0 || run.commits === 0) this.failed.push(run)
+  }
+
+  /** Faults that were never seen, and deeds never done to their end, although there was room for them. */
+  holes(
+    faults: readonly FaultKind[] = FAULT_KINDS,
+    deeds: readonly DeedKind[] = DEED_KINDS,
+  ): readonly (FaultKind | DeedKind)[] {
+    if (this.runs < SEEDS_FOR_COVERAGE) return []
+    return [
+      ...faults.filter(kind => !this.struck.has(kind)),
+      ...deeds.filter(kind => (this.done.get(kind) ?? NONE).done === 0),
+    ]
+  }
 }

@@ -10,7 +10,7 @@ export type SeedAnswer =
 
 /** Runs one simulation after the other, as the process that forked this one asks for them, and ends with it. */
 process.on('message', (options: SimulationOptions) => {
-  // Whoever asked may be gone: then this process ends with the connection.
+  // The parent may be gone: then this process ends with the connection.
   void answerTo(options).then(answer => process.send?.(answer, undefined, undefined, () => {}))
 })
 // Ctrl-C, and the time limit of a build, reach all processes: the one that forked this one decides when it ends.

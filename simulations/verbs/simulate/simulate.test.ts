@@ -6,7 +6,7 @@ import { simulate } from '../../run/simulate.ts'
 import { optionsOfSeed, readOption } from '../../run/simulation-options.ts'
 import { runKonor } from '../../../runtime/cli/run-konor.test.kit.ts'
 import { commandOf, identityOf, verdictOf } from './render-run.ts'
-import { Sweep } from './sweep.ts'
+import { Sweep } from './run-simulate.ts'
 
 testInFull('a seed is the same run in another process', async t => {
   const here = summaryOf(await simulate(optionsOfSeed(12)))

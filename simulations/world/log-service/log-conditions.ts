@@ -9,7 +9,7 @@ export interface LogConditions {
   lagMs: number
   /** Requests that never arrive. */
   requestsLost: number
-  /** Requests that arrive when whoever sent them has given up. */
+  /** Requests that arrive when their sender has given up. */
   requestsLate: number
   /** Requests that are done, and of which nobody is told. */
   answersLost: number

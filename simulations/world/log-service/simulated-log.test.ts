@@ -20,7 +20,7 @@ import { Network } from '../network.ts'
 import { Program } from '../program.ts'
 import { JournalStore } from '../simulated-journal.ts'
 import { World } from '../world.ts'
-import { openSimulatedStreamJournal } from './open-stream-journal.ts'
+import { openSimulatedStreamJournal } from '../simulated-shared-journal.ts'
 import { SimulatedLog } from './simulated-log.ts'
 
 /** A log service, what it wrote down, and programs that use it. */

@@ -5,8 +5,11 @@ import type { Network } from '../network.ts'
 import type { Program } from '../program.ts'
 import { drawAppendMs, type JournalStore } from '../simulated-journal.ts'
 import type { World } from '../world.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Blob, Checkpoint, JournalRecord } from '../../../runtime/journal/journal.ts'
 import { GOOD_LOG, type LogConditions } from './log-conditions.ts'
-import { blobInValue, checkpointsInValue, recordsInMessage } from './log-records.ts'
 import { type Operation, type Removal, ReplicatedLog } from './replicated-log.ts'
 
 /** Replicas of which one leads. */
@@ -28,7 +31,7 @@ interface OldSide {
   readonly untilMs: number
 }
 
-/** Somebody who is told of each message that is committed. */
+/** A listener for each message that is committed. */
 export interface LogSubscriber {
   onCommitted(seq: number): void
   onNewLeader(): void
@@ -99,7 +102,7 @@ export class SimulatedLog {
     if (old?.machines.has(writer.machine.name) === true) {
       const lastSeq = this.log.lastSeq(old.operations)
       if (this.world.nowMs > old.untilMs) return answer({ kind: 'nobody' })
-      // It proposes to nobody who hears it, and answers never.
+      // No other server hears its proposal, so it never answers.
       return lastSeq === expectedSeq ? undefined : answer({ kind: 'wrong-last', lastSeq })
     }
     if (this.#isElecting) return answer({ kind: 'nobody' })
@@ -224,7 +227,7 @@ export class SimulatedLog {
     return at
   }
 
-  /** Everything as it becomes durable, for those who judge the journal. */
+  /** Everything as it becomes durable, for the checkers. */
   #writeDown(operation: Operation, writer: Program): void {
     const { log, world, store } = this
     const { disk } = store
@@ -252,4 +255,56 @@ export class SimulatedLog {
   #isHit(share: number): boolean {
     return share > 0 && this.random.fraction() < share
   }
+}
+
+const DIGEST_BYTES = 32
+
+type Row = readonly [string, number, number, number, number, Uint8Array, Uint8Array, Digest]
+
+/**
+ * The records of one message as they stand there, unverified: for the checkers. It
+ * decodes by itself, so that a fault of the reader that is judged is not a fault of the judge.
+ */
+function recordsInMessage(log: ReplicatedLog, bytes: Uint8Array): JournalRecord[] {
+  const [, base, , kind, content] = decodeCanonical(bytes) as readonly CborValue[]
+  const [baseSeq, baseHash] = base as readonly [number, Digest]
+  let rows = content
+  if (kind === 'value') {
+    const [digest, depth] = content as readonly [string, number]
+    rows = decodeCanonical(treeBytes(log, 'part', digest, depth))
+  }
+  let prevHash = baseHash
+  return (rows as readonly Row[]).map(
+    ([id, timeline, epoch, timeMs, wallMs, payload, outputs, hash], index) => {
+      const seq = baseSeq + index + 1
+      const record = { seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, prevHash, hash }
+      prevHash = hash
+      return record
+    },
+  )
+}
+
+/** The blob that a value names under its digest, or undefined when the value names none. */
+function blobInValue(log: ReplicatedLog, key: string, bytes: Uint8Array): Blob | undefined {
+  if (!key.startsWith('blob.')) return undefined
+  const [digest, depth] = decodeCanonical(bytes) as readonly [string, number]
+  return { digest: key.slice('blob.'.length) as Digest, bytes: treeBytes(log, 'part', digest, depth) }
+}
+
+/** The checkpoints that a value lists, or undefined when it is no such list. */
+function checkpointsInValue(log: ReplicatedLog, key: string, bytes: Uint8Array): Checkpoint[] | undefined {
+  if (key !== 'checkpoints') return undefined
+  const rows = decodeCanonical(bytes) as readonly (readonly [number, Digest, string, number])[]
+  return rows.map(([seq, stateHash, digest, depth]) => {
+    return { seq, stateHash, state: treeBytes(log, 'state', digest, depth) }
+  })
+}
+
+function treeBytes(log: ReplicatedLog, prefix: string, digest: string, depth: number): Uint8Array {
+  const bytes = log.value(`${prefix}.${digest}`, log.operations)?.bytes ?? new Uint8Array()
+  if (depth === 0) return bytes
+  const children = Array.from({ length: bytes.length / DIGEST_BYTES }, (_, index) =>
+    Buffer.from(bytes.subarray(index * DIGEST_BYTES, (index + 1) * DIGEST_BYTES)).toString('hex'),
+  )
+  return Uint8Array.from(Buffer.concat(children.map(child => treeBytes(log, prefix, child, depth - 1))))
 }
