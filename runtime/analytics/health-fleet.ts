@@ -1,11 +1,9 @@
 import type { Clock } from '../ports/clock.ts'
-import type { HeardHeartbeat, HeartbeatSink, ProbedNode } from './heartbeat-sink.ts'
-import { type HealthMeasures, measure } from './health-columns.ts'
-import type { NodeMeasures } from './health-store.ts'
+import { type HealthMeasures, measure, type NodeMeasures } from './health-store.ts'
 import { decodeStatistics, isRefused, type Statistics } from './statistics-codec.ts'
 
 /** Nodes that are followed at once; a further one is not, and the metric says so. */
-export const FLEET_NODES_MAX = 20_000
+const FLEET_NODES_MAX = 20_000
 
 /** What was last heard of a node, in monotonic milliseconds of this process. */
 export interface NodeVitals {
@@ -172,4 +170,27 @@ function addStatistics(measures: HealthMeasures, statistics: Statistics): void {
 
 function isMeasure(value: number | undefined): value is number {
   return value !== undefined && Number.isFinite(value) && value >= 0
+}
+
+/** One sign of life, as central heard it. */
+export interface HeardHeartbeat {
+  readonly node: string
+  readonly via: 'gossip' | 'link'
+  /** The statistics that came with it, opaque here, at most `LINK_HEARTBEAT_BYTES_MAX`. */
+  readonly heartbeat?: Uint8Array
+  readonly roundTripMs?: number
+  readonly loopLagMs?: number
+}
+
+/** How a probe of central's ended. */
+export interface ProbedNode {
+  readonly node: string
+  readonly reached: boolean
+  readonly roundTripMs?: number
+}
+
+/** Where everything goes that central hears of its nodes. It is called for thousands: cheap, and it never throws. */
+export interface HeartbeatSink {
+  heard(heartbeat: HeardHeartbeat): void
+  probed(probe: ProbedNode): void
 }

@@ -1,8 +1,7 @@
 import type { AlertView, HealthBucketView, RangeView } from '../control/analytics-views.ts'
 import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
 import { isoTime } from '../ports/iso-time.ts'
-import type { HealthMeasures } from './health-columns.ts'
-import type { HealthRow } from './health-store.ts'
+import type { HealthMeasures, HealthRow } from './health-store.ts'
 
 /** Stored measures in the units that readers get. */
 export function bucketView({ atMs, measures }: HealthRow): HealthBucketView {

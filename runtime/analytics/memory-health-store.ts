@@ -1,7 +1,8 @@
-import { type HealthMeasures, mergeMeasures } from './health-columns.ts'
 import {
+  type HealthMeasures,
   type HealthRow,
   type HealthStore,
+  mergeMeasures,
   type Resolution,
   RESOLUTIONS,
   type Retention,

@@ -1,6 +1,5 @@
 import { nodeAddress } from '../../actors/vocabulary/addresses.ts'
-import type { HealthMeasures } from './health-columns.ts'
-import type { NodeMeasures } from './health-store.ts'
+import type { HealthMeasures, NodeMeasures } from './health-store.ts'
 import type { Anomaly, AnomalyConfig } from './anomalies/anomaly.ts'
 import { detectFlapping, type FlappingState, startFlapping } from './anomalies/flapping.ts'
 import {

@@ -7,8 +7,7 @@ import { LEASE_MS } from '../engine/lease.ts'
 import type { SharedJournal } from '../journal/shared-journal.ts'
 import type { Position, StateView } from '../kernel/kernel-state.ts'
 import { type ComposedCentral, composeLeader } from './compose-central.ts'
-import { closeAll } from './close-all.ts'
-import type { Closers, ComposeOptions } from './compose-options.ts'
+import { closeAll, type Closers, type ComposeOptions } from './compose-options.ts'
 import { followerControl } from './follower-control.ts'
 
 /** A central that failed to take up the lead claims no more for so many leases: twice what the others need. */

@@ -3,9 +3,8 @@ import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-e
 import type { Control } from '../control/control.ts'
 import type { Leader, Recorded } from '../engine/leader.ts'
 import { openKernel } from '../engine/open-kernel.ts'
-import { closeAll } from './close-all.ts'
+import { closeAll, type Closers, type ComposeOptions } from './compose-options.ts'
 import { type ComposedCentral, composeLeader } from './compose-central.ts'
-import type { Closers, ComposeOptions } from './compose-options.ts'
 import { followerControl } from './follower-control.ts'
 
 const LOOK_EVERY_MS = 2_000

@@ -13,7 +13,7 @@ import type { WebhookStep } from '../webhooks/posting-step.ts'
 import { createWebhookStep } from '../webhooks/webhook-step.ts'
 import type { Leader, SealingLeader } from '../engine/leader.ts'
 import type { AnalyticsReads } from '../control/analytics-views.ts'
-import type { HeartbeatSink } from './membership/heartbeat-sink.ts'
+import type { HeartbeatSink } from '../analytics/health-fleet.ts'
 import { createAnalyticsReads } from './reads/analytics-reads.ts'
 
 export interface CentralAnalyticsOptions {

@@ -1,9 +1,9 @@
 import { derivedRing } from '../../runtime/sealing/key-ring.ts'
 import { Seals } from '../../runtime/sealing/seals.ts'
 import { kindOf, restOf } from '../../actors/vocabulary/address.ts'
-import { DesireFeed } from '../../runtime/central/link-host/desire-feed.ts'
+import { createCommittedProofs, DesireFeed } from '../../runtime/central/link-host/desire-feed.ts'
 import { reportInput } from '../../runtime/central/link-host/inputs.ts'
-import { SWEEP_INTERVAL_MS } from '../../runtime/central/link-host/link-host-bounds.ts'
+import { SWEEP_INTERVAL_MS } from '../../runtime/central/link-host/link-host-options.ts'
 import {
   detectionBoundMs,
   HEARTBEAT_MS,
@@ -15,7 +15,6 @@ import {
   type LivenessMonitor,
 } from '../../runtime/central/link-host/liveness-monitor.ts'
 import { ObservedTime } from '../../runtime/central/link-host/observed-time.ts'
-import { createCommittedProofs } from '../../runtime/central/link-host/sign-committed.ts'
 import { pureSteps } from '../../runtime/engine/pure-steps.ts'
 import { createLeader } from '../../runtime/engine/create-leader.ts'
 import type { Folded, RunningLeader } from '../../runtime/engine/leader.ts'

@@ -1,4 +1,4 @@
-import { CHECKPOINT_RECORDS } from '../../runtime/central/checkpointer.ts'
+import { CHECKPOINT_RECORDS } from '../../runtime/central/operations/journal-upkeep.ts'
 import type { PresetName } from '../../runtime/gossip/core/config.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/fault.ts'

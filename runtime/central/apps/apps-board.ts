@@ -11,8 +11,14 @@ import type {
   CentralMessage,
   SteeredMessage,
 } from '../../links/protocol.ts'
-import { livenessOf } from '../reads/liveness-of.ts'
+import { livenessOf } from '../reads/look-up.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Caller } from '../../control/caller.ts'
+import type { Control } from '../../control/control.ts'
+import { idempotencyOf } from '../../engine/input-of.ts'
+import { pageOf } from '../reads/page-of.ts'
+import { submitPlain, type WritesContext } from '../writes/writes-context.ts'
 
 /** How long a server may take to say that it has taken what it was asked for. */
 const STEER_TIMEOUT_MS = 20_000
@@ -112,7 +118,7 @@ export class AppsBoard {
   }
 }
 
-export function keyOfApp({ node, name }: Pick<AppView, 'node' | 'name'>): string {
+function keyOfApp({ node, name }: Pick<AppView, 'node' | 'name'>): string {
   return `${node}/${name}`
 }
 
@@ -121,4 +127,26 @@ function errorOf(code: string, message: string): KonorError {
     Object.hasOwn(errors, code) ? (code as keyof typeof errors) : 'KONOR_APPS_FAILED',
     message,
   )
+}
+
+/** The part of `Control` that is about applications. A follower has none: it asks the leader, whom agents tell. */
+export function appsControl(
+  board: AppsBoard,
+  context: Pick<WritesContext, 'leader'>,
+  tell: TellNode,
+): Pick<Control, 'apps' | 'app' | 'steerApp'> {
+  return {
+    apps: page => pageOf<AppView, AppView>({ items: board.list(), keyOf: keyOfApp, view: app => app }, page),
+    app: (node, name) => board.one(node, name),
+    async steerApp(request, caller: Caller) {
+      board.one(request.node, request.app)
+      // The journal decides whether this caller may, and remembers who did it.
+      const { node, app, action, to = null } = request
+      await submitPlain(context, caller, 'steer-app', { node, app, action, to })
+      const idempotency = idempotencyOf(caller)
+      const once = idempotency === null ? {} : { request: digestOf([idempotency.key, idempotency.digest]) }
+      await board.steer({ ...request, ...once }, tell)
+      return board.one(request.node, request.app)
+    },
+  }
 }

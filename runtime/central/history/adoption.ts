@@ -12,7 +12,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Surveyed } from '../link-host/survey.ts'
-import { newId } from '../writes/new-id.ts'
+import { newId } from '../writes/writes-context.ts'
 
 const SYSTEM = {
   principal: 'system',

@@ -10,7 +10,7 @@ import { silentLogger } from '../../ports/logger.ts'
 import { keyPairOf } from '../link-host/link-host.test.kit.ts'
 import type { Surveyed } from '../link-host/survey.ts'
 import { Adoption } from './adoption.ts'
-import { fleetDiff } from './fleet-diff.ts'
+import { fleetDiff } from './fleet-look.ts'
 import { claimsOf, historyField, holdsAllOf } from '../../engine/own-history.ts'
 import { MET_ALERT_MS, SecondCentrals } from './second-centrals.ts'
 

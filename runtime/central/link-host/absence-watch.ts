@@ -9,7 +9,7 @@ import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import { absenceInput } from './inputs.ts'
-import { ABSENCE_LOOK_INTERVAL_MS, ABSENCES_PER_INPUT_MAX } from './link-host-bounds.ts'
+import { ABSENCE_LOOK_INTERVAL_MS, ABSENCES_PER_INPUT_MAX } from './link-host-options.ts'
 
 /** An agent that is updated says farewell, and goes on with its part of a rollout when it is back. */
 export const RESTARTED_WITHIN_MS = 60_000

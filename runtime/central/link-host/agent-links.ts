@@ -10,20 +10,27 @@ import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Seals } from '../../sealing/seals.ts'
-import type { HistoryGate } from './survey.ts'
 import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
-import type { HeartbeatSink } from '../membership/heartbeat-sink.ts'
+import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
+import type { HistoryGate } from './survey.ts'
 import { ChunkGate } from './chunk-gate.ts'
-import type { AppsListener, LinkHostOptions, LinkHostStats } from './link-host-options.ts'
-import { DesireFeed } from './desire-feed.ts'
-import { HELLO_TIMEOUT_MS, LINK_ANSWER_MS, SWEEP_INTERVAL_MS } from './link-host-bounds.ts'
+import {
+  type AppsListener,
+  CONNECTIONS_MAX,
+  HANDSHAKE_TIMEOUT_MS,
+  HELLO_TIMEOUT_MS,
+  LINK_ANSWER_MS,
+  type LinkHostOptions,
+  type LinkHostStats,
+  SWEEP_INTERVAL_MS,
+} from './link-host-options.ts'
+import { createCommittedProofs, DesireFeed } from './desire-feed.ts'
 import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
 import { ObservedTime } from './observed-time.ts'
 import { RedeemGate } from './redeem-gate.ts'
 import { Session } from './session.ts'
 import type { SessionHost } from './session-host.ts'
-import { createCommittedProofs } from './sign-committed.ts'
 
 /** How far a timer of ours may be late, of a heartbeat, before what we did not hear meanwhile counts for nothing. */
 const TOLERATED_LAG_FRACTION = 0.5
@@ -31,7 +38,7 @@ const TOLERATED_LAG_FRACTION = 0.5
 const HEARTBEAT_JITTER_FRACTION = 0.1
 
 /** All links of one host: which are open, which speak for a node, and the one timer that looks at them. */
-export class AgentLinks implements SessionHost<Session> {
+class AgentLinks implements SessionHost<Session> {
   readonly leader: Leader
   readonly clusterId: string
   readonly gate: HistoryGate
@@ -294,5 +301,49 @@ export class AgentLinks implements SessionHost<Session> {
     this.feed.retry()
     this.#tellCentrals()
     this.#liveness?.sweep()
+  }
+}
+
+export interface LinkHost {
+  /** Where it really listens. */
+  readonly address: string
+  readonly stats: LinkHostStats
+  /** Whether the node has a welcomed link now. */
+  connected(node: string): boolean
+  /** False when the node has no link now. */
+  tell(node: string, message: CentralMessage): boolean
+  /** Number of the gossip keys that each linked node has said to hold. */
+  keyStages(): ReadonlyMap<string, number>
+  /** Closes every link, accusing nobody. */
+  stop(): Promise<void>
+}
+
+/**
+ * Opens central to agents: listens, joins and welcomes them, keeps them told what is desired, records what they report,
+ * serves their blobs, and journals who lives. Throws `KONOR_LINK_LISTEN` when the address cannot be bound.
+ */
+export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost> {
+  const links = new AgentLinks(options)
+  const server = await options.transport.listen({
+    address: options.options.listen,
+    keyPair: options.keyPair,
+    connectionsMax: options.options.connectionsMax ?? CONNECTIONS_MAX,
+    handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
+    onLink: link => links.opened(link),
+    onError: error => options.logger.warn({ err: error }, 'a connection was not accepted'),
+  })
+  links.start()
+  return {
+    address: server.address,
+    get stats() {
+      return links.stats
+    },
+    connected: node => links.isLinked(node),
+    tell: (node, message) => links.tell(node, message),
+    keyStages: () => links.keyStages(),
+    async stop() {
+      links.stop()
+      await server.close()
+    },
   }
 }

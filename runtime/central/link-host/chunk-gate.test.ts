@@ -4,7 +4,7 @@ import type { BlobServer } from '../../links/blob-transfer.ts'
 import type { Link } from '../../links/link.ts'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
 import { ChunkGate } from './chunk-gate.ts'
-import { CHUNKS_AT_ONCE_MAX } from './link-host-bounds.ts'
+import { CHUNKS_AT_ONCE_MAX } from './link-host-options.ts'
 
 test('so many chunks are on their way at once, each gives its place on, and none is lost', async t => {
   let asked = 0

@@ -2,7 +2,7 @@ import type { BlobServer, Withhold } from '../../links/blob-transfer.ts'
 import type { Link } from '../../links/link.ts'
 import type { FetchMessage } from '../../links/protocol.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { CHUNK_SLOT_MS, CHUNKS_AT_ONCE_MAX } from './link-host-bounds.ts'
+import { CHUNK_SLOT_MS, CHUNKS_AT_ONCE_MAX } from './link-host-options.ts'
 
 /**
  * Lets only so many chunks be on their way at once, over all links, so that a thousand agents that fetch at one moment

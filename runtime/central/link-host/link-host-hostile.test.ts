@@ -8,7 +8,7 @@ import {
   REDEEM_FAILURES_PER_LINK_MAX,
   REPORT_GROUPS_MAX,
   REPORTS_WAITING_MAX,
-} from './link-host-bounds.ts'
+} from './link-host-options.ts'
 import { reportOf, rest, TestHost, type TestHostOptions } from './link-host.test.kit.ts'
 
 async function start(options: TestHostOptions = {}): Promise<TestHost> {

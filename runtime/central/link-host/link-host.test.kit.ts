@@ -12,10 +12,10 @@ import { createKeyPair } from '../../links/secret-stream.ts'
 import { type Faults, noFaults } from '../../ports/fault-points.ts'
 import { type Logger, silentLogger } from '../../ports/logger.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
-import type { HeartbeatSink } from '../membership/heartbeat-sink.ts'
+import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import { leadingGate } from '../history/leading-gate.ts'
-import { createLinkHost, type LinkHost } from './create-link-host.ts'
+import { createLinkHost, type LinkHost } from './agent-links.ts'
 
 /** Enough turns of the event loop for everything that waits for no timer to come to rest. */
 const TURNS_TO_REST = 30

@@ -7,7 +7,7 @@ import { LINK_CHUNK_BYTES, type LinkTransport } from '../../links/link.ts'
 import { decodeCentralMessage } from '../../links/link-codec.ts'
 import { createMemoryTransport } from '../../links/memory-link.ts'
 import { createTcpTransport } from '../../links/tcp-link.ts'
-import { LINK_ANSWER_MS } from './link-host-bounds.ts'
+import { LINK_ANSWER_MS } from './link-host-options.ts'
 import { reportOf, rest, type TestAgent, TestHost } from './link-host.test.kit.ts'
 
 const TRACE = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01'

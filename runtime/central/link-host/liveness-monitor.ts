@@ -8,7 +8,7 @@ import { judgeLiveness, type Verdict } from '../membership/judge-liveness.ts'
 import type { Sighting } from '../membership/link-membership.ts'
 import { AbsenceWatch } from './absence-watch.ts'
 import { type LivenessChange, livenessInput } from './inputs.ts'
-import { LINK_ANSWER_MS, LIVENESS_MESSAGES_MAX, LIVENESS_RECORD_INTERVAL_MS } from './link-host-bounds.ts'
+import { LINK_ANSWER_MS, LIVENESS_MESSAGES_MAX, LIVENESS_RECORD_INTERVAL_MS } from './link-host-options.ts'
 import { NodeEvidence } from './node-evidence.ts'
 import type { ObservedTime } from './observed-time.ts'
 

@@ -6,7 +6,7 @@ import {
   REDEEM_FAILURE_REFILL_MS,
   REDEEM_FAILURES_PER_ADDRESS_MAX,
   REDEEMS_AT_ONCE_PER_ADDRESS_MAX,
-} from './link-host-bounds.ts'
+} from './link-host-options.ts'
 import { RedeemGate } from './redeem-gate.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 150

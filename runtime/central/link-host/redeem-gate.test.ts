@@ -1,6 +1,6 @@
 import test from 'ava'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
-import { REDEEMS_AT_ONCE_PER_ADDRESS_MAX as MAX } from './link-host-bounds.ts'
+import { REDEEMS_AT_ONCE_PER_ADDRESS_MAX as MAX } from './link-host-options.ts'
 import { RedeemGate } from './redeem-gate.ts'
 
 test('an attempt that waits for its turn is remembered while all others end at once', async t => {

@@ -5,7 +5,7 @@ import {
   REDEEM_FAILURE_REFILL_MS,
   REDEEM_FAILURES_PER_ADDRESS_MAX,
   REDEEMS_AT_ONCE_PER_ADDRESS_MAX,
-} from './link-host-bounds.ts'
+} from './link-host-options.ts'
 
 /** One address: what it may still get wrong, and its redemptions that are under way or wait. */
 interface Attempts {

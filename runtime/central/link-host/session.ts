@@ -20,7 +20,7 @@ import { contextOf } from '../../kernel/actor-record.ts'
 import { claimsOf, historyField } from '../../engine/own-history.ts'
 import { groupsOf } from './desire-of.ts'
 import type { Receiver } from './desire-feed.ts'
-import { checkHello, welcomeOf } from './greeting.ts'
+import { checkHello, type SessionHost, welcomeOf } from './session-host.ts'
 import { helloInput, redeemInput, reportInput } from './inputs.ts'
 import {
   MESSAGES_PER_SWEEP_MAX,
@@ -28,12 +28,10 @@ import {
   REDEEMS_PER_LINK_MAX,
   REPORT_GROUPS_MAX,
   REPORTS_WAITING_MAX,
-} from './link-host-bounds.ts'
+} from './link-host-options.ts'
 import type { Watched } from './liveness-monitor.ts'
-import type { SessionHost } from './session-host.ts'
 import { Survey } from './survey.ts'
-import { valueKeysFor } from './value-keys-for.ts'
-import { whySealed } from './why-sealed.ts'
+import { valueKeysFor, whySealed } from './sealed-bundles.ts'
 
 /**
  * One link of one agent, from its opening to its end: redemptions, `hello`, and from `welcome` on reports in and

@@ -9,9 +9,8 @@ import { silentLogger } from '../../ports/logger.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
 import type { CentralMember } from './central-member.ts'
 import { ClusterGossip } from './cluster-gossip.ts'
-import { groupKeys } from './derive-keys.ts'
+import { groupKeys, keyStageOf } from './gossip-keys.ts'
 import { KeyRotation } from './key-rotation.ts'
-import { keyStageOf } from './key-stage.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 500 : 12
 const NAMES = ['n1', 'n2', 'n3'] as const

@@ -6,9 +6,8 @@ import type { PeerKeys } from '../../gossip/wire/keyring.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
-import type { ClusterGossip } from './cluster-gossip.ts'
-import { type KeyStage, keyStageOf, stageNumber } from './key-stage.ts'
-import { countsAsLive } from './member-roster.ts'
+import { type ClusterGossip, countsAsLive } from './cluster-gossip.ts'
+import { type KeyStage, keyStageOf, stageNumber } from './gossip-keys.ts'
 
 /** How often a rotation looks whether its phase is through. */
 export const ROTATION_LOOK_MS = 500

@@ -6,8 +6,7 @@ import type { EventView, PageRequest } from '../../control/views.ts'
 import { throwsCode } from '../../journal/throws-code.test.kit.ts'
 import { actorDetailView } from '../../replay/actor-view.ts'
 import { createActorReads, listActors } from './actor-reads.ts'
-import { PastStates } from './past-states.ts'
-import { ReplayRoom, REPLAYS_MAX, SLICE_MS } from './replay-room.ts'
+import { PastStates, ReplayRoom, REPLAYS_MAX, SLICE_MS } from './past-states.ts'
 
 async function rolled(t: ExecutionContext) {
   const engine = await TestEngine.start()

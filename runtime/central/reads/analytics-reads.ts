@@ -1,7 +1,6 @@
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { livenessOf } from './liveness-of.ts'
-import { notFound } from './not-found.ts'
+import { livenessOf, notFound } from './look-up.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import type { AnalyticsReads, FleetOrder, HealthRange, VitalsView } from '../../control/analytics-views.ts'
 import type { Leader } from '../../engine/leader.ts'

@@ -4,7 +4,7 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { TestCluster } from './cluster.test.kit.ts'
-import { versionOutcomes } from './version-outcomes.ts'
+import { versionOutcomes } from './path-changes.ts'
 import { DecodedBlobs } from './decoded-blobs.ts'
 
 test('a key is read with the version at which it last changed, and by whom', async t => {

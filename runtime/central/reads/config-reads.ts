@@ -8,16 +8,16 @@ import { runningGroups } from '../../engine/standing-set.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { sameValue } from '../../planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
-import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
-import type { DecodedBlobs } from './decoded-blobs.ts'
+import { type ActorRecord, contextAt, contextOf } from '../../kernel/actor-record.ts'
 import { isoTime } from '../../ports/iso-time.ts'
-import { notFound } from './not-found.ts'
-import { numberKey, pageOf } from './page-of.ts'
-import { withChanges } from './path-changes.ts'
-import { configSetAt, versionAt } from './version-at.ts'
-import { misfitWarnings, valueWarnings, type Warnings } from './value-warnings.ts'
 import { schemaFor } from '../../governance/schemas.ts'
 import { hasNotes } from '../../manifest/schema-notes.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { DecodedBlobs } from './decoded-blobs.ts'
+import { notFound } from './look-up.ts'
+import { numberKey, pageOf } from './page-of.ts'
+import { withChanges } from './path-changes.ts'
+import { misfitWarnings, valueWarnings, type Warnings } from './value-warnings.ts'
 
 /** Versions whose changes are told at once: the entries of each are read. */
 const CHANGES_PAGE_MAX = 20
@@ -183,4 +183,32 @@ function historyOf({ path, versions }: ConfigSetContext, page: PageRequest): Pag
     },
     page,
   )
+}
+
+function configSetAt(view: StateView, path: string): ConfigSetContext {
+  const set = contextAt(view, configSetAddress(path))
+  if (set === undefined) throw notFound('configset', path)
+  return set
+}
+
+/**
+ * The declared head of a path, or one of its versions. `KONOR_ENGINE_NOT_FOUND` for what never was, or is a
+ * tombstone; `KONOR_ENGINE_COMPACTED` for a version that is no longer kept.
+ */
+function versionAt(set: ConfigSetContext, version = set.head.version): VersionEntry {
+  const { path, head, versions } = set
+  if (version < 1 || version > head.version) {
+    throw notFound('version', `${version} of ${path}`, `its head is version ${head.version}`)
+  }
+  const found = versions.find(one => one.version === version)
+  if (found === undefined) {
+    const oldest = versions.at(-1)?.version ?? head.version
+    throw new KonorError(
+      'KONOR_ENGINE_COMPACTED',
+      `version ${version} of ${path} is no longer kept; the oldest one that is, is ${oldest}`,
+      { details: { path, version, oldest } },
+    )
+  }
+  if (found.deleted) throw notFound('configset', path, `it was deleted at version ${version}`)
+  return found
 }

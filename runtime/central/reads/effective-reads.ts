@@ -12,7 +12,7 @@ import {
 } from '../../planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
-import { notFound } from './not-found.ts'
+import { notFound } from './look-up.ts'
 
 export type EffectiveReads = Pick<Control, 'effective' | 'groupDiff'>
 

@@ -6,15 +6,12 @@ import type { Standing } from '../../engine/leader.ts'
 import type { GroupNodeView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupView } from './group-view.ts'
+import { groupView, revisionView } from './group-view.ts'
 import { isoTime } from '../../ports/iso-time.ts'
-import { processViews, programsAt } from './known-programs.ts'
-import { livenessOf } from './liveness-of.ts'
-import { notFound } from './not-found.ts'
+import { isStale, processViews, programsAt, stagedOf } from './node-view.ts'
+import { livenessOf, notFound } from './look-up.ts'
 import { numberKey, pageOf } from './page-of.ts'
-import { revisionView } from './revision-view.ts'
 import type { TimeReference } from './rollout-view.ts'
-import { isStale, stagedOf } from './subscription-standing.ts'
 
 export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes'>
 

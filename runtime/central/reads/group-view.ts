@@ -1,16 +1,16 @@
-import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/context.ts'
+import { ABSENT_AFTER_DEFAULT, type GroupContext, type GroupRevision } from '../../../actors/group/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import type { Revision } from '../../../actors/vocabulary/revision.ts'
 import { comingWith, pathsHeld } from '../../engine/standing-set.ts'
-import type { GroupView, HeldView } from '../../control/views.ts'
-import { type ActorRecord, contextOf, isIn } from '../../kernel/actor-record.ts'
+import type { GroupView, HeldView, RevisionView, WentBackView } from '../../control/views.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { frozenGroup } from './freeze-text.ts'
-import { programsAt } from './known-programs.ts'
-import { revisionView } from './revision-view.ts'
+import { jobAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { isoTime } from '../../ports/iso-time.ts'
+import { frozenGroup } from './waits-for.ts'
+import { programsAt } from './node-view.ts'
 import { rolloutView, type TimeReference } from './rollout-view.ts'
-import { stateText } from './state-text.ts'
-import { wentBack } from './went-back.ts'
+import { stateText } from './look-up.ts'
 
 /** A group as readers get it. */
 export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
@@ -116,4 +116,76 @@ function heldSets(view: StateView, group: GroupContext): readonly HeldView[] {
     const job = comingWith(view, held.path, group.name)
     return job === undefined ? held : { ...held, job }
   })
+}
+
+/**
+ * The newest change for a group, where the group does not run it: it went back, or ended before it was rolled out.
+ * Undefined where it stays, or is under way. An undo is a change like any other: after it the one that it took back is
+ * not the newest any more.
+ */
+export function wentBack(view: StateView, group: GroupContext, isHeld: boolean): WentBackView | undefined {
+  const [newest] = group.revisions
+  // Most groups have had no trouble, and jobs are many.
+  if (!isHeld && newest?.kind !== 'restore' && !isUndone(newest)) return undefined
+  const job = newestJob(view, group.name)
+  if (job === undefined) return forgotten(group)
+  const { id, outcomes, reason: why } = contextOf(job)
+  const end = outcomes.find(one => one.group === group.name)
+  if (!isDone(job) || end?.outcome === 'committed') return undefined
+  const revision = group.revisions.find(one => one.job === id && one.kind !== 'restore')?.revision
+  const isCancelled = end === undefined && stateText(job) === 'cancelled'
+  // What a cancelled job waited for is not why it ended.
+  const reason = isCancelled ? null : (end?.reason ?? why)
+  return {
+    job: id,
+    outcome: isCancelled ? 'aborted' : (end?.outcome ?? 'failed'),
+    ...(revision === undefined ? {} : { revision }),
+    ...(reason === null ? {} : { reason }),
+  }
+}
+
+/** The job for a group that was accepted last, without those that had nothing to change there. */
+function newestJob(view: StateView, group: string): ActorRecord<'job'> | undefined {
+  let newest: ActorRecord<'job'> | undefined
+  let newestSeq = -1
+  for (const record of view.list('job')) {
+    const { groups, outcomes, createdSeq } = contextOf(record)
+    if (createdSeq <= newestSeq || !groups.includes(group)) continue
+    const end = outcomes.find(one => one.group === group)
+    if (end?.outcome === 'unchanged' || (end === undefined && stateText(record) === 'succeeded')) continue
+    newest = record
+    newestSeq = createdSeq
+  }
+  return newest
+}
+
+/** What the revisions still tell when the jobs of a group are forgotten. */
+function forgotten({ revisions }: GroupContext): WentBackView | undefined {
+  const last = revisions.find(({ kind }) => kind !== 'restore')
+  if (last === undefined || !isUndone(last)) return undefined
+  return { job: last.job, outcome: last.outcome, revision: last.revision }
+}
+
+function isUndone(revision: GroupRevision | undefined): boolean {
+  return revision?.outcome === 'rolled-back' || revision?.outcome === 'aborted'
+}
+
+/** A revision of a group. Who made it, and why it went back, is known as long as its job and rollout are readable. */
+export function revisionView(view: StateView, group: string, one: GroupRevision): RevisionView {
+  const isUndone = one.outcome === 'rolled-back' || one.outcome === 'aborted'
+  const rollout = isUndone ? rolloutAddress(group, one.revision) : undefined
+  const reason = rollout && contextAt(view, rollout)?.reason
+  const by = one.job === '' ? undefined : contextAt(view, jobAddress(one.job))?.by
+  return {
+    revision: one.revision,
+    digest: one.digest,
+    at: isoTime(one.atMs),
+    pins: one.pins,
+    outcome: one.outcome,
+    kind: one.kind,
+    ...(one.restores === undefined ? {} : { restores: one.restores }),
+    ...(one.job === '' ? {} : { job: one.job }),
+    ...(by === undefined ? {} : { by }),
+    ...(typeof reason === 'string' ? { reason } : {}),
+  }
 }

@@ -5,7 +5,7 @@ import type { JobView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { groupsOfJob, jobStateOf, jobView } from './job-view.ts'
-import { notFound } from './not-found.ts'
+import { notFound } from './look-up.ts'
 import { pageOf } from './page-of.ts'
 import type { WaitingRoom } from './waiting-room.ts'
 

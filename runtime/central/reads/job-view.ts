@@ -1,15 +1,21 @@
-import { type JobContext, plannedGroups } from '../../../actors/job/context.ts'
-import { jobAddress, lockAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../actors/job/context.ts'
+import {
+  groupAddress,
+  jobAddress,
+  lockAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../actors/vocabulary/addresses.ts'
 import { groupNamed } from '../../engine/lookups.ts'
-import type { GroupOutcome, JobState, JobView } from '../../control/views.ts'
+import type { GroupOutcome, JobState, JobView, StepView } from '../../control/views.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { frozenJob } from './freeze-text.ts'
-import { haltedGroups, haltText } from './halted-groups.ts'
 import { isoTime } from '../../ports/iso-time.ts'
+import { awaitsPerson } from '../../engine/awaits-person.ts'
+import { frozenJob, waitsFor } from './waits-for.ts'
 import { indexText } from './record-index.ts'
-import { stateText } from './state-text.ts'
-import { stepViews } from './step-views.ts'
+import { stateText } from './look-up.ts'
+import { missingPrograms } from './node-view.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
@@ -140,4 +146,105 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
   const outcome = state === 'failed' ? 'failed' : state === 'cancelled' ? 'aborted' : 'pending'
   if (job.kind === 'delete-group' || state === 'succeeded') return []
   return plannedGroups(job).map(group => ({ group, revision: null, outcome }))
+}
+
+/**
+ * The steps of a job: one rollout a group of its plan, in its order. A rollback has no plan of its own: its
+ * steps are the groups it puts back. Steps never list nodes.
+ */
+function stepViews(view: StateView, job: JobContext, state: JobState): readonly StepView[] {
+  const groups = job.kind === 'rollback' ? job.groups : plannedGroups(job)
+  const halted = state === 'paused' ? haltedGroups(view, job) : []
+  const paused = new Set(halted.filter(({ isPaused }) => isPaused).map(({ group }) => group))
+  return groups.map(group => {
+    const outcome = outcomeIn(job.outcomes, group)
+    const stepState = stateOf(job, state, paused.has(group), outcome)
+    const error = errorOf(job, stepState, outcome)
+    return {
+      id: `rollout-${group}`,
+      kind: 'rollout',
+      target: groupAddress(group),
+      state: stepState,
+      attempts: hasBegun(job, outcome) ? 1 : 0,
+      ...(error === undefined ? {} : { error }),
+    }
+  })
+}
+
+function stateOf(
+  job: JobContext,
+  state: JobState,
+  isPaused: boolean,
+  outcome: JobOutcome | undefined,
+): StepView['state'] {
+  switch (outcome?.outcome) {
+    case 'committed':
+    case 'unchanged':
+      return 'succeeded'
+    case 'rolled-back':
+    case 'failed':
+      return 'failed'
+    case 'aborted':
+      return 'cancelled'
+    default:
+      // It ended before this group had an outcome: nothing more will happen here.
+      if (state === 'failed' || state === 'cancelled') return 'cancelled'
+      if (!hasBegun(job, outcome)) return 'pending'
+      return isPaused ? 'paused' : 'running'
+  }
+}
+
+/** A rollback begins with its job; any other rollout when its group gave it a revision. */
+function hasBegun({ kind }: JobContext, outcome: JobOutcome | undefined): boolean {
+  if (outcome === undefined) return false
+  return outcome.outcome !== 'pending' || outcome.revision !== null || kind === 'rollback'
+}
+
+function errorOf(
+  job: JobContext,
+  state: StepView['state'],
+  outcome: JobOutcome | undefined,
+): StepView['error'] | undefined {
+  if (outcome === undefined) return job.error ?? undefined
+  if (state !== 'failed' && state !== 'cancelled') return undefined
+  const what = outcome.outcome === 'pending' ? 'cancelled' : outcome.outcome
+  return {
+    code: 'KONOR_ENGINE_NOT_COMMITTED',
+    message: outcome.reason === null ? what : `${what}: ${outcome.reason}`,
+  }
+}
+
+/** A group whose rollout goes on only when somebody says so. */
+export interface HaltedGroup {
+  readonly group: string
+  /** `konor rollout resume` goes on with it; otherwise its policy says what does. */
+  readonly isPaused: boolean
+  readonly reason: string | undefined
+}
+
+/** The groups of a job that wait for a person. The job itself only knows what it heard last, of whichever group. */
+function haltedGroups(view: StateView, { id, outcomes }: JobContext): readonly HaltedGroup[] {
+  return outcomes
+    .filter(({ outcome }) => outcome === 'pending')
+    .flatMap(({ group }) => haltedGroup(view, id, group) ?? [])
+}
+
+function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | undefined {
+  const record = view.get(groupAddress(name))
+  if (record === undefined || !isIn(record, 'rolling')) return undefined
+  const { holder, candidate, reason } = contextOf(record)
+  if (holder !== job || candidate === null) return undefined
+  if (stateText(record) === 'rolling.paused')
+    return { group: name, isPaused: true, reason: reason ?? undefined }
+  const run = view.get(policyRunAddress(name, candidate.revision))
+  if (run === undefined || !awaitsPerson(run)) return undefined
+  return { group: name, isPaused: false, reason: waitsFor(run, 0, () => missingPrograms(view, name)) }
+}
+
+/** Why a job waits; with several groups each says for itself. */
+function haltText({ groups }: JobContext, halted: readonly HaltedGroup[]): string | undefined {
+  const [first] = halted
+  if (first === undefined) return undefined
+  if (groups.length < 2 && halted.length < 2) return first.reason
+  return halted.map(({ group, reason }) => (reason === undefined ? group : `${group}: ${reason}`)).join('; ')
 }

@@ -3,17 +3,20 @@ import type { ClusterContext } from '../../../actors/cluster/chart.ts'
 import { CLUSTER, personAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Admitted, Holder } from '../../control/caller.ts'
+import type { Admitted, Caller, Holder } from '../../control/caller.ts'
 import type { Control } from '../../control/control.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { apiKeyDigest, type ApiKeyView } from '../../control/access-views.ts'
 import { UNTOLD_MS } from '../../governance/claim-rules.ts'
-import { currentRecord, isLockedOut, personOf, recognise } from '../../governance/person.ts'
+import { currentRecord, EVERYONE, isLockedOut, personOf, recognise } from '../../governance/person.ts'
 import type { Vouched } from '../../identity/identity-provider.ts'
 import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { isoTime } from '../../ports/iso-time.ts'
+import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import type { WhoView } from '../../control/request-views.ts'
+import { rolesOf } from '../../governance/reader.ts'
 import { pageOf } from './page-of.ts'
 
 /** API keys: who one speaks for, and which there are. Never a key itself. */
@@ -61,7 +64,7 @@ function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): Adm
 }
 
 /** The principal of a person who signed in; undefined when no team takes them in. */
-export function principalOfPerson(view: StateView, name: string): Admitted | undefined {
+function principalOfPerson(view: StateView, name: string): Admitted | undefined {
   const principal = personAddress(name)
   if (personOf(view, principal).teams.size === 0) return undefined
   const warning = warningFor(view, name)
@@ -74,7 +77,7 @@ export function principalOfPerson(view: StateView, name: string): Admitted | und
 }
 
 /** Of teams that somebody keeps for a while although the provider does not say any more that they are in them. */
-export function warningFor(view: StateView, name: string): string | undefined {
+function warningFor(view: StateView, name: string): string | undefined {
   const record = currentRecord(view, name)
   const { toldAtMs, issuedAtMs = 0 } = (record && contextOf(record)) ?? {}
   if (toldAtMs === undefined || toldAtMs >= issuedAtMs) return undefined
@@ -134,4 +137,22 @@ function firstKeys(view: StateView): ClusterContext['keys'] {
 
 function isOver(expiresAtMs: number | null, wallMs: number): boolean {
   return expiresAtMs !== null && wallMs >= expiresAtMs
+}
+
+export function whoView(
+  view: StateView,
+  { principal, scopes }: Pick<Caller, 'principal' | 'scopes'>,
+): WhoView {
+  const { teams } = personOf(view, principal)
+  const isReader = !scopes.includes('admin')
+  const warning =
+    kindOf(principal as Address) === 'person' ? warningFor(view, restOf(principal as Address)) : undefined
+  return {
+    name: restOf(principal as Address),
+    kind: kindOf(principal as Address),
+    teams: [...teams].filter(team => team !== EVERYONE).sort(),
+    roles: rolesOf(view, principal, isReader),
+    elsewhere: isReader ? 'viewer' : 'admin',
+    ...(warning === undefined ? {} : { warning }),
+  }
 }

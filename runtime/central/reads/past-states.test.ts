@@ -7,8 +7,7 @@ import { Kernel, Trail } from '../../kernel/kernel.ts'
 import { encodeState } from '../../kernel/state-codec.ts'
 import { stateAt } from '../../replay/open-replay.ts'
 import type { ReplayedJournal } from '../../replay/replay.ts'
-import { PAST_STATES_MAX, PAST_WAITING_MAX, PastStates } from './past-states.ts'
-import { REPLAYS_MAX } from './replay-room.ts'
+import { PAST_STATES_MAX, PAST_WAITING_MAX, PastStates, REPLAYS_MAX } from './past-states.ts'
 
 /** As a central does, but leaves a state behind every few records. */
 async function follow(journal: ReplayedJournal): Promise<Kernel> {

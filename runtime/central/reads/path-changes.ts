@@ -1,17 +1,18 @@
 import type { ConfigSetContext, VersionEntry } from '../../../actors/configset/chart.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Standing } from '../../engine/leader.ts'
-import type { EntryDiff, HistoryView } from '../../control/views.ts'
+import type { EntryDiff, GroupOutcome, HistoryView } from '../../control/views.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
+import { groupNamed, groupsLayering } from '../../engine/lookups.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { jobView } from './job-view.ts'
-import { versionOutcomes } from './version-outcomes.ts'
 
 /** Keys of one version that are told with their values; the others are counted. */
-export const CHANGES_TOLD_MAX = 100
+const CHANGES_TOLD_MAX = 100
 
 /** A version of a path with what it changed, key by key, and what became of its job. */
 export async function withChanges(
@@ -70,4 +71,32 @@ function outcomeOf(
   const { state, reason, groups: ofJob } = jobView(view, record, position.timeline)
   const groups = versionOutcomes(view, path, version, ofJob)
   return reason === undefined ? { state, groups } : { state, reason, groups }
+}
+
+/**
+ * What became of a version of a path, group by group. The job that declared it may have rolled out a later one, and
+ * another job this one: the revisions of the groups tell, and what the job says of groups where none of them does.
+ */
+export function versionOutcomes(
+  view: StateView,
+  path: string,
+  version: number,
+  ofJob: readonly GroupOutcome[],
+): readonly GroupOutcome[] {
+  const groups = groupsLayering(view, path).filter(({ sets }) => sets.includes(path))
+  const toldOf = new Map(ofJob.map(one => [one.group, one]))
+  const names = new Set([...groups.map(({ name }) => name), ...ofJob.map(({ group }) => group)])
+  return [...names].flatMap(group => {
+    const told = toldOf.get(group)
+    const revisions = groupNamed(view, group)?.revisions ?? []
+    const having = revisions.filter(({ pins }) => pins[path]?.version === version)
+    const one = having.find(({ outcome }) => outcome === 'committed') ?? having[0]
+    if (one === undefined) {
+      const other = revisions.find(({ revision }) => revision === told?.revision)?.pins[path]
+      return told === undefined || other !== undefined ? [] : [told]
+    }
+    const { revision, outcome } = one
+    const reason = told?.outcome === outcome ? told.reason : undefined
+    return [{ group, revision, outcome, ...(reason === undefined ? {} : { reason }) }]
+  })
 }

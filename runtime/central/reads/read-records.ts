@@ -1,10 +1,13 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Standing } from '../../engine/leader.ts'
-import type { RecordsView, RecordView } from '../../control/record-views.ts'
+import type { RecordDetailView, RecordsView, RecordView } from '../../control/record-views.ts'
 import type { Journal, JournalRecord } from '../../journal/journal.ts'
-import { decodeOutputs } from '../../kernel/record-codec.ts'
-import { AUDIT_OUTPUT } from './event-views.ts'
+import { decodeInputs, decodeOutputs } from '../../kernel/record-codec.ts'
 import { isoTime } from '../../ports/iso-time.ts'
+import type { SentMessage } from '../../kernel/fold.ts'
+import { AUDIT_OUTPUT } from './folded-feed.ts'
+import { notFound } from './look-up.ts'
+import type { PastStates } from './past-states.ts'
 
 /** Events of one record that are named; the others are counted. */
 const EVENTS_TOLD_MAX = 10
@@ -39,7 +42,7 @@ export async function firstSeq(journal: Pick<Journal, 'read'>, headSeq: number):
   return 1
 }
 
-export function recordView({ seq, wallMs, outputs }: JournalRecord): RecordView {
+function recordView({ seq, wallMs, outputs }: JournalRecord): RecordView {
   const all = decodeOutputs(outputs)
   const events = all.filter(({ type }) => type !== AUDIT_OUTPUT)
   const audit = all.find(({ type }) => type === AUDIT_OUTPUT)?.data
@@ -50,4 +53,30 @@ export function recordView({ seq, wallMs, outputs }: JournalRecord): RecordView 
     ...(events.length > EVENTS_TOLD_MAX ? { more: events.length - EVENTS_TOLD_MAX } : {}),
     ...(audit === undefined ? {} : { by: String(audit['actor']), action: String(audit['action']) }),
   }
+}
+
+/** Messages that are told: a rollout to thousands of nodes causes thousands. */
+const MESSAGES_TOLD_MAX = 500
+
+/** `Control.record`: messages are in no journal, so the record is folded once more, on the state before it. */
+export async function readRecord(
+  journal: Pick<Journal, 'read'>,
+  past: PastStates,
+  seq: number,
+  signal?: AbortSignal,
+): Promise<RecordDetailView> {
+  const before = await past.at(Math.max(1, seq - 1), signal)
+  for await (const record of journal.read(seq, seq)) {
+    const messages: SentMessage[] = []
+    // The first record has no state before it.
+    if (seq > 1) before.kernel.refold(record, message => void messages.push(message))
+    const more = messages.length - MESSAGES_TOLD_MAX
+    return {
+      ...recordView(record),
+      inputs: decodeInputs(record.payload).map(({ route, by }) => ({ route, by })),
+      messages: messages.slice(0, MESSAGES_TOLD_MAX),
+      ...(more > 0 ? { moreMessages: more } : {}),
+    }
+  }
+  throw notFound('record', String(seq))
 }

@@ -9,7 +9,7 @@ import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import { type NodeShape, type PolicyShape, policyShape, shapesOf } from '../../rehearsals/rehearsal-spec.ts'
 import type { RehearsalScene } from '../../rehearsals/rehearsals.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
-import { livenessOf } from './liveness-of.ts'
+import { livenessOf } from './look-up.ts'
 
 /**
  * What of the cluster a change concerns, without its values: the groups whose content it moves, with their

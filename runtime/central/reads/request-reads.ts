@@ -7,9 +7,8 @@ import type { RequestView } from '../../control/request-views.ts'
 import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { isoTime } from '../../ports/iso-time.ts'
-import { notFound } from './not-found.ts'
+import { notFound, stateText } from './look-up.ts'
 import { pageOf } from './page-of.ts'
-import { stateText } from './state-text.ts'
 
 /** Longer manifests are told of a single request only: a page would be as long as all of them. */
 const LISTED_LENGTH_MAX = 1024 * 1024

@@ -10,11 +10,10 @@ import { freezeOf } from '../../engine/lookups.ts'
 import type { RolloutView, WaveView } from '../../control/views.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { frozenGroup } from './freeze-text.ts'
+import { frozenGroup, waitsFor } from './waits-for.ts'
 import { isoTime } from '../../ports/iso-time.ts'
-import { missingPrograms } from './known-programs.ts'
-import { stateText } from './state-text.ts'
-import { waitsFor } from './waits-for.ts'
+import { missingPrograms } from './node-view.ts'
+import { stateText } from './look-up.ts'
 
 /** A moment in journal time and on the wall: what turns a journaled deadline into a time of day. */
 export interface TimeReference {

@@ -7,6 +7,8 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { keyIdsIn } from '../../sealing/sealed-value.ts'
 import type { Seals } from '../../sealing/seals.ts'
 import { isSealedAddress, secretOfAddress } from '../../sealing/sealed-address.ts'
+import type { Logger } from '../../ports/logger.ts'
+import { mendLost } from '../../sealing/key-ring.ts'
 
 /** Values that the keys of the ring sealed, by the id of the key; under `lost` those that none of them opens. */
 export interface SealedInUse {
@@ -94,4 +96,20 @@ function blobsInUse(view: StateView): ReadonlyMap<Digest, BlobInUse> {
     )
   }
   return found
+}
+
+/** Says how many sealed values in use no key here opens. It reads them all: nobody waits for it. */
+export async function warnOfLost(
+  leader: Pick<Leader, 'view' | 'getBlob'>,
+  seals: Seals,
+  logger: Logger,
+): Promise<void> {
+  try {
+    const { lost } = await sealedInUse(leader, seals)
+    const { file } = seals.ring
+    if (lost > 0)
+      logger.warn({ lost, file }, `sealed values that do not open: ${lost}; ${mendLost(seals.ring)}`)
+  } catch (err) {
+    logger.debug({ err }, 'sealed values were not counted')
+  }
 }

@@ -1,20 +1,29 @@
-import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { nodeAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { StateReads } from '../../control/reads.ts'
 import type { Standing } from '../../engine/leader.ts'
-import type { PolicyView } from '../../control/views.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { DocumentView, PolicyView } from '../../control/views.ts'
+import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Kind } from '../../kinds/kind.ts'
+import type { DocumentContext } from '../../../actors/document/chart.ts'
+import { documentKind } from '../../../actors/vocabulary/address.ts'
+import type { Control } from '../../control/control.ts'
+import { declaredDocument } from '../../engine/documents-to-changes.ts'
+import { isoTime } from '../../ports/iso-time.ts'
+import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { builtInPolicies } from '../../../policies/built-in.ts'
+import { policyNamed } from '../../engine/compile-job.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import { listActors } from './actor-reads.ts'
 import { createConfigReads } from './config-reads.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
-import { createDocumentReads } from './document-reads.ts'
 import { createEffectiveReads } from './effective-reads.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
 import { nodeView } from './node-view.ts'
-import { notFound } from './not-found.ts'
+import { notFound } from './look-up.ts'
 import { pageOf } from './page-of.ts'
-import { policyNames, policyView } from './policy-view.ts'
 import { createRequestReads } from './request-reads.ts'
 import type { TimeReference } from './rollout-view.ts'
 
@@ -75,4 +84,75 @@ function policyReads(standing: Standing): Pick<StateReads, 'policy' | 'policies'
     policy,
     policies: page => pageOf({ items: policyNames(standing.view), keyOf: name => name, view: policy }, page),
   }
+}
+
+/** Reads of plain documents, of any kind: a deleted one is not there. */
+function createDocumentReads(leader: Standing): Pick<Control, 'document' | 'documents'> {
+  return {
+    document(kind, name) {
+      const found = declaredDocument(leader.view, kind, name)
+      if (found === undefined) throw notFound(kind, name)
+      return documentView(found)
+    },
+    documents: (kind, page, keep = () => true) =>
+      pageOf(
+        {
+          items: leader.view
+            .list(documentKind(kind))
+            .filter(record => !isIn(record, 'deleted') && keep(contextOf(record).name)),
+          keyOf: record => contextOf(record).name,
+          view: record => documentView(contextOf(record)),
+        },
+        page,
+      ),
+  }
+}
+
+function documentView({ name, labels, spec, head }: DocumentContext): DocumentView {
+  return {
+    ...(name.startsWith('/') ? { path: name } : { name }),
+    ...spec,
+    labels,
+    version: head.version,
+    updatedAt: isoTime(head.atMs),
+    by: head.by,
+  }
+}
+
+/**
+ * The policy of a name: a declared one with the options it was declared with, or a built-in one with its
+ * defaults. The digest is the one that plans pin: over the chart and all options.
+ */
+export function policyView(view: StateView, name: string): PolicyView | undefined {
+  const declared = contextAt(view, policyAddress(name))
+  const builtIn = builtInPolicies.get(name)
+  if (declared === undefined && builtIn === undefined) return undefined
+  const uses = declared?.uses ?? name
+  const machine = declared?.machine ?? builtInPolicies.get(uses)?.machine ?? null
+  return {
+    name,
+    uses,
+    with: declared?.with ?? builtIn?.defaults ?? {},
+    digest: digestOf(view, name, declared),
+    // A statechart as data holds nothing but JSON; its interface has no index signature to say so.
+    machine: machine as unknown as CborValue,
+    builtIn: declared === undefined,
+    ...(declared?.unverified === undefined ? {} : { unverified: declared.unverified }),
+    ...(declared?.bounded === undefined ? {} : { bounded: declared.bounded }),
+  }
+}
+
+/** As the next plan pins it; what was declared where a policy that it goes on with is gone. */
+function digestOf(view: StateView, name: string, declared: PolicyContext | undefined): Digest {
+  try {
+    return policyNamed(view, name)?.digest ?? (declared?.digest as Digest)
+  } catch {
+    return declared?.digest as Digest
+  }
+}
+
+/** The names of all policies, declared and built in, in order. */
+function policyNames(view: StateView): readonly string[] {
+  const declared = view.list('policy').map(record => contextOf(record).name)
+  return [...new Set([...builtInPolicies.keys(), ...declared])].sort()
 }

@@ -1,9 +1,11 @@
 import type { LogService } from '../../journal/stream/log-service.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
+import type { HealthCheck } from '../reads/health-view.ts'
 import { SealedWords } from './sealed-words.ts'
 
 /** How often a central says where it stands. */
-export const TELL_EVERY_MS = 1_000
+const TELL_EVERY_MS = 1_000
 /** After so long without a word a central is not listed any more. */
 export const FORGOTTEN_AFTER_MS = 3_000
 /** Addresses that are remembered, for tokens and for pages: those of centrals that are away, too. */
@@ -143,4 +145,37 @@ export class CentralsBoard {
     if (this.#links.size < ADDRESSES_MAX) this.#links.add(standing.link)
     if (this.#urls.size < ADDRESSES_MAX) this.#urls.add(standing.url)
   }
+}
+
+/**
+ * What people are shown of the centrals. A lag is held against what the leader said last; while nobody leads, against
+ * the newest record that anybody has.
+ */
+export function centralViews(
+  standings: readonly Standing[],
+  leader: Standing | undefined,
+): readonly CentralView[] {
+  const newestSeq = leader?.seq ?? Math.max(0, ...standings.map(({ seq }) => seq))
+  return standings.map(({ name, role, epoch, seq, url, sinceMs, unable }) => ({
+    name,
+    role,
+    epoch,
+    url,
+    behind: Math.max(0, newestSeq - seq),
+    since: new Date(sinceMs).toISOString(),
+    ...(unable === undefined ? {} : { unable }),
+  }))
+}
+
+/** The epoch that a follower has folded does not tell whether anybody leads now: the board of centrals does. */
+export function leaderCheck(board: Pick<CentralsBoard, 'leader' | 'list'>): HealthCheck {
+  const leader = board.leader()
+  if (leader !== undefined)
+    return { name: 'leader', ok: true, detail: `${leader.name} leads, epoch ${leader.epoch}` }
+  const standings = board.list()
+  const isHopeless = standings.length > 0 && standings.every(({ unable }) => unable !== undefined)
+  const outlook = isHopeless
+    ? standings.map(({ name, unable }) => `${name} cannot: ${unable}`).join('; ')
+    : 'another central takes over within seconds'
+  return { name: 'leader', ok: false, detail: `nobody leads now; ${outlook}` }
 }

@@ -2,8 +2,7 @@ import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { GaugeName } from '../../api/metrics/metric-table.ts'
 import type { Position } from '../../kernel/kernel-state.ts'
 import type { ComposedCentral } from '../compose-central.ts'
-import { feedGossipMetrics } from '../feed-gossip-metrics.ts'
-import { feedMetrics } from '../feed-metrics.ts'
+import { feedGossipMetrics, feedMetrics } from '../operations/feed-metrics.ts'
 
 /** How far a central has folded: its own, whoever leads. Between two roles it stays as it was. */
 const OWN: ReadonlySet<GaugeName> = new Set(['konor_journal_epoch', 'konor_journal_sequence'])

@@ -3,8 +3,8 @@ import type { Preparation, Prepared } from '../../engine/leader.ts'
 import type { JobView } from '../../control/views.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import {
-  plainJob,
   type JobRequest,
+  plainJob,
   prepareApply,
   prepareDeleteDocument,
   prepareDeleteSet,
@@ -15,15 +15,16 @@ import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
 import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
 import { verifyDocuments } from '../../prover/verify-documents.ts'
-import { plainSecretsLeft } from './plain-secrets.ts'
-import type { ControlWrites } from '../../control/writes.ts'
-import { type CheckSources, dryRunWrites } from './dry-run.ts'
+import type { ApplyOptions, ControlWrites, DryRunView } from '../../control/writes.ts'
+import type { Caller } from '../../control/caller.ts'
+import { hiddenFrom, kept } from '../../governance/reader.ts'
+import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
+import { plainSecretsLeft, rulesChanged, valuesThatBreak, withPlainSecrets } from './warnings.ts'
 import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
-import { refuseUnfit } from './refuse-unfit.ts'
-import { refuseUsed } from './refuse-used.ts'
-import { rulesChanged, valuesThatBreak } from './values-that-break.ts'
+import { refuseUnfit, refuseUsed } from './refusals.ts'
 import { versionBefore } from './version-before.ts'
-import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
+import { dryRunJob, jobRequest, submitJob, type WritesContext } from './writes-context.ts'
+import { previewOf } from './preview.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -100,4 +101,55 @@ function deletionOf(
   const guard = kind === 'group' && !force ? { onlyUnused: true } : {}
   const body = { job, [kind]: name, idempotency: idempotencyOf(asked.caller), ...guard }
   return () => ({ input: inputOf(asked.caller, `delete-${kind}`, body) })
+}
+
+/** Whom no role keeps from anything. */
+const ANYBODY: Caller = { principal: 'system', scopes: ['admin'] }
+
+/** Reads manifests, and refuses those that an apply by this caller refuses before it is prepared. */
+export type CheckSources = (
+  sources: readonly ManifestSource[],
+  caller: Pick<Caller, 'scopes'>,
+) => Promise<readonly ManifestDocument[]>
+
+/**
+ * An apply that is prepared and folded as any other, and dropped then. So no check can be missing here: what refuses
+ * the apply refuses this, in the same words.
+ */
+function dryRunWrites(
+  context: WritesContext,
+  check: CheckSources,
+): Pick<ControlWrites, 'dryRun' | 'preview'> {
+  const tryOut = async (
+    documents: readonly ManifestDocument[],
+    options: ApplyOptions,
+    { principal, scopes }: Caller,
+    shownTo = principal,
+  ): Promise<DryRunView> => {
+    // Without its idempotency key: the apply itself may follow under that.
+    const asked = jobRequest(context, { principal, scopes }, 'apply', options)
+    const { preview } = await dryRunJob(context, asked, preparation => {
+      const { from, ...prepared } = prepareApply(preparation, asked, documents)
+      return { ...prepared, preview: from && previewOf(preparation, documents, from) }
+    })
+    if (preview === undefined) throw kept('a part of what is declared')
+    const rules = rulesChanged(context.leader.view, documents)
+    const broken = [
+      ...(await valuesThatBreak(context, shownTo, documents, rules)),
+      ...policyWarnings(context.leader.view, documents),
+    ]
+    const diff = await withPlainSecrets(preview.diff)
+    if (broken.length === 0) return { ...preview, diff }
+    return { ...preview, diff: { ...diff, warnings: [...(diff.warnings ?? []), ...broken] } }
+  }
+  return {
+    dryRun: async (sources, options, caller) => tryOut(await check(sources, caller), options, caller),
+    async preview(sources, caller) {
+      if (caller.scopes.includes('admin')) return tryOut(await check(sources, caller), {}, caller)
+      const documents = await check(sources, ANYBODY)
+      const hidden = hiddenFrom(context.leader.view, caller.principal, documents)
+      if (hidden !== undefined) throw kept(hidden.path)
+      return tryOut(documents, {}, ANYBODY, caller.principal)
+    },
+  }
 }

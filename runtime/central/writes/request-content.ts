@@ -17,7 +17,7 @@ import { encodeInputs } from '../../kernel/record-codec.ts'
 import { canonicalForm, mapInBlob } from '../../manifest/canonical-entries.ts'
 import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { ReadSources } from './read-ahead.ts'
-import { refuseUnfit } from './refuse-unfit.ts'
+import { refuseUnfit } from './refusals.ts'
 import { sealedContent } from './sealed-content.ts'
 
 /** Problems of a draft that are kept. */

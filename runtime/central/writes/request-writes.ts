@@ -13,20 +13,20 @@ import type { RequestView } from '../../control/request-views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import type { ControlWrites } from '../../control/writes.ts'
-import { newId } from './new-id.ts'
-import { personOf } from '../../governance/person.ts'
-import { plainSecrets, withPlainSecrets } from './plain-secrets.ts'
-import { previewDiff, withBlobs } from './preview.ts'
-import { contentOf, documentsOf, refuseMovedRequest, requestNamed, wordingOf } from './request-content.ts'
-import { readAhead, type ReadSources } from './read-ahead.ts'
 import {
   isRepeated,
   jobRequest,
+  newId,
   rememberedAs,
   submitJob,
   submitPlain,
   type WritesContext,
 } from './writes-context.ts'
+import { personOf } from '../../governance/person.ts'
+import { plainSecrets, withPlainSecrets } from './warnings.ts'
+import { previewDiff, withBlobs } from './preview.ts'
+import { contentOf, documentsOf, refuseMovedRequest, requestNamed, wordingOf } from './request-content.ts'
+import { readAhead, type ReadSources } from './read-ahead.ts'
 
 type RequestWrites = Pick<
   ControlWrites,

@@ -6,11 +6,10 @@ import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import { type JobRequest, plainJob, prepareRetry } from '../../engine/prepare-apply.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
-import { stateText } from '../reads/state-text.ts'
+import { stateText } from '../reads/look-up.ts'
 import type { RolloutWrites } from '../../control/writes.ts'
 import { withBlobs } from './preview.ts'
-import { refuseFirst } from './refuse-first.ts'
-import { refuseForgotten, undoTarget } from './undo-target.ts'
+import { refuseFirst, refuseForgotten, undoTarget } from './undo-target.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 
 /** What steers rollouts and jobs. None of it waits behind the rollout that it is about. */

@@ -11,7 +11,7 @@ import type { KeyRing } from '../../sealing/key-ring.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 import { sealedInUse } from '../reads/sealed-in-use.ts'
 import type { SealWrites } from '../../control/writes.ts'
-import { createOnce } from './create-once.ts'
+import { idempotencyOf } from '../../engine/input-of.ts'
 import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 
@@ -202,4 +202,31 @@ function changing<Name extends 'add' | 'remove'>(ring: KeyRing, name: Name): Non
     'KONOR_SEAL_RING_FIXED',
     'the value key of this cluster follows from its cluster key: give its centrals a file, with --value-keys',
   )
+}
+
+/** Answers that are kept: a request comes again within seconds. */
+const KEPT_MAX = 100
+
+/** Does what it is given, or answers what came of it when the same request came before. */
+export type Once = <Answer>(caller: Caller, act: () => Promise<Answer>) => Promise<Answer>
+
+/**
+ * Does an action once for each idempotency key, where more than the journal changes and the journal cannot tell of a
+ * repetition. The answers are in memory: another leader does not know them. An action that failed may be tried again.
+ */
+function createOnce(): Once {
+  const kept = new Map<string, Promise<unknown>>()
+  return <Answer>(caller: Caller, act: () => Promise<Answer>): Promise<Answer> => {
+    const idempotency = idempotencyOf(caller)
+    if (idempotency === null) return act()
+    const request = `${idempotency.key} ${idempotency.digest}`
+    const before = kept.get(request) as Promise<Answer> | undefined
+    if (before !== undefined) return before
+    const answer = act()
+    kept.set(request, answer)
+    answer.catch(() => kept.delete(request))
+    const [oldest] = kept.keys()
+    if (kept.size > KEPT_MAX && oldest !== undefined) kept.delete(oldest)
+    return answer
+  }
 }

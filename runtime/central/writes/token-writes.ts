@@ -4,9 +4,8 @@ import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { idempotencyOf } from '../../engine/input-of.ts'
 import { contextOf, isIn } from '../../kernel/actor-record.ts'
-import { newId } from './new-id.ts'
+import { newId, submitPlain, type WritesContext } from './writes-context.ts'
 import type { ControlWrites } from '../../control/writes.ts'
-import { submitPlain, type WritesContext } from './writes-context.ts'
 
 /** How long a token may be redeemed when nothing else is said. */
 export const TOKEN_EXPIRES_MS = 24 * 60 * 60 * 1_000

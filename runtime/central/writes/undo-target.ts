@@ -1,5 +1,5 @@
 import type { GroupRevision } from '../../../actors/group/context.ts'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -8,6 +8,7 @@ import type { Preparation } from '../../engine/leader.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import { canonicalForm, mapInBlob } from '../../manifest/canonical-entries.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 
 /**
  * What an undo goes back to when the revision before has the same values under another seal: a new key for values is no
@@ -73,4 +74,21 @@ export function refuseForgotten(
 
 function isSameSeal(one: CborValue, other: CborValue | undefined): boolean {
   return isSealed(one) && isSealed(other) && one.$sealed === other.$sealed
+}
+
+/**
+ * Refuses to undo the first revision of a group once nodes may run it: there is nothing to put in its place, so they
+ * would keep it while the undo says that it is done.
+ */
+export function refuseFirst(view: StateView, group: string): void {
+  const record = view.get(groupAddress(group))
+  if (record === undefined || isDone(record)) return
+  const { committed, candidate } = contextOf(record)
+  if (committed !== null || candidate === null) return
+  const rollout = view.get(rolloutAddress(group, candidate.revision))
+  if (rollout === undefined) return
+  const { activate, ran } = contextOf(rollout)
+  if (!activate && ran !== true) return
+  const message = `group ${group} has nothing before what rolls out, and nodes may run it already: end the rollout with 'konor rollout abort ${group}', then apply what they are to run`
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { group } })
 }

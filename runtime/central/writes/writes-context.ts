@@ -11,7 +11,6 @@ import type { Kind } from '../../kinds/kind.ts'
 import type { ReadManifests } from '../../manifest/parse-manifests.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
-import { newId } from './new-id.ts'
 import type { TokenMint } from './token-mint.ts'
 
 /** What stops or takes back: it is let in however much waits already. */
@@ -107,4 +106,21 @@ export function submitPlain(
   body: object,
 ): Promise<Recorded> {
   return leader.submit(() => ({ input: inputOf(caller, route, body) }), CONTROLS.has(route))
+}
+
+const CROCKFORD = '0123456789abcdefghjkmnpqrstvwxyz'
+
+/**
+ * A fresh id: 48 bits of wall time and 80 random ones in Crockford's base 32 (a ULID in lower case). Sorts by
+ * time.
+ */
+export function newId(clock: Clock, random: Random): string {
+  let time = Math.max(0, Math.floor(clock.wallMs()))
+  let id = ''
+  for (let index = 0; index < 10; index++) {
+    id = (CROCKFORD[time % 32] ?? '0') + id
+    time = Math.floor(time / 32)
+  }
+  for (const byte of random.bytes(16)) id += CROCKFORD[byte % 32] ?? '0'
+  return id
 }

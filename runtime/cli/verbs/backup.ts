@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { noteBackup } from '../../central/last-backup.ts'
+import { noteBackup } from '../../central/operations/last-backup.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { journalPaths } from '../../journal/journal-paths.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'

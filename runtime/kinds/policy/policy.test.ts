@@ -1,6 +1,6 @@
 import test from 'ava'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { policyView } from '../../central/reads/policy-view.ts'
+import { policyView } from '../../central/reads/state-reads.ts'
 import { TestEngine } from '../../engine/engine.test.kit.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
 import { policy } from './policy.ts'

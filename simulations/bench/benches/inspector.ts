@@ -1,5 +1,5 @@
 import { type Browser, chromium, type Page } from 'playwright-core'
-import { startCheckpointer } from '../../../runtime/central/checkpointer.ts'
+import { startCheckpointer } from '../../../runtime/central/operations/journal-upkeep.ts'
 import { TestEngine, declare } from '../../../runtime/engine/engine.test.kit.ts'
 import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
 import { silentLogger } from '../../../runtime/ports/logger.ts'

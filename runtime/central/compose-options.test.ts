@@ -1,0 +1,14 @@
+import test from 'ava'
+import { closeAll } from './compose-options.ts'
+
+test('all is closed once, the newest first, and the first error is thrown at the end', async t => {
+  const closed: string[] = []
+  const closers = ['journal', 'links', 'api'].map(name => () => {
+    closed.push(name)
+    if (name !== 'journal') throw new Error(name)
+  })
+  await t.throwsAsync(closeAll(closers), { message: 'api' })
+  t.deepEqual(closed, ['api', 'links', 'journal'])
+  await closeAll(closers)
+  t.is(closed.length, 3)
+})

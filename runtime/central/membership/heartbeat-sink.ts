@@ -1,1 +1,0 @@
-export type { HeardHeartbeat, HeartbeatSink, ProbedNode } from '../../analytics/heartbeat-sink.ts'

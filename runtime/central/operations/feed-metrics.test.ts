@@ -1,0 +1,22 @@
+import test from 'ava'
+import { createMetrics } from '../../api/metrics/create-metrics.ts'
+import { declare } from '../../engine/engine.test.kit.ts'
+import { feedMetrics } from './feed-metrics.ts'
+import { absenceInput } from '../link-host/inputs.ts'
+import { TestHost } from '../link-host/link-host.test.kit.ts'
+
+test('a node that crashed counts as offline until its group does without it', async t => {
+  const world = await TestHost.start()
+  const { engine } = world
+  await engine.apply(declare('one'))
+  await world.join('a', 'web')
+  await world.join('b', 'web')
+  const metrics = createMetrics('test')
+  feedMetrics(metrics, engine.leader, world.host)
+  const nodes = async () => (await metrics.text()).match(/(?<=^konor_nodes\{liveness=").*$/gm)
+  await engine.liveness('offline', 'b')
+  t.deepEqual(await nodes(), ['alive"} 1', 'offline"} 1'])
+  await engine.leader.submit(() => ({ input: absenceInput([{ group: 'web', node: 'b' }]) }))
+  t.deepEqual(await nodes(), ['alive"} 1', 'absent"} 1'])
+  await world.stop()
+})

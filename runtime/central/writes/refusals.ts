@@ -1,0 +1,64 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { checkEntries } from '../../manifest/check-entries.ts'
+import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
+import { type Address, documentKind } from '../../../actors/vocabulary/address.ts'
+import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import { checksNamedBy } from '../../../policies/kit/check-options.ts'
+import { namedBy } from '../../../policies/resolve-policy.ts'
+import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import type { Kind } from '../../kinds/kind.ts'
+
+/**
+ * Refuses (`KONOR_ENGINE_INVALID`) single keys that a manifest could not hold either: they would stand in every export,
+ * and no file with them could be applied again. Pointers begin at `at`.
+ */
+export function refuseUnfit(set: Readonly<Record<string, CborValue>>, at: readonly Step[] = ['set']): void {
+  const errors = checkEntries(set, at)
+  const [first] = errors
+  if (first === undefined) return
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `${first.pointer.slice(pointerOf(at).length + 1)}: ${first.message}`,
+    {
+      errors,
+    },
+  )
+}
+
+/**
+ * Refuses to delete what a plain document refers to, or a policy or Check that a policy names (`KONOR_ENGINE_IN_USE`).
+ * What is deleted refers to nothing.
+ */
+export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[]): void {
+  const documents = kinds.flatMap(({ singular, refersTo }) =>
+    refersTo === undefined
+      ? []
+      : view
+          .list(documentKind(singular))
+          .filter(record => {
+            const { spec, head } = contextOf(record)
+            return !head.deleted && refersTo(spec).includes(address)
+          })
+          .map(record => record.address),
+  )
+  const policies = view
+    .list('policy')
+    .filter(record => !isDone(record))
+    .filter(record => {
+      const { with: options } = contextOf(record)
+      const isCheck = checksNamedBy(options).some(name => `check/${name}` === address)
+      return isCheck || namedBy(options).some(next => policyAddress(next) === address)
+    })
+    .map(record => record.address)
+  const users = [...documents, ...policies]
+  if (users.length === 0) return
+  throw new KonorError(
+    'KONOR_ENGINE_IN_USE',
+    `${address} is used by ${users.join(', ')}: change that first`,
+    {
+      details: { users },
+    },
+  )
+}
