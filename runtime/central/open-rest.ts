@@ -1,4 +1,9 @@
 import { join } from 'node:path'
+import type { ApiDependencies, Environment } from '../api/api-context.ts'
+import { createApi } from '../api/create-api.ts'
+import type { Metrics } from '../api/metrics/create-metrics.ts'
+import { readPageFiles } from '../api/page-files.ts'
+import type { TlsFiles } from '../api/renew-certificate.ts'
 import { EndedSessions } from '../api/sessions/ended-sessions.ts'
 import { Sessions } from '../api/sessions/sessions.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -6,17 +11,89 @@ import type { Random } from '../ports/random.ts'
 import type { Control } from '../control/control.ts'
 import type { Leader } from '../engine/leader.ts'
 import type { PresetName } from '../gossip/core/config.ts'
+import type { IdentityProvider } from '../identity/identity-provider.ts'
 import type { Kind } from '../kinds/kind.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'
 import type { Logger } from '../ports/logger.ts'
 import { Rehearsals } from '../rehearsals/rehearsals.ts'
 import type { Rehearser } from '../rehearsals/rehearsal-outcome.ts'
+import type { Closers } from './compose-options.ts'
 import { readIfThere, writeSecret } from './keys/secret-file.ts'
 import { newId } from './writes/writes-context.ts'
 import { rehearsalScene } from './reads/rehearsal-scene.ts'
 
 const ENDED_FILE = 'ended-sessions'
+
+/** What the operator says of REST. It is the same for every kind of central. */
+export interface RestOptions {
+  /** `host:port`; port 0 takes a free one. */
+  readonly http: string
+  readonly insecureHttp?: boolean
+  /** Signs people in; left out: API keys alone let in. */
+  readonly identity?: IdentityProvider
+  /** How the inspector tells this environment from others. */
+  readonly environment?: Environment
+  /** Requests of one API key per second. */
+  readonly rateLimitPerSecond?: number
+  /** Plays rehearsals; without it this central answers `KONOR_REHEARSAL_UNAVAILABLE`. */
+  readonly rehearser?: Rehearser
+  readonly gossipPreset?: PresetName
+  /** What can be declared; left out: every kind that there is. */
+  readonly kinds?: readonly Kind[]
+  readonly version: string
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/** What stands behind REST, which differs between the kinds of central. */
+export interface RestParts {
+  readonly control: Control
+  readonly metrics: Metrics
+  readonly sessions: Sessions
+  readonly tls: TlsFiles | undefined
+  /** The state that rehearsals begin from; left out: none are played. */
+  readonly state?: Pick<Leader, 'view'>
+  /** The other centrals of a shared log. */
+  readonly centrals?: NonNullable<ApiDependencies['centrals']>
+}
+
+export interface OpenRest {
+  readonly url: string
+  /** Closes REST before its turn in `closers` comes. Answers under way finish. */
+  close(): Promise<void>
+}
+
+/**
+ * Opens REST and the inspector: for a central alone, for one of several, and for one that only reads since its disk is
+ * full. Throws `KONOR_API_INSECURE_BIND`, `KONOR_API_LISTEN_FAILED`.
+ */
+export async function openRest(options: RestOptions, parts: RestParts, closers: Closers): Promise<OpenRest> {
+  const { logger, clock, random, kinds = KINDS } = options
+  const { insecureHttp = false, environment, identity, rateLimitPerSecond } = options
+  const { state, tls, ...served } = parts
+  const rehearsals = state && openRehearsals(options, state, parts.control)
+  if (rehearsals !== undefined) closers.push(() => rehearsals.close())
+  const api = await createApi({
+    ...served,
+    logger,
+    clock,
+    random,
+    kinds,
+    pages: await readPageFiles(),
+    ...(rehearsals === undefined ? {} : { rehearsals }),
+    options: {
+      insecureHttp,
+      ...(environment === undefined ? {} : { environment }),
+      ...(identity === undefined ? {} : { identity }),
+      ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
+    },
+  })
+  const close = (): Promise<void> => api.close()
+  closers.push(close)
+  return { url: await api.listen(options.http, tls), close }
+}
 
 /** Sessions of browsers that outlive this process: sealed with what the cluster keeps, the ended ones in a file. */
 export function openSessions(
@@ -32,21 +109,11 @@ export function openSessions(
   return new Sessions({ secret, clock, random, ended })
 }
 
-interface Options {
-  readonly rehearser?: Rehearser
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-  readonly version: string
-  readonly gossipPreset?: PresetName
-  readonly kinds?: readonly Kind[]
-}
-
 /**
  * The rehearsals of this central: the cluster that they play on is what its journal knows at their beginning.
  */
-export function openRehearsals(
-  { rehearser, clock, random, logger, version, gossipPreset: gossip, kinds = KINDS }: Options,
+function openRehearsals(
+  { rehearser, clock, random, logger, version, gossipPreset: gossip, kinds = KINDS }: RestOptions,
   leader: Pick<Leader, 'view'>,
   control: Control,
 ): Rehearsals | undefined {

@@ -1,32 +1,23 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Environment } from '../api/api-context.ts'
-import { createApi } from '../api/create-api.ts'
 import type { TlsFiles } from '../api/renew-certificate.ts'
-import { readPageFiles } from '../api/page-files.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
 import { createMetrics } from '../api/metrics/create-metrics.ts'
 import type { Control } from '../control/control.ts'
 import type { Leader } from '../engine/leader.ts'
-import type { IdentityProvider } from '../identity/identity-provider.ts'
 import { journalPaths } from '../journal/journal-paths.ts'
 import { sqliteHistory } from '../journal/sqlite-history.ts'
 import { SqliteJournal } from '../journal/sqlite-journal.ts'
-import type { Kind } from '../kinds/kind.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { hasRoom } from '../journal/sqlite/has-room.ts'
 import { WAL_PREALLOCATED_BYTES } from '../journal/sqlite/write-ahead-log.ts'
 import { openStillDoor } from '../journal/sqlite/still-door.ts'
-import type { PresetName } from '../gossip/core/config.ts'
 import { formatLinkAddress, parseLinkAddress } from '../links/link.ts'
 import type { DhtOptions } from '../links/swarm/load-hyperswarm.ts'
 import { createTcpTransport } from '../links/tcp-link.ts'
-import type { Rehearser } from '../rehearsals/rehearsal-outcome.ts'
-import type { Clock } from '../ports/clock.ts'
 import type { Faults } from '../ports/fault-points.ts'
 import { type Logger, silentLogger } from '../ports/logger.ts'
-import type { Random } from '../ports/random.ts'
 import type { Reloads } from '../ports/reloads.ts'
 import { derivedSecret } from '../sealing/key-ring.ts'
 import { type ClusterKeys, clusterKeys } from './keys/cluster-keys.ts'
@@ -40,7 +31,7 @@ import { watchOperations } from './operations/watch-operations.ts'
 import { WriteWatch } from './operations/write-watch.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { checkAskers, type CheckSettings } from './open-checks.ts'
-import { openRehearsals, openSessions } from './open-rest.ts'
+import { openRest, openSessions, type RestOptions } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
 import { openRingFile, RING_FILE } from './keys/ring-file.ts'
 import { createThreadReader } from './writes/read-in-thread.ts'
@@ -48,14 +39,12 @@ import { type GossipAddresses, gossipAddresses } from './membership/gossip-addre
 import { adminKey, keepAdminKey, whenKeyRotated } from './keys/admin-key.ts'
 import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
 
-export interface CentralOptions extends CheckSettings {
+export interface CentralOptions extends RestOptions, CheckSettings {
   readonly dataDir: string
-  /** `host:port` of HTTP and of the link; port 0 takes a free one. */
-  readonly http: string
+  /** `host:port` of the link; port 0 takes a free one. */
   readonly link: string
   /** `IP:PORT` of gossip, UDP and TCP. */
   readonly gossip: string
-  readonly gossipPreset?: PresetName
   /** How long the history of health is kept, and who is told of alerts. */
   readonly analytics?: AnalyticsSettings
   /** The keys that seal values; default: `values.keys` in the data directory. */
@@ -71,23 +60,8 @@ export interface CentralOptions extends CheckSettings {
   readonly tls?: TlsFiles
   /** When the keys that seal values are read anew. */
   readonly reloads?: Reloads
-  readonly insecureHttp?: boolean
-  /** Plays rehearsals; without it this central answers `KONOR_REHEARSAL_UNAVAILABLE`. */
-  readonly rehearser?: Rehearser
-  /** What can be declared; left out: every kind that there is. */
-  readonly kinds?: readonly Kind[]
-  /** Who vouches for people; left out: API keys alone let in. */
-  readonly identity?: IdentityProvider
-  /** How the inspector tells this environment from others. */
-  readonly environment?: Environment
-  /** Requests of one API key per second. */
-  readonly rateLimitPerSecond?: number
   /** Takes the fleet over, whatever history it follows now. */
   readonly takeOver?: boolean
-  readonly version: string
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
   readonly faults: Faults
   /** Called when the central cannot lead any more; it should end then. */
   onDeposed?(cause: unknown): void
@@ -150,7 +124,7 @@ async function open(
   closers.push(() => writes.stop())
   const keys = await clusterKeys(dataDir, { random, isNew })
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
-  const reading = readsOnFullDisk(options, sessions)
+  const reading = readsOnFullDisk(options, sessions, closers)
   const { conditions, tls } = watchOperations(options, metrics, 'in-data-directory')
   const { control, leader, links, linkAddress, gossip } = await leadWithRoom(
     {
@@ -185,22 +159,12 @@ async function open(
   closers.push(keepUp(journal, options))
   feedMetrics(metrics, leader, links)
   if (gossip !== undefined) feedGossipMetrics(metrics, leader, links, gossip)
-  const rehearsals = openRehearsals(options, leader, control)
-  if (rehearsals !== undefined) closers.push(() => rehearsals.close())
-  const api = await createApi({
-    control,
-    logger,
-    clock,
-    random,
-    metrics,
-    kinds,
-    pages: await readPageFiles(),
-    sessions,
-    ...(rehearsals === undefined ? {} : { rehearsals }),
-    options: apiOptionsOf(options),
-  })
-  closers.push(() => api.close())
-  const httpUrl = await api.listen(reading.address ?? options.http, tls)
+  const rest = { control, metrics, sessions, tls, state: leader }
+  const { url: httpUrl } = await openRest(
+    { ...options, http: reading.address ?? options.http },
+    rest,
+    closers,
+  )
   closers.push(await openSwarm(options, keys.keyPair.publicKey, links.address))
   closers.push(await followAdminKey(options, { control, leader, secret: keys.tokenSecret }))
   void warnOfLost(leader, leader.seals, logger)
@@ -258,26 +222,20 @@ function keepUp(
 }
 
 /** REST without writes, until there is room for a first record; `address` is where it was then. */
-function readsOnFullDisk(options: CentralOptions, sessions: Sessions): RoomOptions & { address?: string } {
-  const { dataDir, clock, random, logger, version, kinds = KINDS } = options
+function readsOnFullDisk(
+  options: CentralOptions,
+  sessions: Sessions,
+  closers: Closers,
+): RoomOptions & { address?: string } {
+  const { dataDir, version } = options
   const reading: RoomOptions & { address?: string } = {
     hasRoom: () => hasRoom(journalPaths(dataDir).directory, WAL_PREALLOCATED_BYTES),
     async serveReads(control) {
       const metrics = createMetrics(version)
       const { tls } = watchOperations({ ...options, logger: silentLogger }, metrics, 'in-data-directory')
-      const api = await createApi({
-        control,
-        logger,
-        clock,
-        random,
-        metrics,
-        kinds,
-        pages: await readPageFiles(),
-        sessions,
-        options: apiOptionsOf(options),
-      })
-      reading.address = new URL(await api.listen(options.http, tls)).host
-      return () => api.close()
+      const rest = await openRest(options, { control, metrics, sessions, tls }, closers)
+      reading.address = new URL(rest.url).host
+      return () => rest.close()
     },
   }
   return reading
@@ -294,15 +252,6 @@ async function letOthersLook(
   } catch (err) {
     logger.warn({ err }, 'this central must be stopped for a backup: nobody can ask it for its journal')
     return async () => undefined
-  }
-}
-
-export function apiOptionsOf({ environment, identity, insecureHttp, rateLimitPerSecond }: CentralOptions) {
-  return {
-    insecureHttp: insecureHttp ?? false,
-    ...(environment === undefined ? {} : { environment }),
-    ...(identity === undefined ? {} : { identity }),
-    ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
   }
 }
 

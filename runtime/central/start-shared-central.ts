@@ -3,9 +3,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type Api, createApi } from '../api/create-api.ts'
 import { createMetrics, type Metrics } from '../api/metrics/create-metrics.ts'
-import { readPageFiles } from '../api/page-files.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
 import type { SealingLeader } from '../engine/leader.ts'
 import type { GossipSockets } from '../gossip/udp/gossip-sockets.ts'
@@ -28,7 +26,7 @@ import { CentralMember } from './membership/central-member.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
 import { createThreadReader } from './writes/read-in-thread.ts'
 import { openSharedRing } from './keys/ring-file.ts'
-import { openRehearsals, openSessions } from './open-rest.ts'
+import { type OpenRest, openRest, openSessions, type RestParts } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
 import { answerWhenLost } from './several/answer-when-lost.ts'
 import { CentralsBoard, centralViews, leaderCheck, type Standing } from './several/centrals-board.ts'
@@ -42,7 +40,7 @@ import { feedRole } from './several/feed-role.ts'
 import { SharedAdminKey } from './several/shared-admin-key.ts'
 import { SharedSignOuts } from './several/shared-sign-outs.ts'
 import { SwitchingControl } from './several/switching-control.ts'
-import { apiOptionsOf, type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
+import { type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
 import { warnOfLost } from './reads/sealed-in-use.ts'
 import { type OperationsWatch, watchOperations } from './operations/watch-operations.ts'
 import { WriteWatch } from './operations/write-watch.ts'
@@ -172,9 +170,8 @@ class SharedCentral {
     const held = await holdGossipPort(wanted.bind, this.#options.isGossipByDefault)
     const addresses = { ...wanted, bind: held.address }
     closers.push(() => held.close())
-    const api = await this.#openApi()
-    closers.push(() => api.close())
-    const httpUrl = await api.listen(this.#options.http, this.#operations.tls)
+    const rest = await this.#openRest()
+    const httpUrl = rest.url
     this.#url = this.#options.advertiseHttp ?? reachableUrl(httpUrl, this.#options.http, advertise)
     const name = new URL(this.#url).host
     const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, name)
@@ -185,7 +182,7 @@ class SharedCentral {
     // What is under way is answered before the role ends.
     closers.push(async () => {
       await handOver.beforeEnding()
-      await api.close()
+      await rest.close()
       await replica.close()
     })
     while (replica.view?.get(CLUSTER) === undefined) {
@@ -216,20 +213,13 @@ class SharedCentral {
     }
   }
 
-  async #openApi(): Promise<Api> {
-    const { logger, clock, random, kinds = KINDS } = this.#options
-    const { control } = this.#switching
-    const rehearsals = openRehearsals(this.#options, this.#view(), control)
-    if (rehearsals !== undefined) this.#parts.closers.push(() => rehearsals.close())
-    return await createApi({
-      control,
-      logger,
-      clock,
-      random,
+  #openRest(): Promise<OpenRest> {
+    const parts: RestParts = {
+      control: this.#switching.control,
       metrics: this.#metrics,
-      kinds,
-      pages: await readPageFiles(),
       sessions: this.#openSessions(),
+      tls: this.#operations.tls,
+      state: this.#view(),
       centrals: {
         list: () => centralViews(this.#board.list(), this.#board.leader()),
         urls: () => this.#board.urls(),
@@ -239,9 +229,8 @@ class SharedCentral {
         refusal: () => this.#log.refusal(),
         handOver: (caller, to) => this.#handOver?.asked(caller, to) ?? Promise.reject(noRole()),
       },
-      ...(rehearsals === undefined ? {} : { rehearsals }),
-      options: apiOptionsOf(this.#options),
-    })
+    }
+    return openRest(this.#options, parts, this.#parts.closers)
   }
 
   /** Good at every central: the key that seals them follows from the cluster's. */

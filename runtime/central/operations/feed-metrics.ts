@@ -131,7 +131,7 @@ export function feedGossipMetrics(
     return by
   }
   metrics.onScrape(() => {
-    setLevels(metrics, leader, links, gossip)
+    setGossipLevels(metrics, leader, links, gossip)
     const { stats } = gossip.member.host
     const { probesReached, probesFailed, refutations } = gossip.counts
     const count = {
@@ -154,7 +154,7 @@ export function feedGossipMetrics(
   })
 }
 
-function setLevels(metrics: Metrics, leader: Leader, links: LinkHost, gossip: ClusterGossip): void {
+function setGossipLevels(metrics: Metrics, leader: Leader, links: LinkHost, gossip: ClusterGossip): void {
   const { host } = gossip.member
   const { generation, phase } = keyStageOf(leader.view)
   for (const [status, count] of Object.entries(countMembers(gossip, gossip.records())))

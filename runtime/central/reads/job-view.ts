@@ -32,7 +32,7 @@ export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: n
   const job = contextOf(record)
   const state = jobStateOf(view, record)
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
-  const reason = frozen ?? ownReason(view, record, job) ?? waitsFor(view, record, job)
+  const reason = frozen ?? ownReason(view, record, job) ?? queueText(view, record, job)
   const isStill = needsPerson(view, record)
   return {
     id: job.id,
@@ -107,7 +107,7 @@ function refusalsOf(view: StateView, group: string, revision: number | null): st
 }
 
 /** In a queue, what it waits for: the lock and who holds it. */
-function waitsFor(view: StateView, record: ActorRecord, job: JobContext): string | undefined {
+function queueText(view: StateView, record: ActorRecord, job: JobContext): string | undefined {
   const resource = job.locks[job.held]
   if (stateText(record) !== 'locking' || resource === undefined) return undefined
   const holder = holderOf(view, job)
