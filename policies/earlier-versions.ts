@@ -27,8 +27,8 @@ const canary2 = beforeRefusalsCounted(canary, 2)
 const { states = {} } = canary2.machine
 
 /**
- * Nobody counted failures any more once the checks could not tell. All else it shares with the version after it: who
- * changes that writes out here what this one had.
+ * Nobody counted failures any more once the checks could not tell. All else it shares with the version after it:
+ * before you change that, write out here what this one had.
  */
 const canary1: PolicyDefinition = {
   ...canary2,

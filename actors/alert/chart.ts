@@ -37,7 +37,7 @@ export interface AlertContext extends AlertWords {
   readonly undelivered: number
 }
 
-/** `targets` names who is told: an opaque id for each webhook, never its address. */
+/** `targets` names the webhooks to notify: an opaque id for each webhook, never its address. */
 export type AlertEvent =
   | ({ readonly type: 'RAISE'; readonly targets: readonly string[] } & Pick<
       AlertWords,

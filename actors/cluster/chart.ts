@@ -1,5 +1,6 @@
 import { defineChart } from '../vocabulary/chart.ts'
 import { jobAddress } from '../vocabulary/addresses.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { type Claim, CLAIMS_KEPT_MAX, type WhyLooking } from '../vocabulary/history.ts'
 import { emit, type Stamp, tell } from '../vocabulary/instruction.ts'
 
@@ -79,7 +80,11 @@ export const clusterChart = defineChart<ClusterContext>({
   guards: {},
   updates: {
     noteFreeze: (_, { by, at }: { readonly by: string; readonly at: Stamp }) => ({
-      frozen: { by, atMs: at.wallMs, ...((at.fold ?? 0) < 5 ? {} : { sinceMs: at.timeMs }) },
+      frozen: {
+        by,
+        atMs: at.wallMs,
+        ...((at.fold ?? 0) < SINCE.freezeStopsDeadlines ? {} : { sinceMs: at.timeMs }),
+      },
     }),
     // The first record of fold version 5 is a claim: a freeze that is older holds rollouts up from there.
     noteStandstill: ({ frozen }, { at }: { readonly at: Stamp }) =>

@@ -1,5 +1,6 @@
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { defineChart } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp } from '../vocabulary/instruction.ts'
 import type { Pin } from '../vocabulary/revision.ts'
 
@@ -126,7 +127,9 @@ function pushed(
   const versions = [head, ...context.versions]
   const dropped = versions[VERSIONS_KEPT_MAX]
   const kept = { head, versions: versions.slice(0, VERSIONS_KEPT_MAX) }
-  return dropped === undefined || fold < 5 ? kept : { ...kept, times: timesWith(context.times, dropped) }
+  return dropped === undefined || fold < SINCE.timesOfDroppedVersions
+    ? kept
+    : { ...kept, times: timesWith(context.times, dropped) }
 }
 
 function timesWith(times: readonly VersionTime[] = [], { version, atMs }: VersionEntry) {

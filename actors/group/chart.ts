@@ -1,6 +1,7 @@
 import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import type { Outcome } from '../vocabulary/group-plan.ts'
 import { emit, type Instruction, tell } from '../vocabulary/instruction.ts'
 import { countedNodes, countedPrograms, type GroupContext, type GroupEvent } from './context.ts'
@@ -21,6 +22,9 @@ type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
  * A group: which revision is committed, which is a candidate, and what they are made of. It numbers revisions, begins
  * rollouts, and puts an older content back as a new revision; whether and when a candidate commits is its policy's
  * decision. Counters of nodes live here so that a rollout begins with the right denominator.
+ *
+ * Up to two rollouts report at once: that of the candidate, and the tracked one of what is committed. So each report
+ * names its revision, and guards sort them. `GroupContext` says what holds in each state.
  */
 export const groupChart = defineChart<GroupContext>({
   kind: 'group',
@@ -161,21 +165,24 @@ export const groupChart = defineChart<GroupContext>({
     },
   },
   guards: {
+    // The plan was compiled against what is committed now.
     baseHolds: ({ committed }, { plan }: RollEvent) => plan.base === (committed?.revision ?? null),
     isCandidate: ({ candidate }, { revision }: On<GroupEvent, 'ROLLOUT_COMMITTED'>) =>
       candidate?.revision === revision,
+    // A rollback without a target, and no revision before the committed one.
     isFirst: ({ previous }, { to }: RollbackEvent) => to === null && previous === null,
-    // The rollout before this one may settle while this one rolls.
+    // The holder's own rollout has committed and now settles. The one before may settle while a candidate rolls.
     isOwn: ({ candidate, tracked }, { revision }: On<GroupEvent, 'ROLLOUT_SETTLED'>) =>
       candidate === null && tracked === revision,
     isOwnRejected: ({ candidate, tracked }, { revision, rejected }: On<GroupEvent, 'ROLLOUT_SETTLED'>) =>
       candidate === null && tracked === revision && rejected > 0,
+    // The report is about what is committed.
     isTracked: ({ tracked }, { revision }: On<GroupEvent, 'ROLLOUT_SETTLED'>) => tracked === revision,
     isTrackedRejected: ({ tracked }, { revision, rejected }: On<GroupEvent, 'ROLLOUT_TRACKED'>) =>
       tracked === revision && rejected > 0,
     // Older content may still be on its way to the nodes when the change after it was taken back.
     isSettledRejected: ({ tracked }, { revision, rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED'>) =>
-      (at.fold ?? 0) >= 5 && tracked === revision && rejected > 0,
+      (at.fold ?? 0) >= SINCE.degradedOutlastsUndo && tracked === revision && rejected > 0,
     isTrackedApplied: ({ tracked }, { revision, rejected }: On<GroupEvent, 'ROLLOUT_TRACKED'>) =>
       tracked === revision && rejected === 0,
     mustRestore: (
@@ -186,8 +193,10 @@ export const groupChart = defineChart<GroupContext>({
       // An agent is ahead: what is committed must go out above its number, whether or not this one was activated.
       (reason === 'overtaken' && committed !== null) ||
       (activated && (wasCommitted ? previous : committed) !== null),
+    // Asked after `mustRestore`: nodes may run the undone revision, and there is none to put back.
     hasNothingBefore: (_, { activated }: UndoneEvent) => activated,
-    isAhead: isAhead,
+    // A node knows a revision above `lastRevision`: central was restored from a backup.
+    isAhead,
     isAheadOfCommitted: (context, event: SubEvent) => context.committed !== null && isAhead(context, event),
   },
   updates: {
@@ -285,18 +294,9 @@ export const groupChart = defineChart<GroupContext>({
         .filter(revision => revision !== undefined && revision !== null)
         .map(revision => tell(rolloutAddress(name, revision), event as never))
     },
-    undo: ({ name, candidate, committed }, { reason }: On<GroupEvent, 'UNDO'>) =>
-      tell(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), { type: 'UNDO', reason }),
-    undoForRollback: ({ name, candidate, committed }) =>
-      tell(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), {
-        type: 'UNDO',
-        reason: 'rolled-back',
-      }),
-    undoAsOvertaken: ({ name, candidate, committed }) =>
-      tell(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), {
-        type: 'UNDO',
-        reason: 'overtaken',
-      }),
+    undo: (context, { reason }: On<GroupEvent, 'UNDO'>) => undoRollout(context, reason),
+    undoForRollback: context => undoRollout(context, 'rolled-back'),
+    undoAsOvertaken: context => undoRollout(context, 'overtaken'),
     tellStarted: ({ name, candidate, holder }) =>
       toJob(holder, { type: 'GROUP_STARTED', group: name, revision: candidate?.revision ?? 0 }),
     tellStale: ({ name }, { job }: RollEvent) => tell(jobAddress(job), { type: 'GROUP_STALE', group: name }),
@@ -310,7 +310,9 @@ export const groupChart = defineChart<GroupContext>({
     ],
     // A node may have rejected what is committed, before this candidate or meanwhile: then the group is not steady.
     askTracked: ({ name, tracked }, { at }: UndoneEvent) =>
-      tracked === null || (at.fold ?? 0) < 5 ? [] : tell(rolloutAddress(name, tracked), { type: 'RECALL' }),
+      tracked === null || (at.fold ?? 0) < SINCE.degradedOutlastsUndo
+        ? []
+        : tell(rolloutAddress(name, tracked), { type: 'RECALL' }),
     endHolder: ({ name, holder, committed }) =>
       toJob(holder, {
         type: 'GROUP_ENDED',
@@ -367,6 +369,11 @@ function isWithinJump(lastRevision: number, highest: number): boolean {
 /** The highest revision that a node knows of, served or only staged: no number that it knows is given out again. */
 function highestAt({ after }: SubEvent): number {
   return Math.max(after?.active ?? 0, after?.progress?.revision ?? 0)
+}
+
+/** Undoes the holder's rollout: that of the candidate, or after its commit that of what is committed. */
+function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
+  return tell(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), { type: 'UNDO', reason })
 }
 
 function outcomeOf(reason: string): Outcome {

@@ -29,6 +29,27 @@ export interface Shown {
   readonly revision: Revision
 }
 
+/**
+ * What a group knows. Between two records, until the group is deleted:
+ *
+ * - Revisions only rise: `previous` < `committed` < `candidate` <= `lastRevision`, as far as they are there.
+ * - `tracked` is the revision of `committed`, and null with it. `superseded` is what `tracked` was before.
+ * - `attempt` is pending exactly while there is a `candidate`.
+ * - 0 <= `offline` <= `nodes`.
+ *
+ * And in each state:
+ *
+ * | state                    | `holder` | `candidate` | `reason`          | the rollout that the group waits for |
+ * | ------------------------ | -------- | ----------- | ----------------- | ------------------------------------ |
+ * | `steady`                 | null     | null        | null              | none                                 |
+ * | `rolling`, before commit | its job  | set         | set while paused  | that of `candidate`                  |
+ * | `rolling`, after commit  | its job  | null        | set while paused  | that of `tracked`                    |
+ * | `restoring`              | null     | null        | null              | that of `tracked`                    |
+ * | `degraded`               | null     | null        | set               | none                                 |
+ *
+ * `restoreTo` and `waiting` belong to the way back. A rollback, or the undo of a rollout, fills them; entering
+ * `restoring` uses up `restoreTo`, and leaving it tells the jobs in `waiting` and empties the list.
+ */
 export interface GroupContext {
   readonly name: string
   readonly sets: readonly string[]
@@ -45,11 +66,13 @@ export interface GroupContext {
   readonly shown?: Shown
   /** Counts `rollout retry`: agents then forget their quarantines. */
   readonly retry: number
+  /** What nodes are to run. */
   readonly committed: GroupRevision | null
+  /** Where a rollback without a target goes. */
   readonly previous: GroupRevision | null
   /** The revision being rolled out, until it commits or is undone. */
   readonly candidate: GroupRevision | null
-  /** The revision whose rollout still counts who applied what is committed. */
+  /** The revision whose rollout still counts the nodes that applied what is committed. */
   readonly tracked: Revision | null
   /** The one before `tracked`, to be told that its counting ended. */
   readonly superseded: Revision | null
@@ -61,7 +84,7 @@ export interface GroupContext {
   readonly programs?: { readonly nodes: number; readonly offline: number; readonly known: number }
   /** The job whose rollout this is. */
   readonly holder: string | null
-  /** What a rollback asked for while a rollout was under way. */
+  /** The content that is to go out again as a new revision; null: what is committed. */
   readonly restoreTo: (Content & { readonly revision: Revision }) | null
   /** Jobs to be told when the restored content has settled. */
   readonly waiting: readonly {
@@ -76,6 +99,7 @@ export interface GroupContext {
     readonly seq: number
     readonly outcome: Outcome
   } | null
+  /** Why the group is paused or degraded. */
   readonly reason: string | null
 }
 
@@ -123,7 +147,7 @@ export type GroupEvent =
 
 type Side = Standing | null
 
-/** How many nodes there are, and how many of them are offline, after one went from a standing to another. */
+/** How many nodes there are, and how many of them are offline, after one node came, went or changed. */
 export function countedNodes(
   { nodes, offline }: Pick<GroupContext, 'nodes' | 'offline'>,
   before: Side,

@@ -1,4 +1,5 @@
 import type { On } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import type { Content, Outcome } from '../vocabulary/group-plan.ts'
 import type { Stamp } from '../vocabulary/instruction.ts'
 import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
@@ -114,12 +115,12 @@ type Source = Content & Pick<GroupRevision, 'revision' | 'decidedSeq'>
 function kindOfRestored({ waiting, revisions }: GroupContext, { adopted, digest }: Source): RevisionKind {
   const isListed = revisions.some(one => one.digest === digest && one.adopted?.revision === adopted?.revision)
   if (adopted !== undefined && !isListed) return 'adopted'
-  // Somebody asked for it, or it is the way back from a rollout that was undone.
+  // A person asked for it, or it is the way back from a rollout that was undone.
   return waiting.some(one => one.outcome === 'committed') ? 'rollback' : 'restore'
 }
 
 function decided({ fold = 0 }: Stamp, decidedSeq: number | undefined): Pick<GroupRevision, 'decidedSeq'> {
-  return fold < 7 || decidedSeq === undefined ? {} : { decidedSeq }
+  return fold < SINCE.takeOver || decidedSeq === undefined ? {} : { decidedSeq }
 }
 
 /** What an undo of the restored content would go back to: never what was itself undone, nor the same content again. */

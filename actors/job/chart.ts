@@ -2,6 +2,7 @@ import { configSetAddress } from '../vocabulary/address.ts'
 import { CLUSTER, groupAddress, lockAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Instruction, type Stamp, tell } from '../vocabulary/instruction.ts'
 import {
   isFailure,
@@ -194,7 +195,7 @@ export const jobChart = defineChart<Context>({
       outcomes: withOutcome(outcomes, { group, revision, outcome, reason }),
     }),
     reopenSiblings: ({ outcomes }, { group, at }: On<JobEvent, 'GROUP_ENDED'>) => ({
-      ...((at.fold ?? 0) < 7 ? {} : { isGoingBack: true as const }),
+      ...((at.fold ?? 0) < SINCE.siblingsGoBackOnce ? {} : { isGoingBack: true as const }),
       outcomes: outcomes.map(one =>
         one.group !== group && one.outcome === 'committed' ? { ...one, outcome: 'pending' as const } : one,
       ),
@@ -283,7 +284,7 @@ function ended(state: string) {
 /** Ended jobs stay in the state by the thousand: a wide one leaves what each group was to run to the plan's blob. */
 function namesOnly(context: Context, { fold = 0 }: Stamp): Partial<Context> {
   const { plan } = context
-  if (fold < 7 || plan === null || plan.groups.length < WIDE_PLAN_GROUPS) return {}
+  if (fold < SINCE.wideJobsKeepNames || plan === null || plan.groups.length < WIDE_PLAN_GROUPS) return {}
   return { plan: { ...plan, groups: [] }, planned: plannedGroups(context) }
 }
 
@@ -293,7 +294,7 @@ function withoutGroups(plan: JobPlan, shared: readonly JobOutcome[]): JobPlan {
 }
 
 function mayRelease({ onFailure, outcomes }: Context, { fold = 0 }: Stamp): boolean {
-  return fold >= 5 && onFailure === 'keep' && tallyOf(outcomes).unstarted === 0
+  return fold >= SINCE.groupsReleasedEarly && onFailure === 'keep' && tallyOf(outcomes).unstarted === 0
 }
 
 /** The locks of a job never change, and it looks one up for each group that ends. */

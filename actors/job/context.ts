@@ -50,6 +50,23 @@ export interface Redeclared {
   readonly declare: Readonly<Record<string, CborValue>>
 }
 
+/**
+ * What a job knows. The fields from `id` to `locks` are its input and never change. Between two records:
+ *
+ * - 0 <= `held` <= `locks.length`. Locks are taken in order, so the job was granted the first `held` of them.
+ * - `outcomes` names no group twice.
+ * - `isGoingBack` is set only under `rollback-all`.
+ * - `finishedAtMs` is set exactly when the job has ended; `error` only when it failed.
+ *
+ * And in each state:
+ *
+ * - `locking`: it waits for `locks[held]`; `outcomes` is empty.
+ * - `compiling`: it has all locks. A `plan` that is there is of an earlier record, and will not be used.
+ * - `admitting`: it has all locks and a `plan` (a deletion needs none), and waits for the end of a freeze.
+ * - `rolling`: at least one outcome is pending. A rollback comes here at once, with no lock and no plan.
+ * - `succeeded`: every outcome is `committed` or `unchanged`.
+ * - `cancelled`: it was cancelled or replaced while it waited. A job that is cancelled while it rolls ends by its outcomes.
+ */
 export interface JobContext {
   readonly id: string
   readonly kind: JobKind
@@ -72,6 +89,7 @@ export interface JobContext {
   readonly onFailure: 'keep' | 'rollback-all'
   /** Resources to lock, in the order of their names. */
   readonly locks: readonly string[]
+  /** How many of them were granted. It does not fall when a group is given back early. */
   readonly held: number
   readonly plan: JobPlan | null
   /** The groups of a wide plan, once the job has ended. `plan.groups` is empty then; the blob still has all. */
@@ -81,7 +99,9 @@ export interface JobContext {
   readonly outcomes: readonly JobOutcome[]
   /** Under all or nothing: a group failed, and the others were told to go back. Since fold version 7. */
   readonly isGoingBack?: true | undefined
+  /** How often a group had moved when the plan arrived, so that the job compiled again. */
   readonly staleCount: number
+  /** The job that replaced this one, or whose attempt at the same content it shares. */
   readonly supersededBy: string | null
   readonly reason: string | null
   readonly error: { readonly code: string; readonly message: string } | null

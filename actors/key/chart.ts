@@ -1,11 +1,11 @@
 import { defineChart } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
-/** Revoked keys whose names stay known, for who reads the audit. */
+/** Revoked keys whose names stay known, for readers of the audit. */
 export const KEYS_KEPT_MAX = 1_000
 
 export interface KeyContext {
-  /** Who it speaks for: `key/NAME` in the audit, in jobs, and in the members of teams. */
+  /** Its principal: `key/NAME` in the audit, in jobs, and in the members of teams. */
   readonly name: string
   /** Tells the keys apart that had this name one after the other. */
   readonly serial: string

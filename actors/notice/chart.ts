@@ -1,6 +1,7 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { restOf } from '../vocabulary/address.ts'
 import { defineChart } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** Word of a request for one webhook of a Namespace, as it waits in the outbox: the same at each attempt. */
@@ -31,7 +32,7 @@ export type NoticeEvent =
 export const noticeChart = defineChart<Notice & { readonly id: string }>({
   kind: 'notice',
   name: 'notice@1',
-  sinceFold: 4,
+  sinceFold: SINCE.notices,
   initialContext: (input, _, self) => ({ ...(input as unknown as Notice), id: restOf(self) }),
   config: {
     initial: 'owed',

@@ -1,4 +1,5 @@
 import { defineChart } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** How long somebody is known who does not come back with other rights, in journal time: 90 days. */
@@ -48,7 +49,7 @@ interface Lock {
 export const personChart = defineChart<PersonContext>({
   kind: 'person',
   name: 'person@1',
-  sinceFold: 4,
+  sinceFold: SINCE.people,
   initialContext: input => input as unknown as PersonContext,
   config: {
     initial: 'known',

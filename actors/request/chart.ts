@@ -1,4 +1,5 @@
 import { defineChart } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 
 /** How long a key of a record from before fold version 3 is remembered, in journal time. */
 const TIMED_REQUEST_KEPT_MS = 24 * 60 * 60 * 1_000
@@ -36,6 +37,6 @@ export const timedRequestChart = defineChart<RequestContext>({
 export const requestChart = defineChart<RequestContext>({
   ...remembers,
   name: 'request@2',
-  sinceFold: 3,
+  sinceFold: SINCE.receiptsPerCaller,
   config: { initial: 'remembered', states: { remembered: {} } },
 })

@@ -2,6 +2,7 @@ import { groupAddress, policyRunAddress, rolloutAddress } from '../vocabulary/ad
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { type Cohort, isOffered, isShort } from '../vocabulary/cohort.ts'
 import { NO_COUNTS, phaseFor, recount, recountPrograms } from '../vocabulary/counts.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Instruction, type Stamp, tell } from '../vocabulary/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
@@ -20,7 +21,7 @@ const BY_REFUSAL = new Set(['rejected', 'apply-failure', 'progress-timeout', 'st
 type SubEvent = On<RolloutEvent, 'SUB_CHANGED'>
 
 /**
- * One revision on its way to the nodes of a group. It counts who has come how far and carries out what its policy
+ * One revision on its way to the nodes of a group. It counts how far nodes have come, and carries out what its policy
  * intends; it never decides. After its commit it goes on counting, until the next revision commits.
  */
 export const rolloutChart = defineChart<RolloutContext>({
@@ -36,7 +37,9 @@ export const rolloutChart = defineChart<RolloutContext>({
     return {
       ...born,
       counts: { ...NO_COUNTS, nodes, offline },
-      ...((at.fold ?? 0) < 6 ? {} : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
+      ...((at.fold ?? 0) < SINCE.programsDecide
+        ? {}
+        : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
       stage: restored,
       activate: restored,
       paused: false,
@@ -249,7 +252,7 @@ export const rolloutChart = defineChart<RolloutContext>({
 })
 
 function firstOffered({ offeredAtMs }: RolloutContext, { fold = 0, wallMs }: Stamp): Partial<RolloutContext> {
-  return offeredAtMs !== undefined || fold < 5 ? {} : { offeredAtMs: wallMs }
+  return offeredAtMs !== undefined || fold < SINCE.timeOfFirstOffer ? {} : { offeredAtMs: wallMs }
 }
 
 /** Which nodes have the next turn depends on all of them: it is worked out beside the fold, and its answer recorded. */

@@ -15,13 +15,13 @@ export interface RolloutContext {
   readonly counts: Counts
   /** The same of those nodes alone where programs read the group; left out in rollouts of fold versions below 6. */
   readonly programs?: Counts
-  /** Intents of the policy so far: who should hold the candidate, who should run it. */
+  /** Intents of the policy so far: whether nodes should hold the candidate, and whether run it. */
   readonly stage: boolean
   readonly activate: boolean
   readonly paused: boolean
   readonly committed: boolean
   readonly reason: string | null
-  /** Who said no and why, the first few: what an admin asks first. */
+  /** The nodes that said no, and why, the first few: what an admin asks first. */
   readonly refusals: readonly string[]
   readonly startedAtMs: number
   /** Since when its present policy lets nodes have it; left out before, and in rollouts of fold versions below 5. */

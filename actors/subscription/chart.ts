@@ -1,6 +1,7 @@
 import { groupAddress, nodeAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { programsThere, type Standing } from '../vocabulary/counts.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, tell } from '../vocabulary/instruction.ts'
 import type { GroupReport, ProgramReport } from '../vocabulary/report.ts'
 
@@ -114,9 +115,12 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
       fallback: heard.fallback,
       processes: heard.processes,
       sinceMs: at.wallMs,
-      ...((at.fold ?? 0) < 6
+      ...((at.fold ?? 0) < SINCE.programsDecide
         ? {}
-        : { known: heard.programs, programs: programsThere(heard, (at.fold ?? 0) >= 7) }),
+        : {
+            known: heard.programs,
+            programs: programsThere(heard, (at.fold ?? 0) >= SINCE.crashedProgramCounts),
+          }),
     }),
     noteLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
     noteTold: context => ({ told: standingOf(context) }),

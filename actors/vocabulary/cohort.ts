@@ -9,14 +9,14 @@ export type Reach =
   | { readonly where: Readonly<Record<string, string>> }
   | { readonly perLabel: string; readonly count: Amount }
 
-/** What a policy asks of its rollout: who may have the candidate next, beside those who may already. */
+/** What a policy asks of its rollout: which nodes may have the candidate next, beside those that may already. */
 export interface Offer {
   /** Rises with each offer of a rollout: a counter that belongs to an older one is told by it. */
   readonly offer: number
   readonly to: Reach
   /** As many that certainly keep what they have, to compare with. */
   readonly control?: Reach
-  /** With the names of the nodes it says who comes first. */
+  /** With the names of the nodes it decides which come first. */
   readonly salt: string
   /** Which wave of how many it is, for people. */
   readonly wave: number
@@ -46,7 +46,7 @@ export function isOffered(cohort: Cohort | undefined, node: string): boolean {
   return cohort === undefined || cohort.members === null || hasName(cohort.members, node)
 }
 
-/** True when nodes are missing that somebody who just came, or came back, could replace. */
+/** True when nodes are missing that a new or returning node could replace. */
 export function isShort({ members, counts, wanted }: Cohort): boolean {
   return members !== null && counts !== null && denominatorOf(counts) < wanted
 }

@@ -143,7 +143,7 @@ export function offeredOffline(counts: Counts): number {
 }
 
 /**
- * Who a quorum is counted over: nodes that are not offline, and offline ones that hold the candidate or answered it.
+ * What a quorum is counted over: nodes that are not offline, and offline ones that hold the candidate or answered it.
  * A node that was offered the candidate does not leave by dying; only a journaled offline of the others shrinks it.
  */
 export function denominatorOf(counts: Counts): number {

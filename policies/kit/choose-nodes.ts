@@ -2,7 +2,7 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Amount, Cohort, Reach } from '../../actors/vocabulary/cohort.ts'
 import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
 
-/** A node of a group, as far as it matters for who comes first. */
+/** A node of a group, as far as it matters for the order of nodes. */
 export interface Candidate {
   readonly name: string
   /** Not offline, or offered the candidate before it went: it counts. */

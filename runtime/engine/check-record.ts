@@ -2,6 +2,7 @@ import type { LockContext } from '../../actors/lock/chart.ts'
 import type { RolloutContext } from '../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import { groupAddress, lockAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
+import { SINCE } from '../../actors/vocabulary/fold-version.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { Input, Output } from '../kernel/input.ts'
 import type { KernelState } from '../kernel/kernel-state.ts'
@@ -25,7 +26,7 @@ interface Seen {
 export interface Memory {
   /** Group → what was seen of it. */
   readonly groups: Map<string, Seen>
-  /** Lock → its holder and who waits, in their order. */
+  /** Lock → its holder and the jobs that wait, in their order. */
   readonly locks: Map<string, readonly string[]>
   /** Groups that an earlier fold version left steady against the word of a node: their next change mends that. */
   readonly unheard: Set<string>
@@ -181,9 +182,6 @@ function isRejected(state: KernelState, group: ActorRecord<'group'>): boolean | 
   return followersOf(state, name).some(one => phaseIn(one, wanted) === 'rejected')
 }
 
-/** A group looks again at what is committed, when a candidate was taken back, since this version of the fold. */
-const VERDICT_RECALLED_SINCE = 5
-
 /** A group is degraded exactly while a node that counts rejects what is committed. */
 function checkVerdicts(state: KernelState, unheard: Memory['unheard']): void {
   for (const record of state.list('group')) {
@@ -199,14 +197,12 @@ function checkVerdicts(state: KernelState, unheard: Memory['unheard']): void {
       continue
     }
     const isTakenBack = revisions[0]?.revision !== tracked
-    if (isTakenBack && state.position.foldVersion < VERDICT_RECALLED_SINCE) unheard.add(name)
+    if (isTakenBack && state.position.foldVersion < SINCE.degradedOutlastsUndo) unheard.add(name)
     must(5, unheard.has(name), `${name} is steady, and a node rejects ${tracked}`)
   }
 }
 
 const HOLDING = ['compiling', 'admitting', 'rolling'] as const
-/** A job gives a group back as soon as it ended there, since this version of the fold. */
-const RELEASED_EARLY_SINCE = 5
 
 /** The job that holds a lock, and those that wait for it, in the order in which they get it. */
 function lineOf({ holder, queue }: LockContext): readonly string[] {
@@ -246,7 +242,7 @@ function checkLocks(state: KernelState, memory: Memory['locks']): void {
   for (const record of state.list('job')) {
     const { id, kind, locks, outcomes, onFailure } = contextOf(record)
     if (kind === 'rollback' || !HOLDING.some(name => isIn(record, name))) continue
-    const isReleasing = state.position.foldVersion >= RELEASED_EARLY_SINCE && onFailure === 'keep'
+    const isReleasing = state.position.foldVersion >= SINCE.groupsReleasedEarly && onFailure === 'keep'
     const ended =
       isReleasing && isIn(record, 'rolling') ? outcomes.filter(one => one.outcome !== 'pending') : []
     for (const resource of locks) {

@@ -25,7 +25,7 @@ export function editedSet(preparation: Preparation, change: EntryChange): Config
       : entriesAt(preparation, path, from)
   const entries = withEdit(before, set, remove)
   refuseUnknown(path, entries, seal, 'give it a value')
-  // The value that is there is for publishers to see, who reveal it.
+  // Unsealing needs the value: otherwise an editor could read what only publishers may reveal.
   const plain = Object.fromEntries(Object.entries(set).filter(([, value]) => !isSealed(value)))
   refuseUnknown(path, plain, unseal, 'to have it in plain, give its value, too')
   const document = documentAt(path, head.labels, withSealed(preparation.seals, path, entries, seal))

@@ -252,7 +252,7 @@ export class TestEngine {
     return contextOf(this.record(groupAddress(name)))
   }
 
-  /** Whom a rollout has reached; null: everybody. */
+  /** The nodes that a rollout has reached; null: all. */
   cohort(group: string, revision: number): ReadonlySet<string> | null {
     const { cohort } = contextOf(this.record(rolloutAddress(group, revision)))
     return cohort === undefined || cohort.members === null ? null : new Set(cohort.members)

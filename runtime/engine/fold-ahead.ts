@@ -1,6 +1,7 @@
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CommandOrder } from '../../actors/vocabulary/command-order.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import { FOLD_VERSION } from '../../actors/vocabulary/fold-version.ts'
 import {
   APPEND_BYTES_MAX,
   type Blob,
@@ -9,7 +10,6 @@ import {
   type RecordDraft,
 } from '../journal/journal.ts'
 import type { Draft } from '../kernel/draft.ts'
-import { FOLD_VERSION } from '../kernel/fold-version.ts'
 import type { Output, Reply } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'

@@ -33,8 +33,8 @@ export interface FollowerOptions {
 
 /**
  * A central that does not lead: it folds what the leader appends, each record's outputs compared with what the leader
- * recorded, and answers reads from that. It is a `Leader` to whoever reads; every write is refused
- * (`KONOR_ENGINE_NO_LEADER`), with the name of who leads where that is known.
+ * recorded, and answers reads from that. For reads it is a `Leader`; every write is refused
+ * (`KONOR_ENGINE_NO_LEADER`), with the leader's name where that is known.
  */
 export class Follower implements Leader {
   readonly #options: FollowerOptions

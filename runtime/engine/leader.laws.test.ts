@@ -16,7 +16,7 @@ import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 100
-/** Turns of the event loop in which everybody who can be answered is. */
+/** Turns of the event loop that are enough for every answer that can be given. */
 const TURNS_TO_REST = 60
 
 /** `after`: it is written, and its writer told that nobody knows; `never`: it is not, and told the same. */

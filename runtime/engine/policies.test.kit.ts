@@ -45,7 +45,7 @@ spec: { sets: [/web], policy: mine }
     return job
   }
 
-  /** Who is to run the revision that is being rolled out. */
+  /** The nodes that are to run the revision that is being rolled out. */
   offered(): string[] {
     const { view, position } = this.engine.leader
     return NODES.filter(node => desireOf(view, position, 'web', node).candidate?.activate === true)

@@ -50,7 +50,7 @@ export interface JobRequest {
   readonly options: ApplyOptions
 }
 
-/** An apply as one input, and what it was made of. Without these its caller may not look at what it declares. */
+/** An apply as one input, and what it was made of. `from` is left out when the caller may not see what it declares. */
 export interface PreparedApply extends Prepared {
   readonly from?: { readonly declared: readonly ManifestDocument[]; readonly compiled: Compiled }
 }
@@ -59,6 +59,9 @@ export interface PreparedApply extends Prepared {
  * Manifests as one input: their sets as new versions, groups and policies, the job, and its plan compiled
  * against the state that the input folds on. So a change whose locks are free needs one durable record before
  * agents hear of it.
+ *
+ * In order: rights, sealing, new versions, the plan. `wishes` are the keys or versions that the caller named, where the
+ * manifests were made from an edit.
  */
 export function prepareApply(
   preparation: Preparation,
@@ -72,30 +75,10 @@ export function prepareApply(
   const declared = sealedDocuments(preparation, given, MODES[request.action])
   const isEdit = wishes.some(({ edit }) => edit !== undefined)
   const adopted = adoptedGroups(preparation.view, declared, isEdit)
-  const changes: SetChange[] = []
-  const blobs: Blob[] = []
-  // A pipeline that repeats its manifests brings no poison back; a person who names a key again wants it tried.
+  // Repeated manifests must not bring a rejected version back, but a person who names a key again wants it tried.
   const retry = [...new Set(wishes.flatMap(({ path }) => groupsThatLeft(preparation.view, path)))]
-  const documents = declared.filter(document => {
-    if (document.kind !== 'ConfigSet') return true
-    const head = declaredSet(preparation, document.path)
-    const { path, entries, labels } = document
-    const isSame = sameBehind(preparation.seals, path)
-    const changed = changeOf(path, head, entries, labels, isSame)
-    if (changed === undefined) return retry.length > 0
-    // What is sealed anew is as valid as it was.
-    if (request.action !== SEAL_ACTION) {
-      const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
-      const before = {
-        head: head.deleted ? null : opened(head.entries),
-        standing: () => standingVersions(preparation, path).map(opened),
-      }
-      refuseMisfits(preparation.view, { path, entries: opened(entries) }, before, declared)
-    }
-    changes.push(changed.change)
-    blobs.push(...changed.blobs)
-    return true
-  })
+  const { changes, blobs, unchanged } = newVersions(preparation, request, declared)
+  const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
   const planned = plannedDocuments(plain)
   const compiled = compileJob(preparation, {
@@ -131,6 +114,35 @@ export function prepareApply(
   }
 }
 
+/** The ConfigSets that differ from their heads, as new versions. Throws for entries that do not fit their schema. */
+function newVersions(preparation: Preparation, request: JobRequest, declared: readonly ManifestDocument[]) {
+  const changes: SetChange[] = []
+  const blobs: Blob[] = []
+  const unchanged = new Set<ManifestDocument>()
+  for (const document of declared) {
+    if (document.kind !== 'ConfigSet') continue
+    const { path, entries, labels } = document
+    const head = declaredSet(preparation, path)
+    const changed = changeOf(path, head, entries, labels, sameBehind(preparation.seals, path))
+    if (changed === undefined) {
+      unchanged.add(document)
+      continue
+    }
+    // What is sealed anew is as valid as it was.
+    if (request.action !== SEAL_ACTION) {
+      const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
+      const before = {
+        head: head.deleted ? null : opened(head.entries),
+        live: () => standingVersions(preparation, path).map(opened),
+      }
+      refuseMisfits(preparation.view, { path, entries: opened(entries) }, before, declared)
+    }
+    changes.push(changed.change)
+    blobs.push(...changed.blobs)
+  }
+  return { changes, blobs, unchanged }
+}
+
 function declaredGroups(documents: readonly ManifestDocument[]): DeclareBody['groups'] {
   const groups = documents.filter(document => document.kind === 'Group')
   return groups.map(({ name, sets, policy, labels, absentAfter, processes }) => ({
@@ -159,7 +171,7 @@ function declaredPolicies(
   }))
 }
 
-/** What a job remembers of the keys and versions that somebody named. */
+/** What a job remembers of the keys and versions that the caller named. */
 function namedIn(wishes: readonly PathWish[]): Pick<JobInput, 'edits' | 'broughtBack'> {
   const edits = wishes.flatMap(({ edit }) => edit ?? [])
   const broughtBack = wishes.flatMap(one => one.broughtBack ?? [])
@@ -169,7 +181,7 @@ function namedIn(wishes: readonly PathWish[]): Pick<JobInput, 'edits' | 'brought
   }
 }
 
-/** A change that the fold refuses, and notes in the audit. It is made from nothing, so that it tells of nothing. */
+/** A change that the fold refuses, and notes in the audit. It reads no state, so it gives none away. */
 function prepareHidden(request: JobRequest, change: SetChange): Prepared {
   const body: DeclareBody = {
     job: plainJob(request, 'apply', [], []),
@@ -187,11 +199,11 @@ function prepareHidden(request: JobRequest, change: SetChange): Prepared {
 export function prepareEntries(preparation: Preparation, request: JobRequest, change: EntryChange): Prepared {
   const { path, from, isRollback } = change
   const named = documentAt(path, {}, change.set)
-  // Before anything is looked up: also a version that has moved would tell of it.
+  // Rights come first: even the error that a version has moved would give a hidden path away.
   if (hiddenFrom(preparation.view, request.caller.principal, [named]) !== undefined)
     return prepareApply(preparation, request, [named])
   refuseMovedVersion(change, declaredSet(preparation, path))
-  // Before anything is taken back: whoever is asked then which version to start from has lost nothing.
+  // Throws if the groups would be left with different baselines: better now than after their rollouts are undone.
   if (request.options.supersede === true && from === undefined)
     standingEntries(preparation, path, undefined, true)
   // A rollback that names a version wants all of that version.
@@ -269,10 +281,10 @@ export function prepareRetry(preparation: Preparation, request: JobRequest, grou
   if (found === undefined)
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no group ${group}`, { details: { group } })
   const held = pathsHeld(preparation.view, found).map(({ path }) => path)
-  const isComing = found.holder !== null && held.length === 0
-  const compiled = isComing ? undefined : compiledRetry(preparation, group)
+  const isUnderWay = found.holder !== null && held.length === 0
+  const compiled = isUnderWay ? undefined : compiledRetry(preparation, group)
   const job: JobInput = {
-    // What rolls now may be refused: that was not asked for again.
+    // Only the held paths while a rollout is under way: its candidate may yet be rejected, and is not retried.
     ...jobOf(request, 'retry', compiled, {
       touched: found.holder === null ? found.sets : held,
       relayered: [],

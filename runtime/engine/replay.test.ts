@@ -7,6 +7,7 @@ import { encodeState } from '../kernel/state-codec.ts'
 import { charts } from './charts.ts'
 import { checkEnd, checkRecord, memoryOf } from './check-record.ts'
 import { TestEngine } from './engine.test.kit.ts'
+import { checkInvariants } from './invariants.test.kit.ts'
 import { routes } from './routes/routes.ts'
 import { PRELUDE, Storyteller, story } from './story.test.kit.ts'
 
@@ -46,6 +47,7 @@ async function replayed(engine: TestEngine, middle: number): Promise<void> {
     // Every output must come out as it was recorded, or this throws.
     again.replay(record)
     checkRecord(again.state, decodeOutputs(record.outputs), decodeInputs(record.payload), memory)
+    checkInvariants(again.state)
     if (record.seq > checkpointSeq) fromCheckpoint.replay(record)
     if (record.seq === checkpointSeq) fromCheckpoint.restore(encodeState(again.state))
   }

@@ -55,7 +55,7 @@ export class TestSharedJournal extends MemoryJournal implements SharedJournal {
     this.#log = log
   }
 
-  /** Nothing of the log comes here, beats do not get there, and who asks for certainty waits. */
+  /** Nothing of the log comes here, beats do not get there, and a read that asks for certainty waits. */
   get isCutOff(): boolean {
     return this.#cut !== undefined
   }

@@ -15,6 +15,22 @@ import type { GroupContext } from '../../actors/group/context.ts'
 import type { Preparation } from './leader.ts'
 import { groupNamed, groupsLayering } from './lookups.ts'
 
+/*
+ * The baseline of a ConfigSet: the entries that an edit of single keys starts from. It is not always the head, the newest
+ * declared version, since the head may hold a value that was taken back. With one group:
+ *
+ *   version  edit          its job                   the version holds   baseline afterwards
+ *   1        a=1 b=1 c=1   committed                 a=1 b=1 c=1         a=1 b=1 c=1
+ *   2        a=2           rejected and rolled back  a=2 b=1 c=1         a=1 b=1 c=1
+ *   3        b=2           still rolling             a=1 b=2 c=1         a=1 b=2 c=1
+ *   4        c=2           waits for job 3           a=1 b=2 c=2         a=1 b=2 c=2
+ *
+ * Made from the head, version 3 would have brought the rejected a=2 back. Should job 3 fail too, job 4 is made again
+ * from the baseline of then, and brings a=1 b=1 c=2.
+ *
+ * So the baseline is what the groups have committed, and on top of it the edits of the jobs that may still commit.
+ */
+
 /** A group that committed a version of a path. */
 export interface RunningGroup {
   readonly group: string
@@ -33,29 +49,28 @@ export function runningGroups(view: StateView, path: string, among?: readonly st
 }
 
 /**
- * The entries that an edit of single keys starts from: what the groups of the path run, and on it what jobs under way
- * still bring, each with the keys that it names. The newest declared version may hold more: values that were undone,
- * aborted or rejected, and that must not come back with another key. Undefined where that version is what stands.
+ * The baseline of a path; undefined where it is simply the head. Throws `KONOR_ENGINE_VERSIONS_DIFFER` when its groups
+ * have different baselines.
  *
- * `KONOR_ENGINE_VERSIONS_DIFFER` when groups run different entries and nobody said which. `isTakenBackNow`: what jobs
- * under way still bring will not come, since this very change supersedes them.
+ * @param among only these groups are asked.
+ * @param isSuperseding the change supersedes the jobs under way, so their edits do not count.
  */
 export function standingEntries(
   preparation: Preparation,
   path: string,
   among?: readonly string[],
-  isTakenBackNow = false,
+  isSuperseding = false,
 ): Entries | undefined {
   const { view } = preparation
   const set = setAt(view, path)
-  // What nobody runs yet cannot have been taken back from anybody.
+  // Where no group runs the path yet, nothing can have been taken back.
   const running = set === undefined ? [] : runningGroups(view, path, among)
   if (set === undefined || running.every(({ pin }) => pin.version === set.head.version)) return undefined
   // Groups that run the same version and await the same changes have the same entries: these are made once.
   const made = new Map<string, Entries>()
   for (const { group, pin } of running) {
     const coming = set.versions.filter(
-      ({ version, job }) => !isTakenBackNow && version > pin.version && mayStillCome(view, job, group),
+      ({ version, job }) => !isSuperseding && version > pin.version && mayStillCome(view, job, group),
     )
     const key = [pin.version, ...coming.map(({ version }) => version)].join()
     if (!made.has(key)) made.set(key, entriesAfter(preparation, path, pin, coming))

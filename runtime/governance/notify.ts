@@ -5,7 +5,7 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import { namespacesOf } from './namespaces.ts'
 import type { NotifySpec } from './vocabulary.ts'
 
-/** Who is told of a request: a webhook of a Namespace, and what it wants to hear of. */
+/** A receiver of notices: a webhook of a Namespace, and what it wants to hear of. */
 export interface NoticeTarget extends Pick<Notice, 'namespace' | 'target'> {
   readonly events: readonly Notice['event'][]
 }
@@ -18,7 +18,7 @@ export function notifyId({ url, as = 'json' }: NotifySpec): string {
 }
 
 /**
- * Who is told of a change of these paths: as the nearest namespace of each says that says anything. A webhook that is
+ * The webhooks for a change of these paths: as the nearest namespace of each says that says anything. A webhook that is
  * named more than once hears each event that any of them names.
  */
 export function noticeTargets(view: StateView, paths: readonly string[]): readonly NoticeTarget[] {

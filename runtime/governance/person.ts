@@ -119,7 +119,7 @@ function nameFor(view: StateView, { name, subject }: Told): string {
   for (let count = 1; ; count++) {
     const candidate = count === 1 ? name : `${name}~${count}`
     const record = view.get(personAddress(candidate))
-    // Without a subject they are taken for whoever has the name now.
+    // Without a subject they are taken for the person who has the name now.
     if (record === undefined) return subject === undefined ? newest : candidate
     if (subject !== undefined && isFor(contextOf(record).subject, subject)) return candidate
     newest = candidate
@@ -128,7 +128,7 @@ function nameFor(view: StateView, { name, subject }: Told): string {
 
 /**
  * Whether a record may be that of a subject. One of an earlier release says nothing of it, and one of a provider that
- * is not asked any more goes on with who comes under the same name.
+ * is not asked any more goes on with the person who comes under the same name.
  */
 function isFor(known: string | undefined, subject: string): boolean {
   const providerOf = (text: string): string => text.slice(0, text.indexOf('.'))

@@ -66,7 +66,7 @@ export interface EntriesBefore {
   /** As declared; null where nothing is. */
   readonly head: Entries | null
   /** Of each version that runs, or is on its way: a change may start from any of them. */
-  standing(): readonly Entries[]
+  live(): readonly Entries[]
 }
 
 /**
@@ -83,8 +83,8 @@ export function refuseMisfits(
   const found = schemaFor(view, path, together)
   const misfits = found === undefined ? [] : misfitsOf(found.schema, entries, before.head ?? {})
   if (found === undefined || misfits.length === 0) return
-  // Who changes the schema in the same job has the values in their hands.
-  const isKept = isStanding(view, path, found) ? keptMisfits(found, entries, before) : () => false
+  // A job that changes the schema, too, has to mend the old values.
+  const isKept = isSchemaUnchanged(view, path, found) ? keptMisfits(found, entries, before) : () => false
   const problems = misfits.filter(one => !isKept(one))
   const [first] = problems
   if (first === undefined) return
@@ -97,9 +97,9 @@ export function refuseMisfits(
 }
 
 /** Whether a path has had this very schema already. */
-function isStanding(view: StateView, path: string, { at, schema }: SchemaAt): boolean {
-  const standing = schemaFor(view, path)
-  return standing?.at === at && (standing.schema === schema || sameSchema(standing.schema, schema))
+function isSchemaUnchanged(view: StateView, path: string, { at, schema }: SchemaAt): boolean {
+  const current = schemaFor(view, path)
+  return current?.at === at && (current.schema === schema || sameSchema(current.schema, schema))
 }
 
 function sameSchema(one: SchemaAt['schema'], other: SchemaAt['schema']): boolean {
@@ -110,9 +110,9 @@ function sameSchema(one: SchemaAt['schema'], other: SchemaAt['schema']): boolean
 function keptMisfits(
   { schema }: SchemaAt,
   entries: Entries,
-  { head, standing }: EntriesBefore,
+  { head, live }: EntriesBefore,
 ): (problem: Problem) => boolean {
-  const versions = head === null ? [] : [head, ...standing()]
+  const versions = head === null ? [] : [head, ...live()]
   const known = versions.map(version => ({ version, problems: misfitsOf(schema, version, version) }))
   return problem => {
     const { pointer, message } = problem

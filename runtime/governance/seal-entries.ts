@@ -79,7 +79,7 @@ function isThere({ seals, path, before, standing }: SealEntries, entry: string, 
   return isIn(before) || (seals.secretOf(path, value) === undefined && standing?.().some(isIn) === true)
 }
 
-/** Whether two values of an entry are the same to who reads them, sealed or not, whatever key sealed them. */
+/** Whether two values of an entry are the same once opened, sealed or not, whatever key sealed them. */
 export function sameBehind(seals: Seals, path: string) {
   return (entry: string, one: CborValue, other: CborValue): boolean => {
     if (sameValue(one, other)) return true

@@ -14,7 +14,7 @@ export interface NamespaceSpec {
   readonly schema?: string | Readonly<Record<string, string>>
   readonly approvals?: number
   readonly rollback?: 'instant' | 'approval'
-  /** Who is told of requests. */
+  /** Webhooks that are told of requests. */
   readonly notify?: readonly NotifySpec[]
 }
 

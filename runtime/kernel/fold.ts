@@ -1,5 +1,6 @@
 import { type Address, kindOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { SINCE } from '../../actors/vocabulary/fold-version.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/instruction.ts'
 import { type ActorRecord, type Deadline, isDone, valueOf } from './actor-record.ts'
 import type { ChartRegistry } from './machine.ts'
@@ -93,7 +94,7 @@ class Fold {
     this.#draft = draft
     this.#at = { ...at, fold: position.foldVersion }
     this.#position = position
-    const actors = position.foldVersion < 7 ? 0 : draft.actorCount()
+    const actors = position.foldVersion < SINCE.boundsGrowWithState ? 0 : draft.actorCount()
     this.#messagesMax = Math.max(MESSAGES_MAX, MESSAGES_PER_ACTOR_MAX * actors)
     this.#outboxMax = Math.max(OUTBOX_MAX, actors)
   }
@@ -188,7 +189,7 @@ class Fold {
     if (step.timers.length === 0) return before
     const after: Record<string, Deadline> = { ...before }
     const { timeMs } = this.#at
-    const since = this.#position.foldVersion < 5 ? {} : { sinceMs: timeMs }
+    const since = this.#position.foldVersion < SINCE.freezeStopsDeadlines ? {} : { sinceMs: timeMs }
     for (const change of step.timers) {
       if (change.timer === 'cancel') delete after[change.id]
       else after[change.id] = { dueMs: timeMs + change.delayMs, event: change.event, ...since }
@@ -296,7 +297,7 @@ export const timerDueRoute: Route = (view, input, at) => {
   return { instructions: [{ do: 'fire', address, timer }] }
 }
 
-/** The route by which an effect's result leaves the outbox and reaches who asked for it. */
+/** The route by which an effect's result leaves the outbox and reaches the actor that asked for it. */
 export const effectDoneRoute: Route = (view: StateView, input) => {
   const { key, event } = input.body as unknown as { key: string; event: ActorEvent }
   const effect = view.effect(key)

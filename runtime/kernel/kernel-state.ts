@@ -7,7 +7,7 @@ export interface Effect {
   readonly key: string
   readonly kind: string
   readonly data: CborValue
-  /** Who asked: its result goes there. */
+  /** The actor that asked: its result goes there. */
   readonly from: Address
   readonly sinceSeq: number
 }

@@ -149,7 +149,7 @@ test('parallel regions act in the order of the chart, also when a stored value n
   t.deepEqual(said({ short: 'off', longer: 'off' }), ['first', 'second'])
 })
 
-/** Says who it was, with what the updates before it have seen. */
+/** Notes its own name, with what the updates before it have seen. */
 const told = (who: string) => ['see', { type: 'tell', params: { who } }]
 
 /** Every kind of move: into and out of nested and parallel states, again, within, by guard, timer and without event. */

@@ -8,7 +8,7 @@ import { EVENTLESS_MAX, INSTRUCT, KnownMoves, type Microstep, startAgain, stepAg
 import type { Snapshot, Step, TimerChange } from './step.ts'
 
 /**
- * The module that knows XState, with `known-moves.ts` and `make-moves.ts`. A chart becomes an XState machine, used as
+ * The module that knows XState, with `known-moves.ts`. A chart becomes an XState machine, used as
  * a pure function: `transition` with one reused scope (about 5 times the speed of the exported function, which builds
  * an actor system per call). XState's mailbox, clock, invoke and spawn are not used: restored actors would forget
  * timers and rerun invokes (statelyai/xstate#5331, #4860). Pinned to 5.33; `machine.test.ts` tests the internal

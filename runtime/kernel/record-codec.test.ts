@@ -1,8 +1,8 @@
 import test from 'ava'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { FOLD_VERSION } from '../../actors/vocabulary/fold-version.ts'
 import { spawn, tell } from '../../actors/vocabulary/instruction.ts'
-import { FOLD_VERSION } from './fold-version.ts'
 import { decodeInputs, encodeInputs, encodeOutputs } from './record-codec.ts'
 import { TestKernel } from './kernel.test.kit.ts'
 

@@ -2,10 +2,10 @@ import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { assertFoldVersion } from '../../actors/vocabulary/fold-version.ts'
 import { type Deadline, storedRecord } from './actor-record.ts'
 import type { ChartRegistry } from './machine.ts'
 import { type Effect, KernelState, type Position } from './kernel-state.ts'
-import { assertFoldVersion } from './fold-version.ts'
 
 /**
  * The whole state as canonical CBOR. Its SHA-256 is the state hash of a checkpoint: two replicas that folded the same

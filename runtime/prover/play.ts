@@ -5,6 +5,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Counts, Standing } from '../../actors/vocabulary/counts.ts'
+import { FOLD_VERSION } from '../../actors/vocabulary/fold-version.ts'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/instruction.ts'
 import type { ProgressPhase } from '../../actors/vocabulary/report.ts'
@@ -12,7 +13,6 @@ import type { PolicyContext } from '../../policies/vocabulary/context.ts'
 import { candidateFor } from '../engine/candidate-for.ts'
 import { chooseFor } from '../engine/pure-steps.ts'
 import { sharedMachines } from '../engine/charts.ts'
-import { FOLD_VERSION } from '../kernel/fold-version.ts'
 import type { Machine } from '../kernel/machine.ts'
 import type { Snapshot, Step } from '../kernel/step.ts'
 import type { CastNode } from './casts.ts'
@@ -38,7 +38,7 @@ export interface Play {
   readonly nodes: readonly PlayNode[]
   /** Deadlines of the policy by their names. */
   readonly deadlines: Readonly<Record<string, Deadline>>
-  /** Time since it began. Only those who let time pass care. */
+  /** Time since it began. It matters only in plays that let time pass. */
   readonly nowMs: number
   readonly asked: readonly Question[]
   readonly ending: Ending | null

@@ -84,7 +84,7 @@ const REDACTED = '[redacted]'
 
 /**
  * Fields of contexts and inputs that prove the knowledge of a secret. The state holds digests
- * of secrets, but for webhooks; who can compare those can test guesses, so they stay where they are needed.
+ * of secrets, but for webhooks; a digest lets its reader test guesses, so they stay where they are needed.
  */
 const PROOFS: Readonly<Record<string, ReadonlySet<string>>> = {
   token: new Set(['secretDigest']),

@@ -41,8 +41,8 @@ export type Pace = () => Promise<void> | undefined
 
 /**
  * The state of a journal at one point, and the way onward from it. Folds record by record, so its memory is that of
- * the state and of what is read ahead, however long the journal is. `kernel` and what `steps` yields are real: who
- * continues into a simulation takes them as they are.
+ * the state and of what is read ahead, however long the journal is. `kernel` and what `steps` yields are real: a
+ * simulation that goes on from here takes them as they are.
  */
 export class Replay {
   readonly kernel: Kernel
@@ -89,7 +89,7 @@ export class Replay {
     }
   }
 
-  /** As `steps`, for who only wants the state. */
+  /** As `steps`, for a caller that only wants the state. */
   async foldTo(toSeq: number): Promise<void> {
     for await (const step of this.steps(toSeq)) void step
   }

@@ -87,7 +87,7 @@ export const CANARIES: readonly Canary[] = [
     name: 'the answer is before the append',
     harm: 'an admin is told of a job that is nowhere after a crash',
     promise: 1,
-    file: 'runtime/engine/append-settled',
+    file: 'runtime/engine/create-leader',
     before: 'await journal.append(request)',
     after: 'void journal.append(request).catch(() => undefined)',
     noticedBy: 'runtime/engine/append-settled',
@@ -154,10 +154,10 @@ export const CANARIES: readonly Canary[] = [
     name: 'half is a majority',
     harm: 'two of four nodes commit',
     promise: 3,
-    file: 'policies/vocabulary/quorum',
+    file: 'policies/vocabulary/guards',
     before: 'Math.floor(total / 2) + 1',
     after: 'Math.ceil(total / 2)',
-    noticedBy: 'policies/vocabulary/quorum.laws',
+    noticedBy: 'policies/vocabulary/guards.laws',
   },
   {
     name: 'the dead have applied',
@@ -166,7 +166,7 @@ export const CANARIES: readonly Canary[] = [
     file: 'actors/vocabulary/counts',
     before: 'return counts.applied - counts.appliedOffline',
     after: 'return counts.applied',
-    noticedBy: 'policies/vocabulary/quorum.laws',
+    noticedBy: 'policies/vocabulary/guards.laws',
   },
   // agent store
   {
@@ -277,10 +277,10 @@ export const CANARIES: readonly Canary[] = [
     name: 'a deposed leader does not look',
     harm: 'two centrals command the same agents',
     promise: 8,
-    file: 'runtime/engine/hold-lease',
+    file: 'runtime/engine/lease',
     before: '(!isOwn && epoch > heldEpoch())',
     after: 'false',
-    noticedBy: 'runtime/engine/hold-lease',
+    noticedBy: 'runtime/engine/lease',
   },
   {
     name: 'beats are not heard',

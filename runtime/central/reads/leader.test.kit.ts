@@ -1,3 +1,4 @@
+import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
 import type { Audit, Input, Route } from '../../kernel/input.ts'
 import { derivedRing } from '../../sealing/key-ring.ts'
 import { Seals } from '../../sealing/seals.ts'
@@ -12,7 +13,6 @@ import { MemoryDisk, MemoryJournal } from '../../journal/memory-journal.ts'
 import { createChartRegistry } from '../../kernel/machine.ts'
 import { timerDueRoute } from '../../kernel/fold.ts'
 import { Kernel } from '../../kernel/kernel.ts'
-import { FOLD_VERSION } from '../../kernel/fold-version.ts'
 import { encodeInputs, encodeOutputs } from '../../kernel/record-codec.ts'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
 

@@ -6,9 +6,9 @@ import {
   subscriptionAddress,
 } from '../../../actors/vocabulary/addresses.ts'
 import { phaseFor } from '../../../actors/vocabulary/counts.ts'
+import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { tell } from '../../../actors/vocabulary/instruction.ts'
 import { type ActorRecord, contextOf, isIn } from '../../kernel/actor-record.ts'
-import { FOLD_VERSION } from '../../kernel/fold-version.ts'
 import type { Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
@@ -18,7 +18,10 @@ export interface Absence {
   readonly node: string
 }
 
-/** Nodes that are gone for good, or for too long, as the leader made out. One that came back meanwhile stays. */
+/**
+ * Takes nodes out of the counts of their groups, so that a machine that is gone holds up no rollout. The leader names
+ * the nodes that said farewell or were offline for too long; the fold asks again, since one may be back by now.
+ */
 export const absenceRoute: Route = (view, input, _at, { foldVersion }) => {
   const { absent } = input.body as unknown as { readonly absent: readonly Absence[] }
   return {
@@ -30,9 +33,14 @@ export const absenceRoute: Route = (view, input, _at, { foldVersion }) => {
 }
 
 /**
- * Whether a group may do without a node: it is offline, and owes no answer. A node that was offered what is being
- * rolled out may have died of it, so it stays in the denominator until that rollout is decided. One that said farewell
- * has not; before fold version 6 it stayed, too.
+ * Whether a group may do without a node:
+ *
+ * | the node is                                  | absent | because                                           |
+ * | -------------------------------------------- | ------ | ------------------------------------------------- |
+ * | online                                       | no     |                                                   |
+ * | offline after a farewell                     | yes    | it was shut down on purpose                       |
+ * | offline, and has begun with the rollout      | no     | the change may have killed it, and that must count |
+ * | offline, and has not, or nothing rolls       | yes    | its silence says nothing about a change           |
  */
 export function mayBeAbsent(
   view: StateView,
@@ -43,14 +51,16 @@ export function mayBeAbsent(
   if (record === undefined || !isIn(record, 'following')) return false
   const subscription = contextOf(record)
   if (!subscription.offline) return false
-  return (foldVersion >= 6 && hasLeft(view.get(nodeAddress(node)))) || !wasOffered(view, subscription)
+  if (foldVersion >= SINCE.farewellEndsWaiting && hasLeft(view.get(nodeAddress(node)))) return true
+  return !wasOffered(view, subscription)
 }
 
+/** Whether a node said farewell. */
 export function hasLeft(node: ActorRecord | undefined): boolean {
   return (node?.snapshot.value as { readonly liveness?: string } | undefined)?.liveness === 'left'
 }
 
-/** Whether a node has been offered what its group rolls out now. */
+/** Whether a node has reported any progress with the revision that its group rolls out now. */
 export function wasOffered(view: StateView, subscription: SubscriptionContext): boolean {
   const record = view.get(groupAddress(subscription.group))
   if (record === undefined || !isIn(record, 'rolling')) return false

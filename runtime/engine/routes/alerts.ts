@@ -1,5 +1,6 @@
 import { alertAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { emit, type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { AlertWords, Delivery } from '../../../actors/alert/chart.ts'
 import { isDone, isIn } from '../../kernel/actor-record.ts'
@@ -48,7 +49,7 @@ export const alertRoute: Route = (view, input, _, { foldVersion }) => {
 
 function tooMany(view: StateView, kind: string, foldVersion: number): Routed | undefined {
   const open = view.count('alert') - view.ended('alert').length
-  if (foldVersion < 7) {
+  if (foldVersion < SINCE.alertsPerKind) {
     if (open < ALERTS_OPEN_MAX) return undefined
     const message = `${ALERTS_OPEN_MAX} alerts are raised already`
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'ALERTS_OPEN_MAX', max: ALERTS_OPEN_MAX })
@@ -66,7 +67,7 @@ function deliverable(view: StateView, { kind, targets }: AlertChange, foldVersio
   const ofKind = waiting.filter(({ data }) => (data as unknown as Delivery).kind === kind)
   const hasRoom =
     waiting.length + targets.length <= DELIVERIES_WAITING_MAX ||
-    (foldVersion >= 7 && ofKind.length + targets.length <= DELIVERIES_OF_KIND_MIN)
+    (foldVersion >= SINCE.alertsPerKind && ofKind.length + targets.length <= DELIVERIES_OF_KIND_MIN)
   return hasRoom ? { targets, dropped: [] } : { targets: [], dropped: targets }
 }
 

@@ -1,4 +1,5 @@
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { emit, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import { type Address, configSetAddress, kindOf } from '../../../actors/vocabulary/address.ts'
 import { effectDoneRoute, timerDueRoute } from '../../kernel/fold.ts'
@@ -13,24 +14,21 @@ const POLICY_RUN = 'policy-run'
 /** The timer by which a policy looks at nodes that run the candidate already: they are watched in a freeze, too. */
 const WATCH = 'xstate.after.checkEvery.'
 
-/** The first version of the fold in which a cluster remembers its claims. */
-const CLAIMS_SINCE = 7
-
 /** The first record of a cluster: its id and the digests of its API keys. */
 export const bootstrapRoute: Route = (view, input, _, { foldVersion }) => {
   if (view.get(CLUSTER) !== undefined) return { instructions: [] }
   const audit: Audit = { action: 'cluster.bootstrap', resource: CLUSTER, detail: {} }
   // The first claim came before the cluster that remembers claims.
-  const began = foldVersion < CLAIMS_SINCE ? [] : [tell(CLUSTER, { type: 'BEGAN' })]
+  const began = foldVersion < SINCE.takeOver ? [] : [tell(CLUSTER, { type: 'BEGAN' })]
   return { audit, instructions: [spawn(CLUSTER, input.body), ...began] }
 }
 
 /** A leader begins, or raises its order: the record itself carries timeline, epoch and fold version. */
 export const claimRoute: Route = (_, input, __, { timeline, epoch, foldVersion }) => {
   const claimed = emit('leader.claimed', { timeline, epoch, foldVersion })
-  if (foldVersion < 5) return { instructions: [claimed] }
+  if (foldVersion < SINCE.freezeStopsDeadlines) return { instructions: [claimed] }
   const instructions = [claimed, tell(CLUSTER, { type: 'CLAIMED' })]
-  if (foldVersion < CLAIMS_SINCE) return { instructions }
+  if (foldVersion < SINCE.takeOver) return { instructions }
   const { role } = input.body as { readonly role?: string }
   instructions.push(tell(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }) }))
   if (role !== 'take-over') return { instructions }
@@ -62,7 +60,7 @@ export const barrierRoute: Route = () => ({ reply: null, instructions: [] })
 export const freezeRoute: Route = clusterRoute('cluster.freeze', 'FREEZE')
 const openRoute = clusterRoute('cluster.thaw', 'THAW')
 
-/** Rollouts go on where they stood: the freeze takes no time from those who decide about them. */
+/** Rollouts go on where they stood: the freeze takes no time from their policies. */
 export const thawRoute: Route = (view, input, at, position) => {
   const routed = openRoute(view, input, at, position)
   const sinceMs = freezeOf(view)?.sinceMs

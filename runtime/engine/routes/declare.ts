@@ -1,6 +1,7 @@
 import { type Address, configSetAddress, documentAddress } from '../../../actors/vocabulary/address.ts'
 import { groupAddress, jobAddress, lockAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
@@ -68,7 +69,9 @@ export const declareRoute: Route = (view, input, _, position) => {
       ...body.groups.map(group => declareGroup(view, group)),
       ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
       ...remember(view, input, position, { job: body.job.id }),
-      ...(body.supersede === true && position.foldVersion >= 6 ? replace(view, body) : []),
+      ...(body.supersede === true && position.foldVersion >= SINCE.supersedeEndsWaitingJobs
+        ? replace(view, body)
+        : []),
       ...(body.supersede === true ? takeBack(view, body.job) : []),
       ...tellProposals(view, body, input.by),
       ...acceptJob(view, body.job),
@@ -134,7 +137,7 @@ function stillUsed(
   if (onlyUnused !== true) return undefined
   const set = sets.find(({ declare }) => declare === null)
   const namespace =
-    foldVersion < 5
+    foldVersion < SINCE.onlyNamespaceStays
       ? undefined
       : documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)
   return (

@@ -8,6 +8,7 @@ import {
   policyAddress,
   tokenAddress,
 } from '../../../actors/vocabulary/addresses.ts'
+import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { Refusal } from '../../../actors/vocabulary/instruction.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
@@ -19,7 +20,6 @@ import {
   SEAL_ACTION,
 } from './declare-body.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
-import { FOLD_VERSION } from '../../kernel/fold-version.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupsUsing } from '../lookups.ts'
@@ -92,8 +92,13 @@ function checkDeclared(
 ): Refusal | undefined {
   const { sets, groups, policies, documents = [], retry, request, action } = body
   const superseded =
-    body.supersede === true && foldVersion >= 5 ? othersRollouts(view, person, body.job.groups) : []
-  const replaced = body.supersede === true && foldVersion >= 6 ? othersWaiting(view, person, body) : []
+    body.supersede === true && foldVersion >= SINCE.supersedeNeedsRights
+      ? othersRollouts(view, person, body.job.groups)
+      : []
+  const replaced =
+    body.supersede === true && foldVersion >= SINCE.supersedeEndsWaitingJobs
+      ? othersWaiting(view, person, body)
+      : []
   // Nothing that others agreed to changes by it.
   if (action === SEAL_ACTION) return operatorsOnly(view, person)
   return (
@@ -144,7 +149,7 @@ function checkRelayered(
   const before = record === undefined || isDone(record) ? undefined : contextOf(record)
   // A pipeline that repeats its manifests changes nothing of the group.
   const isSame = before?.policy === group.policy && before.sets.join() === group.sets.join()
-  if (isSame && (foldVersion < 5 || hasSameTraits(before, group))) return undefined
+  if (isSame && (foldVersion < SINCE.groupTraitsNeedRights || hasSameTraits(before, group))) return undefined
   return checkGroup(view, person, group.name) ?? checkPaths(view, person, group.sets)
 }
 

@@ -1,5 +1,6 @@
 import type { RequestContext } from '../../../actors/request/chart.ts'
 import { callerAddress, requestAddress, timedRequestAddress } from '../../../actors/vocabulary/addresses.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
 import type { Input, Routed } from '../../kernel/input.ts'
@@ -8,7 +9,6 @@ import { refuse } from './refusals.ts'
 
 /** Before fold version 3 all callers together had so many keys, and past it everybody was refused. */
 const REQUESTS_MAX = 100_000
-const BOUND_BY_CALLER_SINCE = 3
 
 /** A request's claim to be done once: `key` is the digest of principal and key, `digest` that of the request. */
 export interface Idempotency {
@@ -35,7 +35,7 @@ export function settledBefore(view: StateView, input: Input, { foldVersion }: Po
   const idempotency = idempotencyIn(input)
   if (idempotency === null) return undefined
   const record = requestOf(view, input.by, idempotency.key)
-  if (record === undefined) return foldVersion < BOUND_BY_CALLER_SINCE ? fullForAll(view) : undefined
+  if (record === undefined) return foldVersion < SINCE.receiptsPerCaller ? fullForAll(view) : undefined
   const { digest, answer } = contextOf(record)
   if (digest === idempotency.digest) return { instructions: [], reply: { ...answer } }
   return refuse('KONOR_ENGINE_IDEMPOTENCY_REUSED', 'this idempotency key was used for another request')
@@ -51,7 +51,7 @@ export function remember(
   const idempotency = idempotencyIn(input)
   if (idempotency === null) return []
   const { key, digest } = idempotency
-  if (foldVersion < BOUND_BY_CALLER_SINCE) return [spawn(timedRequestAddress(key), { digest, answer })]
+  if (foldVersion < SINCE.receiptsPerCaller) return [spawn(timedRequestAddress(key), { digest, answer })]
   const caller = callerAddress(input.by)
   return [
     ...(view.get(caller) === undefined ? [spawn(caller, { principal: input.by })] : []),

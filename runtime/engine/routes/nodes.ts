@@ -5,6 +5,7 @@ import {
   subscriptionAddress,
 } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { NodeContext } from '../../../actors/node/chart.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
@@ -33,13 +34,10 @@ export const helloRoute: Route = (view, input, _, { foldVersion }) => {
     reply: { node, groups },
     instructions: [
       tell(nodeAddress(node), { type: 'HELLO', labels, platform, version, groups }),
-      ...(foldVersion < WAVES_SINCE ? [] : tellRollouts(view, groups)),
+      ...(foldVersion < SINCE.waves ? [] : tellRollouts(view, groups)),
     ],
   }
 }
-
-/** The first version of the fold with rollouts that go to some nodes first. */
-const WAVES_SINCE = 4
 
 /** Its labels may make a node one of those that come first. */
 function tellRollouts(view: StateView, groups: readonly string[]): Instruction[] {

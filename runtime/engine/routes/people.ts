@@ -1,5 +1,6 @@
 import type { PersonContext } from '../../../actors/person/chart.ts'
 import { personAddress } from '../../../actors/vocabulary/addresses.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import { currentRecord, recognise } from '../../governance/person.ts'
 import { type ActorRecord, contextOf, isIn } from '../../kernel/actor-record.ts'
@@ -7,7 +8,7 @@ import type { Audit, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
 
-/** People who are known at once. Who does not come back makes room, and is forgotten after a while. */
+/** People who are known at once. A person who does not come back makes room, and is forgotten after a while. */
 export const PEOPLE_MAX = 20_000
 
 /** `renews`: it says what was known, and since when is what is new. */
@@ -68,7 +69,7 @@ export const allowPersonRoute: Route = (view, input) => {
 /** What makes room for one more; undefined where all are in use. */
 function roomForOne(view: StateView, foldVersion: number): readonly Instruction[] | undefined {
   if (view.count('person') - view.ended('person').length < PEOPLE_MAX) return []
-  if (foldVersion < 6) return undefined
+  if (foldVersion < SINCE.idlePeopleMakeRoom) return undefined
   const isIdle = (one: ActorRecord<'person'>): boolean =>
     !isIn(one, 'locked') && (isIn(one, 'renamed') || contextOf(one).fits.length === 0)
   const [oldest] = view

@@ -3,6 +3,7 @@ import { type Address, addressNamed, configSetAddress } from '../../../actors/vo
 import { groupAddress, proposalAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, type Refusal, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import {
   approvalsIn,
@@ -16,7 +17,6 @@ import { noticeTargets } from '../../governance/notify.ts'
 import { type Person, personOf } from '../../governance/person.ts'
 import { requestPaths } from '../../governance/reader.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
-import { FOLD_VERSION } from '../../kernel/fold-version.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
@@ -61,12 +61,17 @@ export const proposalRoute: Route = (view, input, _, position) => {
   if (before === undefined && step !== 'create') return notFound('request', id, audit)
   const denied = whyNotStep(view, person, before, body, position.foldVersion)
   if (denied !== undefined) return { refuse: denied, audit }
-  if (step === 'moved' && position.foldVersion >= 5 && !isReviewedAs(found, body.digest))
+  if (
+    step === 'moved' &&
+    position.foldVersion >= SINCE.requestsReviewedAsWritten &&
+    !isReviewedAs(found, body.digest)
+  )
     return { instructions: [], reply: { request: id } }
   const { by } = input
   if (step === 'create') {
     const open = view.count('proposal') - view.ended('proposal').length
-    const left = open < PROPOSALS_OPEN_MAX || position.foldVersion < 5 ? [] : leftRequests(view)
+    const left =
+      open < PROPOSALS_OPEN_MAX || position.foldVersion < SINCE.leftRequestsMakeRoom ? [] : leftRequests(view)
     if (open - left.length >= PROPOSALS_OPEN_MAX) return tooMany(audit)
     const title = body.title ?? ''
     const born = spawn(address, { id, by, title, ...worded(view, wording) })
@@ -84,7 +89,9 @@ export const proposalRoute: Route = (view, input, _, position) => {
     ...toldOf(view, [before, wording]),
     ...(body.title === undefined ? {} : { title: body.title }),
     ...worded(view, wording),
-    ...(step === 'submit' && position.foldVersion >= 5 ? { isAsWritten: true } : {}),
+    ...(step === 'submit' && position.foldVersion >= SINCE.requestsReviewedAsWritten
+      ? { isAsWritten: true }
+      : {}),
   }
   const whenAccepted = remember(view, input, position, { request: id })
   if (step !== 'approve' || before === undefined)
@@ -101,7 +108,7 @@ export const proposalRoute: Route = (view, input, _, position) => {
   const instead = before.approvals.filter(isTheirs).map(one => one.by)
   // Since then somebody lost the role, or more have to agree: it stays approved, and others make up for them.
   const isShort = found !== undefined && isIn(found, 'approved') && missing(view, before, before.approvals)
-  const type = isShort && position.foldVersion >= 5 ? 'ADD_APPROVAL' : event.type
+  const type = isShort && position.foldVersion >= SINCE.approvalsAddedLater ? 'ADD_APPROVAL' : event.type
   return { audit, instructions: [tell(address, { ...event, type, digest, isEnough, instead })], whenAccepted }
 }
 
@@ -111,7 +118,7 @@ function isReviewedAs(request: ActorRecord<'proposal'> | undefined, plan: Digest
   return isIn(request, 'pending-review') || isIn(request, 'approved')
 }
 
-/** Who is told of a step. Past a bound no more notices are made: they must not fill the outbox of others. */
+/** Notices of a step to webhooks. Past a bound no more notices are made: they must not fill the outbox of others. */
 function toldOf(view: StateView, what: readonly (Pick<Wording, 'base'> | undefined)[]) {
   const paths = what.flatMap(one => (one === undefined ? [] : requestPaths(view, one)))
   const notify = noticeTargets(view, paths)
@@ -179,7 +186,7 @@ export function whyNotStep(
   if (step === 'withdraw' && isAuthor) return undefined
   const isOfNoPath = before !== undefined && requestPaths(view, before).length === 0
   const kept = isOfNoPath && step !== 'moved' ? whyForAuthors(view, person, before) : undefined
-  if (kept !== undefined && foldVersion >= 5) return kept
+  if (kept !== undefined && foldVersion >= SINCE.pathlessRequestsForAuthors) return kept
   const needed = step === 'withdraw' ? 'admin' : NEEDED[step]
   if (needed === undefined) return undefined
   const paths = [before, wording].flatMap(one => (one === undefined ? [] : requestPaths(view, one)))
@@ -229,7 +236,10 @@ export function whyNotPublish(
   const context = contextOf(record)
   const person = personOf(view, by)
   // A draft is compiled only now if it is published in an emergency, and may change more paths than it named.
-  const declared = foldVersion < 5 ? [] : body.sets.map(({ path, base }) => [configSetAddress(path), base])
+  const declared =
+    foldVersion < SINCE.publishChecksAllPaths
+      ? []
+      : body.sets.map(({ path, base }) => [configSetAddress(path), base])
   const concerned = { ...context, base: { ...context.base, ...Object.fromEntries(declared) } }
   const needed = force === undefined ? 'publisher' : 'admin'
   const denied =
@@ -250,7 +260,7 @@ export function lacksApprovals(view: StateView, request: ProposalContext): Refus
 }
 
 /**
- * Who publishes has to have a role at each path that is concerned. The gate looks at the paths that a new group is to
+ * The publisher has to have a role at each path that is concerned. The gate looks at the paths that a new group is to
  * layer; but nobody is admin of no path, so what nobody has approved is for its authors then.
  */
 export function whyNotPublishAs(
@@ -261,7 +271,7 @@ export function whyNotPublishAs(
   foldVersion: number = FOLD_VERSION,
 ): Refusal | undefined {
   const paths = requestPaths(view, request)
-  if (paths.length === 0 && needed === 'admin' && foldVersion >= 5)
+  if (paths.length === 0 && needed === 'admin' && foldVersion >= SINCE.pathlessRequestsForAuthors)
     return whyForAuthors(view, person, request)
   return firstOf(paths, path => {
     const namespaces = namespacesOf(view, path)

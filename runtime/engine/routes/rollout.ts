@@ -1,5 +1,6 @@
 import { groupAddress, jobAddress, policyRunAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
@@ -32,7 +33,11 @@ export const controlRoute: Route = (view, input, at, position) => {
   }
   const whenAccepted = remember(view, input, position, holder === null ? {} : { job: holder })
   const run = policyRunAddress(group, revision)
-  if (action === 'abort' && position.foldVersion >= 7 && !givesUp(view.get(run), at)) {
+  if (
+    action === 'abort' &&
+    position.foldVersion >= SINCE.abortOverridesPolicy &&
+    !givesUp(view.get(run), at)
+  ) {
     const undo = tell(groupAddress(group), { type: 'UNDO', reason: 'aborted' })
     return { audit, reply: null, instructions: [undo], whenAccepted }
   }
@@ -98,7 +103,7 @@ export const rollbackRoute: Route = (view, input, _, position) => {
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
   }
   // The way back is open however much is under way: only older records were refused for that.
-  const full = position.foldVersion < 3 ? tooMany(view, audit) : undefined
+  const full = position.foldVersion < SINCE.rollbackAlwaysFits ? tooMany(view, audit) : undefined
   if (full !== undefined) return full
   const restore = to === null || target === undefined || target === null ? null : contentOf(target)
   return {

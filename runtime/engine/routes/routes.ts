@@ -1,5 +1,6 @@
 import { type Address, configSetAddress, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { Input, Route } from '../../kernel/input.ts'
 import type { Refusal, Stamp } from '../../../actors/vocabulary/instruction.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
@@ -90,7 +91,7 @@ function authorised(route: Route): Route {
   return (view, input, at, position) => {
     const denied = authorise(view, input, at, position)
     if (denied === undefined) return route(view, input, at, position)
-    const resource = position.foldVersion < 4 ? CLUSTER : subjectOf(input)
+    const resource = position.foldVersion < SINCE.auditNamesRefused ? CLUSTER : subjectOf(input)
     return { refuse: denied, audit: { action: input.route, resource, detail: { denied: true } } }
   }
 }

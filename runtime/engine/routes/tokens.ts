@@ -6,6 +6,7 @@ import {
   tokenAddress,
 } from '../../../actors/vocabulary/addresses.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { spawn, type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { TokenContext } from '../../../actors/token/chart.ts'
 import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
@@ -35,7 +36,8 @@ export const createTokenRoute: Route = (view, input, at, position) => {
   const found = view.get(groupAddress(group))
   if (found === undefined || isDone(found)) return notFound('group', group, audit)
   const alive = view.count('token') - view.ended('token').length
-  const spent = alive < TOKENS_MAX || position.foldVersion < 3 ? [] : spentTokens(view, at)
+  const spent =
+    alive < TOKENS_MAX || position.foldVersion < SINCE.spentTokensMakeRoom ? [] : spentTokens(view, at)
   if (alive - spent.length >= TOKENS_MAX) {
     const message = `${TOKENS_MAX} tokens are in force already: revoke some`
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'TOKENS_MAX', max: TOKENS_MAX }, audit)
