@@ -132,7 +132,7 @@ declare module 'fastify' {
     holder: Holder | undefined
     /** When that ends by itself: of a token. */
     holdsUntilMs: number | undefined
-    /** Somebody of whom this central has to hear through the leader first. */
+    /** The caller is new to the cluster: the leader has to record them first. */
     isUnmet: boolean
     /** The session of a browser; undefined for a caller that sent the key itself. */
     session: Session | undefined
@@ -193,9 +193,6 @@ function messageOf({ headers }: FastifyRequest): Pick<Caller, 'message'> {
   throw new KonorError('KONOR_API_INVALID_REQUEST', expected, { errors: [{ message: expected }] })
 }
 
-/** Routes whose bodies may hold what is to be sealed. */
-const HOLD_VALUES = /^\/api\/v1\/(apply|config|requests)\b/
-
 /**
  * The digest is kept in the journal, and a reader of the journal could guess at bodies until one fits. So it covers the
  * idempotency key too, which is in no record.
@@ -205,7 +202,7 @@ function digestsOf(
   idempotencyKey: string,
 ): Pick<Caller, 'requestDigest' | 'formerDigest'> {
   const digest = digestOfRequest(request)
-  if (!HOLD_VALUES.test(request.url)) return { requestDigest: digest }
+  if (request.routeOptions.config.holdsValues !== true) return { requestDigest: digest }
   return { requestDigest: digestOf([idempotencyKey, digest]), formerDigest: digest }
 }
 

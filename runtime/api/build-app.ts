@@ -1,12 +1,10 @@
 import swagger from '@fastify/swagger'
 import Fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import {
   BODY_BYTES_MAX,
   CONNECTIONS_MAX,
   continueTrace,
-  RATE_LIMIT_PER_SECOND_DEFAULT,
   REQUEST_RECEIVE_MS_MAX,
   URL_PATH_LENGTH_MAX,
 } from '../control/rest-terms.ts'
@@ -20,7 +18,7 @@ import {
 import type { ApiContext } from './api-context.ts'
 import { demandApiKey } from './authenticate.ts'
 import { acceptJsonBodies, rewriteActorUrl, rewriteConfigUrl, validateRequests } from './parse-request.ts'
-import { countDenied, RequestCounter } from './rate-limits.ts'
+import { countDenied, limitRate } from './rate-limits.ts'
 import { keepConsistent } from './consistency.ts'
 import { openApiOptions } from './openapi.ts'
 import type { TlsPair } from './renew-certificate.ts'
@@ -77,25 +75,6 @@ function createApp({ random, kinds }: ApiContext, tls: TlsPair | undefined): Fas
   return tls === undefined
     ? Fastify(options)
     : Fastify({ ...options, https: { cert: tls.cert, key: tls.key } } as FastifyServerOptions)
-}
-
-/** Requests that stop or undo something have no rate limit: the cause may be a script with the same key. */
-const CONTROLS = /^\/api\/v1\/(freeze|thaw|groups\/:name\/(rollback|rollout\/(pause|resume|abort)))$/
-
-/** One bound for each API key: a runaway script harms its own key only. */
-function limitRate(app: FastifyInstance, { options, clock }: ApiContext): void {
-  const most = options.rateLimitPerSecond ?? RATE_LIMIT_PER_SECOND_DEFAULT
-  const requests = new RequestCounter(clock, most, 1_000)
-  app.addHook('onRequest', async (request, reply) => {
-    const isControl = request.method === 'POST' && CONTROLS.test(request.routeOptions.url ?? '')
-    if (request.principal === undefined || isControl) return
-    const waitSeconds = requests.count(request.principal.principal)
-    if (waitSeconds === undefined) return
-    reply.header('Retry-After', waitSeconds)
-    throw new KonorError('KONOR_API_RATE_LIMITED', `more than ${most} requests a second; slow down`, {
-      details: { perSecond: most },
-    })
-  })
 }
 
 /** Gives each request its trace, counts it and logs it. Headers and bodies are never logged: they hold secrets. */

@@ -1,4 +1,5 @@
 import type { FastifyDynamicSwaggerOptions } from '@fastify/swagger'
+import type { FastifyContextConfig } from 'fastify'
 import { API_VERSION } from '../manifest/schemas.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
@@ -13,6 +14,7 @@ compare-and-set; \`Idempotency-Key\` makes a repeated write one write.`
 
 /** How the OpenAPI 3.1 document is made from the route schemas. */
 export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
+  const facts = new Map<string, FastifyContextConfig>()
   return {
     openapi: {
       openapi: '3.1.0',
@@ -30,8 +32,13 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
       },
       security: [{ apiKey: [] }, { bearer: [] }],
     },
+    transform({ schema, url, route }) {
+      const path = url.replaceAll(/:(\w+)/g, '{$1}')
+      facts.set(`${String(route.method).toLowerCase()} ${path}`, route.config ?? {})
+      return { schema, url }
+    },
     transformObject: document =>
-      documentEdges(('openapiObject' in document ? document.openapiObject : {}) as OpenApiDocument),
+      documentEdges(('openapiObject' in document ? document.openapiObject : {}) as OpenApiDocument, facts),
     refResolver: {
       buildLocalReference: (json, _baseUri, _fragment, index) =>
         typeof json['$id'] === 'string' ? json['$id'] : `schema${index}`,
@@ -40,7 +47,7 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
 }
 
 /** The parts of an OpenAPI document that are written here. */
-export interface OpenApiDocument {
+interface OpenApiDocument {
   readonly paths?: Readonly<Record<string, Readonly<Record<string, Operation>>>>
 }
 
@@ -53,24 +60,23 @@ interface Operation {
   >
 }
 
-/** The routes whose bodies are manifests. */
-const MANIFESTS = /^\/api\/v1\/(apply|plan|diff|policies\/check)$/
-/** What is read and written under a version. */
-const VERSIONED = /^\/api\/v1\/config\/\{path\}\//
-
 /**
  * Completes the document with what route schemas do not say: names of operations, headers of requests and answers, and
  * the bodies that a parser turns into another shape before they are validated. Clients are generated from it.
  */
-function documentEdges(document: OpenApiDocument): OpenApiDocument {
+function documentEdges(
+  document: OpenApiDocument,
+  facts: ReadonlyMap<string, FastifyContextConfig>,
+): OpenApiDocument {
   for (const [path, operations] of Object.entries(document.paths ?? {}))
     for (const [method, operation] of Object.entries(operations)) {
+      const { isVersioned = false, takesManifests = false } = facts.get(`${method} ${path}`) ?? {}
       operation.operationId = operationId(method, path)
-      const headers = requestHeaders(method, path, operation)
+      const headers = requestHeaders(method, isVersioned, operation)
       if (headers.length > 0) operation.parameters = [...(operation.parameters ?? []), ...headers]
-      if (MANIFESTS.test(path)) documentManifests(operation)
+      if (takesManifests) documentManifests(operation)
       for (const [status, response] of Object.entries(operation.responses))
-        response.headers = answerHeaders(status, method, path, operation)
+        response.headers = answerHeaders(status, method, isVersioned, operation)
     }
   return document
 }
@@ -85,10 +91,10 @@ function operationId(method: string, path: string): string {
   return `${method}${named}${path.endsWith('/') && path !== '/' ? 'List' : ''}`
 }
 
-function requestHeaders(method: string, path: string, operation: Operation): object[] {
+function requestHeaders(method: string, isVersioned: boolean, operation: Operation): object[] {
   const isRead = method === 'get' || method === 'head'
   if (isRead)
-    return VERSIONED.test(path)
+    return isVersioned
       ? [header('If-None-Match', 'the `ETag` that the reader has: 304 when it still holds')]
       : []
   if (!makesJob(operation)) return []
@@ -97,7 +103,7 @@ function requestHeaders(method: string, path: string, operation: Operation): obj
     header('Idempotency-Key', 'makes a repeated write one write, for 24 hours'),
     header('Konor-Message', 'why, in one line, percent-encoded: for the job, the audit and the log'),
   ]
-  if (!VERSIONED.test(path) && method !== 'delete') return writes
+  if (!isVersioned && method !== 'delete') return writes
   return [
     ...writes,
     header('If-Match', 'the `ETag` that must still hold, as `"7"`; 412 when it does not'),
@@ -105,7 +111,7 @@ function requestHeaders(method: string, path: string, operation: Operation): obj
   ]
 }
 
-function answerHeaders(status: string, method: string, path: string, operation: Operation): object {
+function answerHeaders(status: string, method: string, isVersioned: boolean, operation: Operation): object {
   const all = { 'Konor-Index': answered('how far this replica was: pass it on as `?index=`') }
   if (status === 'default') return { ...all, 'Retry-After': answered('seconds, of 429 and 503') }
   if (method !== 'get' && makesJob(operation))
@@ -114,7 +120,7 @@ function answerHeaders(status: string, method: string, path: string, operation: 
       Location: answered('the job'),
       'Preference-Applied': answered('how long was waited at most'),
     }
-  if (!VERSIONED.test(path)) return all
+  if (!isVersioned) return all
   return { ...all, ETag: answered('the version'), Vary: answered('`Accept`') }
 }
 

@@ -26,9 +26,6 @@ const HOP_HEADERS = new Set([
   'upgrade',
 ])
 const READING = new Set(['GET', 'HEAD'])
-/** Routes that only the leader can answer: it hears the agents, plays the rehearsals and compiles plans. */
-const LEADERS_OWN =
-  /^\/api\/v1\/((rehearsals|analytics|gossip|apps|seal|fleet)(\/|$)|nodes\/:name\/health$|requests\/:id\/diff$|groups\/:name\/undo$)/
 
 /**
  * At a central that follows, hands every write, and what only the leader knows, to the leader, and answers when this
@@ -59,20 +56,17 @@ interface Answer {
 }
 
 function isForLeader({ method, routeOptions, query }: FastifyRequest): boolean {
-  const { url = '' } = routeOptions
-  if (!url.startsWith('/api/v1/')) return false
-  // Signing out is between a browser and each central, and so is going on where another central is gone.
-  if (url === '/api/v1/session' && method === 'DELETE') return false
-  if (url === '/api/v1/session/tickets' || url === '/api/v1/session/continue') return false
+  const { url = '', config } = routeOptions
+  if (!url.startsWith('/api/v1/') || config.answeredBy === 'each') return false
   const { fresh, reveal } = (query ?? {}) as { readonly fresh?: unknown; readonly reveal?: unknown }
   const isFresh = [fresh, reveal].some(one => String(one) === 'true')
-  return !READING.has(method) || isFresh || LEADERS_OWN.test(url)
+  return !READING.has(method) || isFresh || config.answeredBy === 'leader'
 }
 
-/** Whether a request ends in a record. Signing in is left out: people may at least look while nobody leads. */
+/** Whether a request is refused at once while the journal takes no records. */
 function needsJournal(request: FastifyRequest): boolean {
-  const { url = '' } = request.routeOptions
-  return isForLeader(request) && !LEADERS_OWN.test(url) && !url.startsWith('/api/v1/session')
+  const { answeredBy, needsNoJournal } = request.routeOptions.config
+  return isForLeader(request) && answeredBy !== 'leader' && needsNoJournal !== true
 }
 
 async function passOn(
@@ -246,7 +240,7 @@ interface Failure {
 
 /** Before there is a connection: names, routes, firewalls, and ports where nobody listens. */
 const CONNECTING = new Set(['connect', 'getaddrinfo'])
-/** How a handshake of TLS ends that never came to a request: the codes of X.509 in Node, and who speaks no TLS. */
+/** How a handshake of TLS ends that never came to a request: the codes of X.509 in Node, and that of a server without TLS. */
 const HANDSHAKE =
   /^(CERT_|CRL_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|HOSTNAME_|INVALID_|PATH_LENGTH_|ERR_TLS_|ERR_SSL_WRONG_VERSION)/
 

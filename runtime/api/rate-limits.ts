@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { DENIED_PER_MINUTE_MAX } from '../control/rest-terms.ts'
+import { DENIED_PER_MINUTE_MAX, RATE_LIMIT_PER_SECOND_DEFAULT } from '../control/rest-terms.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ApiContext } from './api-context.ts'
 
@@ -9,6 +9,21 @@ declare module 'fastify' {
     /** Refuses a request for its key: always throws. */
     deny(request: FastifyRequest, reply: FastifyReply, why: string): Promise<never>
   }
+}
+
+/** One bound for each API key: a runaway script harms its own key only. */
+export function limitRate(app: FastifyInstance, { options, clock }: ApiContext): void {
+  const most = options.rateLimitPerSecond ?? RATE_LIMIT_PER_SECOND_DEFAULT
+  const requests = new RequestCounter(clock, most, 1_000)
+  app.addHook('onRequest', async (request, reply) => {
+    if (request.principal === undefined || request.routeOptions.config.hasNoRateLimit === true) return
+    const waitSeconds = requests.count(request.principal.principal)
+    if (waitSeconds === undefined) return
+    reply.header('Retry-After', waitSeconds)
+    throw new KonorError('KONOR_API_RATE_LIMITED', `more than ${most} requests a second; slow down`, {
+      details: { perSecond: most },
+    })
+  })
 }
 
 /** An address that keeps presenting bad keys, or codes, gets 429 after a while. */

@@ -36,6 +36,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.get<{ Params: { readonly name: string }; Querystring: HealthQuery }>(
     '/api/v1/nodes/:name/health',
     {
+      config: { answeredBy: 'leader' },
       schema: routeSchema({
         tag,
         summary: 'How a node does, and did',
@@ -60,6 +61,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.get<{ Querystring: PageQuery & { readonly sort?: FleetOrder } }>(
     '/api/v1/analytics/nodes',
     {
+      config: { answeredBy: 'leader' },
       schema: routeSchema({
         tag,
         summary: 'Every node as it is now',
@@ -78,6 +80,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.get<{ Querystring: PageQuery }>(
     '/api/v1/analytics/versions',
     {
+      config: { answeredBy: 'leader' },
       schema: routeSchema({
         tag,
         summary: 'Versions of agents, with their nodes counted',
@@ -91,6 +94,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.get<{ Querystring: PageQuery }>(
     '/api/v1/analytics/platforms',
     {
+      config: { answeredBy: 'leader' },
       schema: routeSchema({
         tag,
         summary: 'Where nodes stand: cloud or on-premises, with their nodes counted',
@@ -105,13 +109,19 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
 function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
   const filters = { state: oneOf('raised', 'cleared'), kind: text('such as flapping') }
   const lists = [
-    ['/api/v1/alerts', 'alerts', 'Alerts, the newest first'],
-    ['/api/v1/analytics/anomalies', 'anomalies', 'What was found out of the ordinary, the newest first'],
+    ['/api/v1/alerts', 'alerts', 'Alerts, the newest first', {}],
+    [
+      '/api/v1/analytics/anomalies',
+      'anomalies',
+      'What was found out of the ordinary, the newest first',
+      { answeredBy: 'leader' },
+    ],
   ] as const
-  for (const [path, list, summary] of lists)
+  for (const [path, list, summary, config] of lists)
     app.get<{ Querystring: AlertQuery }>(
       path,
       {
+        config,
         schema: routeSchema({
           tag,
           summary,

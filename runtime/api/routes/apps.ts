@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify'
 import { APP_ACTIONS, type AppAction } from '../../links/protocol.ts'
 import { closed, nullable, ref, text } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -22,6 +23,7 @@ const SUMMARIES: Readonly<Record<AppAction, string>> = {
 
 /** Applications from Git, on the servers whose agents keep them. */
 export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  allRoutesHave(app, { answeredBy: 'leader' })
   app.get<{ Querystring: PageQuery }>(
     '/api/v1/apps',
     {

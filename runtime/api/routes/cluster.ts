@@ -1,5 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import { array, boolean, closed, integer, object, ref, text } from '../../manifest/json-schema.ts'
@@ -19,7 +20,10 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
 
   app.post(
     '/api/v1/freeze',
-    { schema: routeSchema({ tag, summary: 'Freeze: stop all new stages', answers }) },
+    {
+      config: { hasNoRateLimit: true },
+      schema: routeSchema({ tag, summary: 'Freeze: stop all new stages', answers }),
+    },
     async request => {
       await control.freeze(callerOf(request))
       return { frozen: control.frozen() }
@@ -28,7 +32,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
 
   app.post(
     '/api/v1/thaw',
-    { schema: routeSchema({ tag, summary: 'End a freeze', answers }) },
+    { config: { hasNoRateLimit: true }, schema: routeSchema({ tag, summary: 'End a freeze', answers }) },
     async request => {
       await control.thaw(callerOf(request))
       return { frozen: control.frozen() }
@@ -83,6 +87,7 @@ export function centralsOf({ centrals, control, clock }: ApiContext) {
 
 /** Gossip as central takes part in it, and the rotation of its key. */
 export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  allRoutesHave(app, { answeredBy: 'leader' })
   app.get(
     '/api/v1/gossip',
     {

@@ -4,6 +4,7 @@ import type { StateReads } from '../../control/reads.ts'
 import type { EntryChange } from '../../control/writes.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
@@ -49,6 +50,7 @@ const revealQuery = {
 const versionQuery = { version: { ...integer, description: 'an older version of the path' } }
 
 export function configRoutes(app: FastifyInstance, context: ApiContext): void {
+  allRoutesHave(app, { holdsValues: true })
   readPaths(app, context)
   readKeys(app, context)
   writeKeys(app, context)
@@ -79,7 +81,7 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
   })
   app.get<OfPath & { Querystring: ListQuery }>(
     '/api/v1/config/:path/',
-    { schema: pathSchema },
+    { config: { isVersioned: true }, schema: pathSchema },
     async (request, reply) => {
       const path = assertConfigPath(request.params.path)
       const reads = await readsAt(context, request, reply)
@@ -109,7 +111,7 @@ function readKeys(app: FastifyInstance, context: ApiContext): void {
   })
   app.get<OfKey & { Querystring: VersionQuery & RevealQuery }>(
     '/api/v1/config/:path/:key',
-    { schema },
+    { config: { isVersioned: true }, schema },
     async (request, reply) => {
       const { path, key } = request.params
       const reads = await readsAt(context, request, reply)
@@ -150,6 +152,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
   app.put<OfKey & { Querystring: FromQuery; Body: KeyBody }>(
     '/api/v1/config/:path/:key',
     {
+      config: { isVersioned: true },
       schema: routeSchema({
         tag,
         summary: 'Set one key',
@@ -165,6 +168,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
   app.delete<OfKey & { Querystring: FromQuery }>(
     '/api/v1/config/:path/:key',
     {
+      config: { isVersioned: true },
       schema: routeSchema({
         tag,
         summary: 'Remove one key',
@@ -179,6 +183,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
   app.delete<OfPath & { Querystring: { readonly force?: boolean } }>(
     '/api/v1/config/:path/',
     {
+      config: { isVersioned: true },
       schema: routeSchema({
         tag,
         summary: 'Remove a whole ConfigSet that no group lists',
@@ -224,7 +229,7 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
   })
   app.patch<OfPath & { Querystring: FromQuery; Body: ChangeBody }>(
     '/api/v1/config/:path/',
-    { schema, bodyLimit: MANIFEST_BYTES_MAX },
+    { config: { isVersioned: true }, schema, bodyLimit: MANIFEST_BYTES_MAX },
     async (request, reply) => {
       const path = assertConfigPath(request.params.path)
       const version = demandedVersion(request.headers)

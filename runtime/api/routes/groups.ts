@@ -110,7 +110,10 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const action of ACTIONS)
     app.post<ByName>(
       `/api/v1/groups/:name/rollout/${action}`,
-      { schema: routeSchema({ tag: 'rollouts', summary: SUMMARIES[action], params, answers: jobAnswers }) },
+      {
+        config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
+        schema: routeSchema({ tag: 'rollouts', summary: SUMMARIES[action], params, answers: jobAnswers }),
+      },
       async (request, reply) =>
         answerJob(
           context,
@@ -131,9 +134,13 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
     params,
     answers: { 200: object({ to: nullable(integer) }) },
   })
-  app.get<ByName>('/api/v1/groups/:name/undo', { schema: undo }, async request => ({
-    to: await control.undoTarget(request.params.name),
-  }))
+  app.get<ByName>(
+    '/api/v1/groups/:name/undo',
+    { config: { answeredBy: 'leader' }, schema: undo },
+    async request => ({
+      to: await control.undoTarget(request.params.name),
+    }),
+  )
 
   const schema = routeSchema({
     tag: 'rollouts',
@@ -144,7 +151,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   })
   app.post<ByName & { Body: { readonly to?: number } | null | undefined }>(
     '/api/v1/groups/:name/rollback',
-    { schema },
+    { config: { hasNoRateLimit: true }, schema },
     async (request, reply) => {
       const seen = demandedVersion(request.headers)
       const job = await control.rollback(request.params.name, request.body?.to, callerOf(request), seen)

@@ -18,11 +18,11 @@ import { manifestRoutes } from './manifests.ts'
 import { nodeRoutes } from './nodes.ts'
 import { pageRoutes } from './pages.ts'
 import { rehearsalRoutes } from './rehearsals.ts'
-import { requestRoutes } from './requests.ts'
+import { requestRoutes, whoAmIRoute } from './requests.ts'
 import { sessionRoutes, sessionTicketRoutes } from './session.ts'
 import { sealRoutes } from './seal.ts'
 
-/** Declares the routes of one resource; each runs in a scope of its own. */
+/** Declares the routes of one resource; each runs in a scope of its own. `../route-facts.ts` says what their `config` may hold. */
 export type DeclareRoutes = (app: FastifyInstance, context: ApiContext) => void
 
 /** All resources, in the order in which the OpenAPI document lists them. */
@@ -41,6 +41,7 @@ export const routes: readonly DeclareRoutes[] = [
   tokenRoutes,
   keyRoutes,
   requestRoutes,
+  whoAmIRoute,
   sealRoutes,
   sessionRoutes,
   sessionTicketRoutes,

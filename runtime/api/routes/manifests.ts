@@ -50,7 +50,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
   })
   app.post<{ Body: ManifestBody; Querystring: ApplyQuery }>(
     '/api/v1/apply',
-    { schema },
+    { config: { takesManifests: true, holdsValues: true }, schema },
     async (request, reply) => {
       const { dryRun, plan: planDigest, onFailure, supersede } = request.query
       const { sources } = request.body
@@ -83,6 +83,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<{ Body: ManifestBody }>(
     '/api/v1/plan',
     {
+      config: { takesManifests: true },
       schema: routeSchema({
         tag,
         summary: 'The compiled plan and its digest',
@@ -99,6 +100,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<{ Body: ManifestBody }>(
     '/api/v1/diff',
     {
+      config: { takesManifests: true },
       schema: routeSchema({ tag, summary: 'What would change', body, answers: { 200: ref('Diff') } }),
     },
     async request => {
@@ -130,7 +132,7 @@ function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
     summary: 'What nodes run that restored or copied data lacks: what taking over changes',
     answers: { 200: object({ changed: boolean, groups: array(group) }, { look }) },
   })
-  app.get('/api/v1/fleet/diff', { schema }, async request => {
+  app.get('/api/v1/fleet/diff', { config: { answeredBy: 'leader' }, schema }, async request => {
     // The bundles of nodes do not say which path a value is of, so nothing of them can be left out for a reader.
     demandAll(readerOf(context, request), 'what the fleet runs')
     return context.control.fleetDiff()
@@ -141,6 +143,7 @@ function checkRoute(app: FastifyInstance, { control }: ApiContext): void {
   app.post<{ Body: ManifestBody }>(
     '/api/v1/policies/check',
     {
+      config: { takesManifests: true },
       schema: routeSchema({
         tag: 'policies',
         summary: 'Play policies through, and tell the shortest story that breaks a promise',

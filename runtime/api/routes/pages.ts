@@ -1,21 +1,9 @@
 import { createHash } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
 import type { ApiContext } from '../api-context.ts'
 import type { PageFile } from '../page-files.ts'
-
-/** The first part of every address of the inspector; what follows it is read in the browser. */
-const SECTIONS = [
-  'groups',
-  'nodes',
-  'config',
-  'jobs',
-  'policies',
-  'requests',
-  'apps',
-  'actors',
-  'audit',
-] as const
 
 const NAMED = /^https?:\/\/[a-z0-9.-]+(:\d+)?$/
 const NUMBERED = /^(https?:\/\/)\[[0-9a-f:.]+\](:\d+)?$/
@@ -68,8 +56,8 @@ export function pageRoutes(app: FastifyInstance, { pages, centrals }: ApiContext
     index === undefined
       ? reply.status(503).type('text/plain; charset=utf-8').send(NOT_BUILT)
       : sendFile(request, reply, index, ASK_FIRST, policy())
-  const addresses = ['/', '/sign-in', ...SECTIONS.flatMap(section => [`/${section}`, `/${section}/*`])]
-  for (const url of addresses) app.get(url, { schema }, sendIndex)
+  const sections = INSPECTOR_SECTIONS.flatMap(({ path }) => (path === '/' ? [path] : [path, `${path}/*`]))
+  for (const url of ['/sign-in', ...sections]) app.get(url, { schema }, sendIndex)
 
   app.get<{ Params: { readonly file: string } }>('/assets/:file', { schema }, async (request, reply) => {
     const { file: name } = request.params

@@ -6,6 +6,7 @@ import type { RehearsalRequest } from '../../rehearsals/rehearsal-view.ts'
 import { FAULT_PROFILES, STRIKE_KINDS, STRIKES_MAX } from '../../rehearsals/rehearsal-spec.ts'
 import type { Rehearsals } from '../../rehearsals/rehearsals.ts'
 import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
 import { EVENT_HEARTBEAT_MS, EVENT_STALL_MS_MAX, MANIFEST_BODY_BYTES_MAX } from '../../control/rest-terms.ts'
 import { callerOf, clientOf } from '../authenticate.ts'
 import { EVENT_STREAM, STREAM_HEADERS } from '../event-stream.ts'
@@ -57,6 +58,7 @@ const body = closed(
 
 /** Rehearsals of this central: played beside its work, kept in memory. */
 export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void {
+  allRoutesHave(app, { answeredBy: 'leader' })
   app.post<{ Body: StartBody }>(
     '/api/v1/rehearsals',
     {

@@ -21,6 +21,7 @@ import {
 } from '../../manifest/json-schema.ts'
 import { pathSchema } from '../../manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../control/rest-terms.ts'
 import { callerOf, callerOfSecond } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -73,6 +74,7 @@ const body = closed(
 
 /** Changes that others have to agree to: drafts, reviews, approvals, publishing. */
 export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
+  allRoutesHave(app, { holdsValues: true })
   const { control } = context
   const answers = { 200: ref('Request') }
 
@@ -131,16 +133,19 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     params,
     answers: { 200: ref('Diff') },
   })
-  app.get<ById>('/api/v1/requests/:id/diff', { schema: diff }, async request => {
-    await lookedAt(context, request, request.params.id)
-    const found = await control.requestDiff(request.params.id)
-    return shownRequestDiff(control, readerOf(context, request), found)
-  })
+  app.get<ById>(
+    '/api/v1/requests/:id/diff',
+    { config: { answeredBy: 'leader' }, schema: diff },
+    async request => {
+      await lookedAt(context, request, request.params.id)
+      const found = await control.requestDiff(request.params.id)
+      return shownRequestDiff(control, readerOf(context, request), found)
+    },
+  )
 
   editRoute(app, context)
   stepRoutes(app, context)
   publishRoute(app, context)
-  whoAmIRoute(app, context)
 }
 
 function editRoute(app: FastifyInstance, { control }: ApiContext): void {
@@ -210,7 +215,7 @@ function publishRoute(app: FastifyInstance, { control }: ApiContext): void {
   )
 }
 
-function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void {
+export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void {
   const who = object(
     {
       name: text(),

@@ -1,5 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
+import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import { array, boolean, integer, nullable, object, ref, text, time } from '../../manifest/json-schema.ts'
@@ -15,6 +16,7 @@ const key = object({
 
 /** The keys of sealed values. */
 export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void {
+  allRoutesHave(app, { answeredBy: 'leader' })
   const status = object({
     keys: array(key),
     lost: { ...integer, description: 'values in use that no key here opens' },

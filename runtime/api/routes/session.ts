@@ -52,46 +52,62 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
     answers,
     isPublic: true,
   })
-  app.post<{ Body: SignInBody }>('/api/v1/session', { schema: signInSchema }, async (request, reply) => {
-    const { apiKey, code = '', returned } = request.body
-    if (returned !== undefined) return comeBack(app, context, request, reply, returned)
-    const holder = apiKey === undefined ? codes.redeem(code) : { keyDigest: apiKeyDigest(apiKey) }
-    const principal = holder && control.principalOf(holder)
-    if (holder === undefined || principal === undefined) {
-      const old = 'this sign-in link was used already or is too old: `konor ui` makes another'
-      return app.deny(request, reply, apiKey === undefined ? old : 'this API key is not valid here')
-    }
-    return beginSession(context, request, reply, holder, principal)
-  })
+  app.post<{ Body: SignInBody }>(
+    '/api/v1/session',
+    { config: { needsNoJournal: true }, schema: signInSchema },
+    async (request, reply) => {
+      const { apiKey, code = '', returned } = request.body
+      if (returned !== undefined) return comeBack(app, context, request, reply, returned)
+      const holder = apiKey === undefined ? codes.redeem(code) : { keyDigest: apiKeyDigest(apiKey) }
+      const principal = holder && control.principalOf(holder)
+      if (holder === undefined || principal === undefined) {
+        const old = 'this sign-in link was used already or is too old: `konor ui` makes another'
+        return app.deny(request, reply, apiKey === undefined ? old : 'this API key is not valid here')
+      }
+      return beginSession(context, request, reply, holder, principal)
+    },
+  )
   providerRoutes(app, context)
 
   const whoSchema = routeSchema({ tag, summary: 'Who is signed in', answers })
-  app.get('/api/v1/session', { schema: whoSchema }, async (request, reply) => {
-    const { principal, session } = request
-    if (principal !== undefined && session !== undefined) return sessionView(context, principal, session)
-    return app.deny(request, reply, 'this is no session: POST a key or a code here to begin one')
-  })
+  app.get(
+    '/api/v1/session',
+    { config: { needsNoJournal: true }, schema: whoSchema },
+    async (request, reply) => {
+      const { principal, session } = request
+      if (principal !== undefined && session !== undefined) return sessionView(context, principal, session)
+      return app.deny(request, reply, 'this is no session: POST a key or a code here to begin one')
+    },
+  )
 
   const endSchema = routeSchema({ tag, summary: 'Sign out', answers: { 204: null } })
-  app.delete('/api/v1/session', { schema: endSchema }, async (request, reply) => {
-    // First: also where the disk is full, this browser has signed out.
-    clearSessionCookie(sessions, request, reply)
-    if (request.session !== undefined) await sessions.end(request.session)
-    return reply.status(204).send()
-  })
+  app.delete(
+    '/api/v1/session',
+    { config: { answeredBy: 'each' }, schema: endSchema },
+    async (request, reply) => {
+      // First: also where the disk is full, this browser has signed out.
+      clearSessionCookie(sessions, request, reply)
+      if (request.session !== undefined) await sessions.end(request.session)
+      return reply.status(204).send()
+    },
+  )
 
   const codeSchema = routeSchema({
     tag,
     summary: 'A code that signs one browser in for who asks, once, within ten minutes',
     answers: { 201: object({ code: text(), expiresAt: time }) },
   })
-  app.post('/api/v1/session/codes', { schema: codeSchema }, async (request: FastifyRequest, reply) => {
-    const { holder, principal } = request
-    if (holder === undefined || principal === undefined) return app.deny(request, reply, 'send an API key')
-    const { code, expiresInMs } = codes.create({ ...holder, locks: principal.locks ?? 0 })
-    const expiresAt = new Date(clock.wallMs() + expiresInMs).toISOString()
-    return reply.status(201).send({ code, expiresAt })
-  })
+  app.post(
+    '/api/v1/session/codes',
+    { config: { needsNoJournal: true }, schema: codeSchema },
+    async (request: FastifyRequest, reply) => {
+      const { holder, principal } = request
+      if (holder === undefined || principal === undefined) return app.deny(request, reply, 'send an API key')
+      const { code, expiresInMs } = codes.create({ ...holder, locks: principal.locks ?? 0 })
+      const expiresAt = new Date(clock.wallMs() + expiresInMs).toISOString()
+      return reply.status(201).send({ code, expiresAt })
+    },
+  )
 }
 
 /** Signing in at the identity provider: where that is, and the way there. */
@@ -188,13 +204,18 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
       }),
     },
   })
-  app.post('/api/v1/session/tickets', { schema: giveSchema }, async (request, reply) => {
-    const { session, host } = request
-    if (session === undefined) return app.deny(request, reply, 'tickets are for browsers that are signed in')
-    return reply
-      .status(201)
-      .send({ ticket: sessions.tickets.create(session, host), centrals: centrals(request) })
-  })
+  app.post(
+    '/api/v1/session/tickets',
+    { config: { answeredBy: 'each' }, schema: giveSchema },
+    async (request, reply) => {
+      const { session, host } = request
+      if (session === undefined)
+        return app.deny(request, reply, 'tickets are for browsers that are signed in')
+      return reply
+        .status(201)
+        .send({ ticket: sessions.tickets.create(session, host), centrals: centrals(request) })
+    },
+  )
 
   const takeSchema = routeSchema({
     tag,
@@ -207,7 +228,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   })
   app.post<{ Body: { readonly ticket: string } }>(
     '/api/v1/session/continue',
-    { schema: takeSchema },
+    { config: { answeredBy: 'each' }, schema: takeSchema },
     async (request, reply) => {
       const ticket = sessions.tickets.open(request.body.ticket)
       const principal = ticket && control.principalOf(ticket.session.holder)

@@ -1,5 +1,6 @@
 import { Fragment } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
 import type { CentralView } from '../../control/fleet-views.ts'
 import { connection, listen } from '../data/live.ts'
 import { useMoment } from '../data/moment.ts'
@@ -11,7 +12,7 @@ import { useNow } from '../parts/time.tsx'
 import { span } from '../parts/words.ts'
 import { SignInPage } from '../pages/sign-in/sign-in-page.tsx'
 import { KeysHelp, listenToKeys } from './keys.tsx'
-import { pageAt, SECTIONS, sectionOf } from './pages.tsx'
+import { pageAt, sectionOf } from './pages.tsx'
 import { useRoute, withQuery } from './route.ts'
 import { Search } from './search.tsx'
 import { ThemeChoice } from './theme.tsx'
@@ -55,7 +56,7 @@ function Shell() {
       <nav aria-label="Main">
         <strong class="brand">Konorkestra</strong>
         <ul>
-          {SECTIONS.map(({ title, path: own }) => (
+          {INSPECTOR_SECTIONS.map(({ title, path: own }) => (
             <li key={own}>
               <a href={own} aria-current={sectionOf(path)?.path === own ? 'page' : undefined}>
                 {title}

@@ -1,4 +1,4 @@
-import { SECTIONS } from './pages.tsx'
+import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
 import { atThisMoment, go } from './route.ts'
 
 /** What keys do on every page, besides `g` and a letter, which go to a section. */
@@ -32,7 +32,7 @@ export function listenToKeys(): () => void {
       (target as Element).closest('input, textarea, select, dialog') !== null
     )
       return
-    const section = isGoing ? SECTIONS.find(one => one.key === key) : undefined
+    const section = isGoing ? INSPECTOR_SECTIONS.find(one => one.key === key) : undefined
     isGoing = key === 'g' && !isGoing
     if (section !== undefined) go(atThisMoment(section.path))
     const known = section === undefined ? KEYS.find(one => one.key === key) : undefined
@@ -48,7 +48,7 @@ export function listenToKeys(): () => void {
 export function KeysHelp() {
   const all = [
     ...KEYS.map(({ key, does }) => [key, does] as const),
-    ...SECTIONS.map(({ key, title }) => [`g ${key}`, title] as const),
+    ...INSPECTOR_SECTIONS.map(({ key, title }) => [`g ${key}`, title] as const),
   ]
   return (
     <>
