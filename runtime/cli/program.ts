@@ -5,6 +5,7 @@ import { programVersion } from './program-version.ts'
 import { declareSettings } from './settings/resolve-settings.ts'
 import type { ProgramParts, Simulator } from './verb.ts'
 import { thingsOf } from './things/things.ts'
+import { refuseHelpOfUnknownVerbs, suggestCommands } from './unknown-verbs.ts'
 import { declareAgent } from './verbs/agent.ts'
 import { declareApply } from './verbs/apply.ts'
 import { declareBackup } from './verbs/backup.ts'
@@ -43,46 +44,41 @@ import { declareWhoAmI } from './verbs/whoami.ts'
 
 export type { Command }
 
-/** All verbs, in the order in which help lists them. Declaring one is cheap; what it needs it loads when it runs. */
-const VERBS: readonly ((program: Command, parts: ProgramParts) => void)[] = [
-  declareUp,
-  declareAgent,
-  declareToken,
-  declareKey,
-  declareWhoAmI,
-  declareApply,
-  declareDiff,
-  declarePlan,
-  (program, { simulator }) => simulator.declareRehearse(program),
-  declareGet,
-  declareDescribe,
-  declareDelete,
-  declareConfig,
-  declareRequest,
-  declareRollout,
-  declarePolicy,
-  declareJob,
-  declareWait,
-  declareWatch,
-  declareUi,
-  declareCentrals,
-  declareClusterKey,
-  declareNode,
-  declareApp,
-  declareGossip,
-  declareFreeze,
-  declareRead,
-  declareRun,
-  declareSeal,
-  declareJournal,
-  declareReplay,
-  declareBackup,
-  (program, { simulator }) => simulator.declareSimulate(program),
-  declareDemo,
-  declareContext,
-  declareCompletion,
-  declareVersion,
-]
+type DeclareVerb = (program: Command, parts: ProgramParts) => void
+
+/**
+ * All verbs by what people are doing, in the order in which help lists them. Declaring one is cheap; what it needs it
+ * loads when it runs.
+ */
+const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
+  'Start:': [declareDemo, declareUp, declareToken, declareAgent],
+  'Change configuration:': [
+    declareApply,
+    declareDiff,
+    declarePlan,
+    declareConfig,
+    declareDelete,
+    declareRequest,
+  ],
+  'Look at what runs:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
+  'Steer or stop a change:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
+  'Use configuration on a node:': [declareRead, declareRun],
+  'Try before it counts:': [
+    (program, { simulator }) => simulator.declareRehearse(program),
+    declarePolicy,
+    (program, { simulator }) => simulator.declareSimulate(program),
+  ],
+  'Access and secrets:': [declareWhoAmI, declareKey, declareSeal],
+  'Look after the cluster:': [
+    declareCentrals,
+    declareClusterKey,
+    declareGossip,
+    declareBackup,
+    declareJournal,
+    declareReplay,
+  ],
+  'This program:': [declareContext, declareCompletion, declareVersion, program => program.helpCommand(true)],
+}
 
 /** The command tree of `konor`. Usage errors throw `CommanderError` instead of ending the process. */
 export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KINDS): Command {
@@ -94,9 +90,13 @@ export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KIN
     .addHelpText('after', '\nBegin with: konor up, then konor apply -f FILE, then konor token create GROUP.')
   declareSettings(program, 'client')
   const parts = { things: thingsOf(kinds), simulator }
-  for (const declare of VERBS) declare(program, parts)
+  for (const [heading, verbs] of Object.entries(FAMILIES)) {
+    program.commandsGroup(heading)
+    for (const declare of verbs) declare(program, parts)
+  }
   throwUsageErrors(program)
   refuseHelpOfUnknownVerbs(program)
+  suggestCommands(program)
   return program
 }
 
@@ -104,15 +104,4 @@ export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KIN
 function throwUsageErrors(command: Command): void {
   command.exitOverride()
   for (const verb of command.commands) throwUsageErrors(verb)
-}
-
-/** Commander answers `konor WRONG --help` with the help of `konor`, as if all were well. */
-function refuseHelpOfUnknownVerbs(command: Command): void {
-  const known = new Set(['help', ...command.commands.map(verb => verb.name())])
-  command.on('beforeHelp', ({ error }: { readonly error: boolean }) => {
-    const [named] = command.args
-    if (error || named === undefined || named.startsWith('-') || known.has(named)) return
-    command.error(`error: unknown command '${named}'`, { code: 'commander.unknownCommand' })
-  })
-  for (const verb of command.commands) if (verb.commands.length > 0) refuseHelpOfUnknownVerbs(verb)
 }

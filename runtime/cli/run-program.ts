@@ -42,7 +42,7 @@ export interface ErrorReport {
  * What to say of a thrown thing and how to end: the code, what happened, where (file and line), what to do next, and
  * the trace. `verbose` adds causes.
  */
-function reportError(thrown: unknown, verbose: boolean): ErrorReport {
+export function reportError(thrown: unknown, verbose: boolean): ErrorReport {
   if (thrown instanceof ExitWith) return { exitCode: thrown.exitCode, text: '' }
   // Commander has printed what it says; help or a version that was asked for is no error (0), anything else is usage.
   if (thrown instanceof CommanderError) return { exitCode: thrown.exitCode === 0 ? 0 : 2, text: '' }

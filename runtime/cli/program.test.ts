@@ -1,0 +1,47 @@
+import test from 'ava'
+import { createKonor } from '../../simulations/verbs/konor.ts'
+import { reportError } from './run-program.ts'
+import { VERBS_OF_OTHER_TOOLS } from './unknown-verbs.ts'
+
+async function refusalOf(...args: string[]): Promise<{ readonly exitCode: number; readonly text: string }> {
+  let text = ''
+  const program = createKonor().configureOutput({ writeErr: written => void (text += written) })
+  const thrown = await program.parseAsync(args, { from: 'user' }).catch((error: unknown) => error)
+  return { exitCode: reportError(thrown, false).exitCode, text }
+}
+
+test('help lists every verb in a family', t => {
+  const program = createKonor()
+  for (const verb of program.commands) t.not(verb.helpGroup(), '', verb.name())
+  t.notRegex(program.helpInformation(), /^Commands:/m)
+})
+
+test('a word that is a verb elsewhere is refused with the commands that may be meant', async t => {
+  const set = await refusalOf('set', '/shop', 'a=1', '--wait')
+  t.is(set.exitCode, 2)
+  t.regex(set.text, /^error: unknown command 'set'\nDid you mean:\n {2}konor config set PATH KEY=VALUE\n/)
+  t.is(set.text.match(/konor config set/g)?.length, 1)
+  t.regex((await refusalOf('drain', '--help')).text, /konor node drain NAME/)
+  t.regex((await refusalOf('aply')).text, /Did you mean apply\?/)
+})
+
+test('what is suggested for a verb of another tool exists', t => {
+  const program = createKonor()
+  for (const [word, suggestions] of VERBS_OF_OTHER_TOOLS) {
+    t.false(
+      program.commands.some(verb => verb.name() === word),
+      word,
+    )
+    for (const suggestion of suggestions) {
+      const [, name, second] = suggestion.split(' ')
+      const verb = program.commands.find(one => one.name() === name)
+      const isWhole = verb?.commands.length === 0 || verb?.commands.some(one => one.name() === second)
+      t.true(isWhole, suggestion)
+      for (const flag of suggestion.match(/(?<= )-[a-z-]+/g) ?? [])
+        t.true(
+          verb?.options.some(({ short, long }) => flag === short || flag === long),
+          suggestion,
+        )
+    }
+  }
+})
