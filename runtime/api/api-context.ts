@@ -39,7 +39,7 @@ export interface Centrals {
 
 export interface ApiOptions {
   readonly environment?: Environment
-  /** Who vouches for people; left out: API keys alone let in. */
+  /** The provider that vouches for people; left out: API keys alone let in. */
   readonly identity?: IdentityProvider
   /** Lets HTTP without TLS leave the machine: for a network that is encrypted by other means. */
   readonly insecureHttp?: boolean

@@ -8,7 +8,7 @@ import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/diges
 import type { Admitted, Caller, Holder } from '../control/caller.ts'
 import { IDEMPOTENCY_KEY_LENGTH_MAX, MESSAGE_LENGTH_MAX } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
-import { type Session, type Sessions, setSessionCookie } from './sessions/sessions.ts'
+import { type BrowserSession, type Sessions, setSessionCookie } from './sessions/sessions.ts'
 
 /** Methods with which the page in a browser only reads. */
 const READING = new Set(['GET', 'HEAD'])
@@ -103,7 +103,7 @@ export function inNoTeam({ name, claims, untold }: VerifiedToken): KonorError {
 
 function continueSession(
   sessions: Sessions,
-  session: Session,
+  session: BrowserSession,
   request: FastifyRequest,
   reply: FastifyReply,
 ): void {
@@ -135,7 +135,7 @@ declare module 'fastify' {
     /** The caller is new to the cluster: the leader has to record them first. */
     isUnmet: boolean
     /** The session of a browser; undefined for a caller that sent the key itself. */
-    session: Session | undefined
+    session: BrowserSession | undefined
     /** The address of the client, when another central passed its request on; undefined when the client asked here. */
     askedFrom: string | undefined
     /** W3C trace context that this request goes on with. */

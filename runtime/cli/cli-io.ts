@@ -101,7 +101,7 @@ export function tellWarnings(
 }
 
 /**
- * Who only watches may leave with Ctrl-C, and should know that what they watched goes on. Answers how to end that;
+ * Ctrl-C ends a command that only watches; people should know that what it watched goes on. Answers how to end that;
  * until then the process ends at the first Ctrl-C, after `text`.
  */
 export function tellOnInterrupt(io: CliIo, text: string): () => void {

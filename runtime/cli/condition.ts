@@ -3,10 +3,10 @@ import type { GroupView, JobView, NodeView } from '../control/views.ts'
 import { isSpread } from '../kinds/group/spread.ts'
 
 /** Whether a condition holds, may still come to hold, or never will. */
-export type Verdict = 'holds' | 'not-yet' | 'never'
+export type ConditionState = 'holds' | 'not-yet' | 'never'
 
 /** Judges what was read; undefined when there is no such thing. */
-export type Condition = (view: unknown) => Verdict
+export type Condition = (view: unknown) => ConditionState
 
 const JOB_STATES = ['accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled', 'ended']
 const JOB_ENDS = ['succeeded', 'failed', 'cancelled']
@@ -60,13 +60,13 @@ function isSteady(group: GroupView): boolean {
 }
 
 /** Asks about the newest change: what the group ran before it says nothing of that one. */
-function ofNewest(group: GroupView, holds: (group: GroupView) => boolean): Verdict {
+function ofNewest(group: GroupView, holds: (group: GroupView) => boolean): ConditionState {
   if (group.wentBack !== undefined) return 'never'
   return yes(group.candidate === undefined && comingJob(group) === undefined && holds(group))
 }
 
 /** Older content that came back has a number of its own, and is not the revision that went back before it. */
-function hasCommitted({ committed, wentBack }: GroupView, wanted: number): Verdict {
+function hasCommitted({ committed, wentBack }: GroupView, wanted: number): ConditionState {
   const content = committed?.restores ?? committed?.revision ?? 0
   const isUndone = wentBack?.revision !== undefined && wanted > content && wanted <= wentBack.revision
   return isUndone ? 'never' : yes((committed?.revision ?? 0) >= wanted)
@@ -77,12 +77,12 @@ function isApplied({ committed, counts }: GroupView): boolean {
   return committed !== null && isSpread({ counts })
 }
 
-function jobVerdict(state: string, wanted: string): Verdict {
+function jobVerdict(state: string, wanted: string): ConditionState {
   const hasEnded = JOB_ENDS.includes(state)
   if (state === wanted || (wanted === 'ended' && hasEnded)) return 'holds'
   return hasEnded ? 'never' : 'not-yet'
 }
 
-function yes(holds: boolean): Verdict {
+function yes(holds: boolean): ConditionState {
   return holds ? 'holds' : 'not-yet'
 }

@@ -15,7 +15,7 @@ export function readText(file: string, what: string, older?: 'latin1'): string {
   } catch (cause) {
     throw unreadableFile(`cannot read ${what} in ${file}`, cause)
   }
-  // Latin-1 has no letters from 0x80 to 0x9F: who has them there, as the € of Windows, saved something else.
+  // Latin-1 has no letters from 0x80 to 0x9F: a file with such bytes, as the € of Windows, has another encoding.
   const isLatin = !bytes.includes(0) && !bytes.some(byte => byte >= 0x80 && byte < 0xa0)
   if (older !== undefined && !isUtf8(bytes) && isLatin) return Buffer.from(bytes).toString(older)
   return textOf(bytes, file)

@@ -50,7 +50,7 @@ export function typedValue(text: string): unknown {
   throw new KonorError('KONOR_CLI_USAGE', `${text.slice(0, 80)}: a key stands twice in one object`)
 }
 
-/** What a number that stayed text would have been, for who meant the number. */
+/** What a number that stayed text would have been, in case the number was meant. */
 export function lostNumber(value: unknown): number | undefined {
   if (typeof value !== 'string' || !/^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(value)) return undefined
   return String(Number(value)) === value ? undefined : Number(value)

@@ -19,7 +19,7 @@ export interface RequestView {
     readonly seal?: readonly string[]
     readonly unseal?: readonly string[]
   }[]
-  /** Only in answers to who writes it: what is valid, and likely a mistake. */
+  /** Only in answers to its author: what is valid, and likely a mistake. */
   readonly warnings?: readonly string[]
   /** Manifests, where it brings some. */
   readonly documents?: string

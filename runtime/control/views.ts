@@ -48,7 +48,7 @@ export interface JobView {
   readonly traceId?: string
   /** `TIMELINE-SEQ` of the record that accepted it. */
   readonly index: string
-  /** What was accepted, and is likely a mistake: in the answer to who asked for it, and nowhere else. */
+  /** What was accepted, and is likely a mistake: in the answer to the write, and nowhere else. */
   readonly warnings?: readonly string[]
 }
 

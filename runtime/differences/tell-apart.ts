@@ -36,7 +36,7 @@ function seenOf(text: string): string {
   return text.replaceAll(BLANKS, '').replaceAll(UNSEEN, '')
 }
 
-/** A text as a reader sees it, who counts no blanks. */
+/** A text as it looks: readers do not count blanks. */
 export function lookOf(text: string): string {
   if (text.length > LOOKED_AT_MAX) return text
   const seen = text.replaceAll(BLANKS, ' ').replaceAll(UNSEEN, '').normalize('NFC')

@@ -4,7 +4,7 @@ import type { Claims } from '../governance/claim-rules.ts'
 export interface VerifiedToken {
   /** Whom it is about, as this cluster calls them: `ana@example.com`. */
   readonly name: string
-  /** `PROVIDER.PERSON`, as digests: what tells this person from whoever is called so later. Left out: nothing does. */
+  /** `PROVIDER.PERSON`, as digests: what tells this person from a later one of the same name. Left out: nothing does. */
   readonly subject?: string
   readonly claims: Claims
   readonly issuedAtMs: number
@@ -24,7 +24,7 @@ export interface SignInMemory {
   readonly returnTo: string
 }
 
-/** Who vouches for people: an OpenID Connect provider. */
+/** An OpenID Connect provider, which vouches for people. */
 export interface IdentityProvider {
   /** Its host, for people who are asked to go there. */
   readonly name: string
@@ -50,7 +50,7 @@ export interface OidcSettings {
   readonly clientId: string
   /** Asked at each sign-in. Left out: a public client, which proves itself by PKCE alone. */
   readonly clientSecret?: () => string
-  /** Whom a token may be for; the client is one of them. */
+  /** The audiences that a token may name; the client is one of them. */
   readonly audiences: readonly string[]
   /** Which claim people are known by. */
   readonly nameClaim: string

@@ -40,7 +40,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
   )
 }
 
-/** Who leads, who follows, and how far behind; and the way to another leader. */
+/** Which central leads, which follow, and how far behind; and the way to another leader. */
 export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = centralsOf(context)
   const schema = routeSchema({

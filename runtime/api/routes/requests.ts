@@ -277,7 +277,7 @@ async function lookedAt(
   return shownRequest(reader, found)
 }
 
-/** What could not be submitted is there all the same: whoever tries again should mend it, and not make another one. */
+/** A request that could not be submitted stays as a draft: its author should mend it, and not make another one. */
 function keptAsDraft(thrown: unknown, id: string): unknown {
   if (!isKonorError(thrown)) return thrown
   const { code, message, details, errors } = thrown

@@ -7,7 +7,12 @@ import type { Admitted, Holder } from '../../control/caller.ts'
 import type { ApiContext } from '../api-context.ts'
 import { inNoTeam, vouchedFor } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
-import { clearSessionCookie, type Session, setSessionCookie, setSignInCookie } from '../sessions/sessions.ts'
+import {
+  clearSessionCookie,
+  type BrowserSession,
+  setSessionCookie,
+  setSignInCookie,
+} from '../sessions/sessions.ts'
 import { SignInCodes } from '../sessions/sign-in.ts'
 import { centralsOf } from './cluster.ts'
 
@@ -265,7 +270,7 @@ function sessionSchema(more: Readonly<Record<string, Schema>> = {}): Schema {
 function sessionView(
   { control, sessions, options }: Pick<ApiContext, 'control' | 'sessions' | 'options'>,
   { principal, scopes, warning: own }: Admitted,
-  session: Session,
+  session: BrowserSession,
 ) {
   const warning = control.health().role === 'looking' ? LOOKING : own
   return {

@@ -59,13 +59,13 @@ export class Sessions {
     this.#ended = ended
   }
 
-  begin(holder: Holder): Session {
+  begin(holder: Holder): BrowserSession {
     const id = Buffer.from(this.#random.bytes(ID_BYTES)).toString('hex')
     return { id, holder, untilMs: this.#clock.wallMs() + SESSION_MS }
   }
 
   /** The session in a `Cookie` header, unless it ran out or was ended. */
-  in(cookies: string | undefined): Session | undefined {
+  in(cookies: string | undefined): BrowserSession | undefined {
     const session = this.#open(cookieIn(cookies, this.cookieName) ?? '')
     return session !== undefined && this.#clock.wallMs() < session.untilMs && this.isOpen(session)
       ? session
@@ -73,37 +73,37 @@ export class Sessions {
   }
 
   /** Whether nobody has ended it. */
-  isOpen({ id }: Session): boolean {
+  isOpen({ id }: BrowserSession): boolean {
     return !this.#ended.has(id)
   }
 
   /**
-   * The same session for longer, when it is time to say so to the browser. Who came through the identity provider is
+   * The same session for longer, when it is time to say so to the browser. A person from the identity provider is
    * asked to come again: it may not let them in any more.
    */
-  prolonged(session: Session): Session | undefined {
+  prolonged(session: BrowserSession): BrowserSession | undefined {
     if ('person' in session.holder) return undefined
     const untilMs = this.#clock.wallMs() + SESSION_MS
     return untilMs - session.untilMs < PROLONG_AFTER_MS ? undefined : { ...session, untilMs }
   }
 
   /** Ends it for every copy of its cookie. */
-  end({ id }: Session): Promise<void> {
+  end({ id }: BrowserSession): Promise<void> {
     return this.#ended.add(id, this.#clock.wallMs() + SESSION_MS)
   }
 
   /** What a page must repeat in a header to write: another site can make a browser send a cookie, but not that. */
-  csrfOf({ id }: Session): string {
+  csrfOf({ id }: BrowserSession): string {
     return createHmac('sha256', this.#csrfKey).update(id).digest('base64url')
   }
 
-  isCsrfOf(session: Session, given: unknown): boolean {
+  isCsrfOf(session: BrowserSession, given: unknown): boolean {
     const wanted = Buffer.from(this.csrfOf(session))
     const shown = Buffer.from(typeof given === 'string' ? given : '')
     return shown.length === wanted.length && timingSafeEqual(shown, wanted)
   }
 
-  seal({ id, holder, untilMs }: Session): string {
+  seal({ id, holder, untilMs }: BrowserSession): string {
     const time = Buffer.alloc(TIME_BYTES)
     time.writeUIntBE(untilMs, 0, TIME_BYTES)
     const digest = 'person' in holder ? Buffer.alloc(DIGEST_BYTES) : Buffer.from(holder.keyDigest, 'hex')
@@ -113,7 +113,7 @@ export class Sessions {
     return this.#seal.seal(Buffer.concat([Buffer.from(id, 'hex'), digest, time, Buffer.from(text, 'utf8')]))
   }
 
-  #open(text: string): Session | undefined {
+  #open(text: string): BrowserSession | undefined {
     const plain = this.#seal.open(text)
     if (plain === undefined || plain.length < PLAIN_BYTES) return undefined
     const keyDigest = plain.toString('hex', ID_BYTES, ID_BYTES + DIGEST_BYTES)
@@ -131,7 +131,7 @@ function derive(secret: Uint8Array, purpose: string, sizeBytes: number): Uint8Ar
 }
 
 /** Somebody at a browser. It may do what the key that was shown may, or the person, as long as they may. */
-export interface Session {
+export interface BrowserSession {
   readonly id: string
   readonly holder: Holder
   readonly untilMs: number
@@ -140,7 +140,7 @@ export interface Session {
 /** Gives the browser its session: no script can read it, and no other site makes the browser send it. */
 export function setSessionCookie(
   sessions: Sessions,
-  session: Session,
+  session: BrowserSession,
   request: FastifyRequest,
   reply: FastifyReply,
 ): void {
@@ -179,7 +179,7 @@ export const TICKET_MS = 3 * 60_000
 /** With which a page whose central is gone goes on at another one, as who it was there. */
 export interface SessionTicket {
   readonly id: string
-  readonly session: Session
+  readonly session: BrowserSession
   /** How the browser called the central that gave it. */
   readonly from: string
   readonly untilMs: number
@@ -202,7 +202,7 @@ class SessionTickets {
     this.#ended = ended
   }
 
-  create(session: Session, from: string): string {
+  create(session: BrowserSession, from: string): string {
     const id = Buffer.from(this.#random.bytes(ID_BYTES)).toString('hex')
     const ticket: SessionTicket = { id, session, from, untilMs: this.#clock.wallMs() + TICKET_MS }
     return this.#seal.seal(Buffer.from(JSON.stringify(ticket)))

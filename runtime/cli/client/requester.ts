@@ -29,7 +29,7 @@ export interface Requester {
   send(path: string, query: Query, init: RequestInit): Promise<Response>
   /** A request within the timeout, repeated where the central says that this helps; throws what it refuses. */
   ask(path: string, query: Query, init: RequestInit): Promise<Response>
-  /** Asks who else could answer, for a client that stays: the central that it began with may go. */
+  /** Asks for the other centrals, for a client that stays: the central that it began with may go. */
   learnOthers(): Promise<void>
   /** The newest index seen: reads pass it on, so that no replica shows what was before. */
   index(): string | undefined

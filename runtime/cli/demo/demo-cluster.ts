@@ -24,7 +24,7 @@ const READY_POLL_MS = 100
 const GRACE_MS = 5_000
 
 /** What a sample process last said of itself. */
-export interface Sighting {
+export interface DemoReading {
   readonly node: string
   readonly process: string
   readonly event: string
@@ -41,9 +41,9 @@ export interface DemoCluster {
   /** The socket of the first agent, for `konor read`. */
   readonly socket: string
   /** Latest sighting by `NODE/PROCESS`. */
-  readonly sightings: ReadonlyMap<string, Sighting>
+  readonly sightings: ReadonlyMap<string, DemoReading>
   /** Every refusal so far. */
-  readonly refusals: readonly Sighting[]
+  readonly refusals: readonly DemoReading[]
   /** Throws when a process ended that should not have. */
   check(): void
   stop(): Promise<void>
@@ -64,8 +64,8 @@ export async function startDemoCluster(onSighting: () => void): Promise<DemoClus
 }
 
 class DemoHost implements DemoCluster {
-  readonly sightings = new Map<string, Sighting>()
-  readonly refusals: Sighting[] = []
+  readonly sightings = new Map<string, DemoReading>()
+  readonly refusals: DemoReading[] = []
   readonly #directory: DemoDirectory
   readonly #onSighting: () => void
   readonly #processes: DemoProcess[] = []
@@ -155,7 +155,7 @@ class DemoHost implements DemoCluster {
       env: { KONOR_SOCKET: this.#socketOf(node) },
       holds: this.#directory.hold,
       onLine: line => {
-        const sighting: Sighting = { ...(JSON.parse(line) as Omit<Sighting, 'node'>), node }
+        const sighting: DemoReading = { ...(JSON.parse(line) as Omit<DemoReading, 'node'>), node }
         this.sightings.set(`${node}/${name}`, sighting)
         if (sighting.event === 'refused') this.refusals.push(sighting)
         this.#onSighting()

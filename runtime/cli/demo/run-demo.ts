@@ -5,7 +5,7 @@ import { sleep } from '../sleep.ts'
 import { heldText } from '../output/held-text.ts'
 import { jsonBody } from '../client/client.ts'
 import { signInLink } from '../open-inspector.ts'
-import { DEMO_GROUP, type DemoCluster, type Sighting, startDemoCluster } from './demo-cluster.ts'
+import { DEMO_GROUP, type DemoCluster, type DemoReading, startDemoCluster } from './demo-cluster.ts'
 
 const SETTLE_TRIES_MAX = 200
 const SETTLE_POLL_MS = 50
@@ -175,7 +175,7 @@ function expect(holds: boolean, message: string): void {
 }
 
 /** One frame of what the demo shows: every process with the revision and the value it really runs. */
-function drawBoard(sightings: Iterable<Sighting>, io: CliIo): string {
+function drawBoard(sightings: Iterable<DemoReading>, io: CliIo): string {
   const rows = [...sightings].sort((a, b) => key(a).localeCompare(key(b)))
   const lines = rows.map(({ node, process, revision, event, stale, values }) => {
     const provider = String(values['payment-provider'] ?? '-')
@@ -195,6 +195,6 @@ function mark(event: string, io: CliIo): string {
   return io.paint('dim', '- started')
 }
 
-function key({ node, process }: Sighting): string {
+function key({ node, process }: DemoReading): string {
   return `${node}/${process}`
 }

@@ -22,7 +22,7 @@ import { readSettings, reloadedSettings } from './read-settings.ts'
 import { refuseSecretsOfShell, unitOf } from './service-unit.ts'
 import { FollowedGroups } from './followed-groups.ts'
 
-/** Who steers an application waits for a pass under way: that may wait for another one to become healthy. */
+/** A command that steers an application waits for a pass under way, which may wait for another one to become healthy. */
 const PATIENCE_MS = 10 * 60_000
 
 interface Common {
@@ -218,7 +218,7 @@ function declareSteering(program: Command): void {
   steer('resume', 'keep an application again that was paused')
 }
 
-/** Who steers an application has been heard, although another pass goes on for longer than they wait. */
+/** The command has been noted, although another pass goes on for longer than it waits. */
 function tellKept(thrown: unknown): never {
   if (!isKonorError(thrown, 'KONOR_APPS_BUSY')) throw thrown
   throw new KonorError(

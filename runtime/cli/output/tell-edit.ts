@@ -17,7 +17,7 @@ export interface Edit {
   /** Keys to seal, or to have in plain though they were sealed. */
   readonly seal?: readonly string[]
   readonly unseal?: readonly string[]
-  /** Keys whose value came from a file: it may be a secret, and is not to stand in the log of whoever runs this. */
+  /** Keys whose value came from a file: it may be a secret, and is not to stand in the log of a script. */
   readonly fromFile: ReadonlySet<string>
 }
 
@@ -141,7 +141,7 @@ async function isListed(client: Client, path: string): Promise<boolean> {
   return groups.some(({ sets }) => sets.includes(`/${path.replaceAll(/^\/+|\/+$/g, '')}`))
 }
 
-/** `unseen` when central does not say, as to whom may only write: then nobody knows whether a value is sealed. */
+/** `unseen` when central does not say, as to a key that may only write: then it is unknown whether a value is sealed. */
 async function ifThere<View>(asked: Promise<View>): Promise<View | 'unseen' | undefined> {
   try {
     return await asked

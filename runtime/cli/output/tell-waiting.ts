@@ -5,7 +5,7 @@ import type { Client } from '../client/client.ts'
 
 /** What has just begun waits for everybody: names help when it takes longer than it should. */
 const PATIENCE_MS = 2_000
-/** Who is waited for is read node by node, so not at each look, and less often in large groups. */
+/** The awaited nodes are read one by one, so not at each look, and less often in large groups. */
 const ASK_EVERY_MS = 1_000
 const NODES_READ_AT_ONCE = 1_000
 const NODES_NAMED_MAX = 3
@@ -34,7 +34,7 @@ function groupOf(target: string): string {
   return target.slice(target.indexOf('/') + 1)
 }
 
-/** Who the rollout of a group waits for, and until when; empty while it is young, or waits for nobody. */
+/** The nodes that the rollout of a group waits for, and until when; empty while it is young, or waits for nobody. */
 export function createWaiting(client: Asks): (group: GroupView) => Promise<string> {
   const beganMs = nodeClock.monotonicMs()
   const told = new Map<string, { readonly atMs: number; readonly text: string }>()
@@ -62,7 +62,7 @@ export async function waitingText(client: Asks, { name, rollout }: GroupView): P
       node.offered !== false &&
       !isThrough(node, rollout.revision, rollout.phase),
   )
-  // Who is away is waited for only by policies that want everybody: the living come first.
+  // Only policies that want every node wait for those that are away: the living come first.
   const living = open.filter(({ liveness }) => liveness === 'alive' || liveness === 'suspect')
   const awaited = living.length > 0 ? living : open
   const until = rollout.deadlineAt === undefined ? '' : `until ${timeOfDay(rollout.deadlineAt)}`
@@ -89,7 +89,7 @@ async function nodeText(
   return `${node} (${liveness} since ${timeOfDay(since)})`
 }
 
-/** `22:41`, where the person is who reads it. */
+/** `22:41`, in the time zone of the reader. */
 export function timeOfDay(iso: string): string {
   const at = new Date(iso)
   return [at.getHours(), at.getMinutes()].map(part => String(part).padStart(2, '0')).join(':')

@@ -123,7 +123,7 @@ function declareCopy(journal: Command): void {
   })
 }
 
-/** The client of NATS is loaded for who needs it. */
+/** The client of NATS is loaded only when it is needed. */
 async function openToCopy(place: string, options: CopyOptions, create: boolean): Promise<CopySource> {
   const { isNatsUrl, natsAddressOf } = await import('../../journal/jetstream/nats-address.ts')
   if (!isNatsUrl(place)) {

@@ -102,7 +102,7 @@ async function hasCome(session: Session, person: string): Promise<boolean> {
     await session.client().get(`/api/v1/actors/${person.split('/').map(encodeURIComponent).join('/')}`)
     return true
   } catch (thrown) {
-    // Who may not look at actors hears it from central.
+    // A key that may not look at actors gets the refusal from central.
     return !isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')
   }
 }

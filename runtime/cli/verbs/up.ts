@@ -93,7 +93,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
   })
 }
 
-/** The client of NATS is loaded for who needs it. */
+/** The client of NATS is loaded only when it is needed. */
 async function start(options: CentralOptions, shared: SharedJournal | undefined): Promise<RunningCentral> {
   if (shared === undefined) {
     const { startCentral } = await import('../../central/start-central.ts')
@@ -115,7 +115,7 @@ async function checkNatsFilesAtReloads(
     reloadedSecret(reloads, 'the authority of NATS', () => readAuthority(tlsCaFile))
 }
 
-/** What speaks with the provider is loaded for who has one. */
+/** The client of the identity provider is loaded only when one is set. */
 async function identityProvider(
   settings: Settings,
   clock: Clock,

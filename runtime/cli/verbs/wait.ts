@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { patientClient } from '../client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
-import { conditionOf, type Verdict } from '../condition.ts'
+import { conditionOf, type ConditionState } from '../condition.ts'
 import { ExitWith } from '../run-program.ts'
 import type { GroupView } from '../../control/views.ts'
 import { wentBackText } from '../output/held-text.ts'
@@ -70,7 +70,7 @@ type Why = Partial<Record<'state' | 'reason' | 'frozen', string>> & Pick<GroupVi
 /** Tells why something does not come true, each reason once: what it says of itself, and a freeze that holds it up. */
 function createWhy({ io, settings }: Session, thing: string) {
   let told = ''
-  return (view: unknown, verdict: Verdict): void => {
+  return (view: unknown, verdict: ConditionState): void => {
     if (settings.isOn('quiet')) return
     const { state, reason, frozen, wentBack } = (view ?? {}) as Why
     const own = frozen ?? (wentBack === undefined ? reason : wentBackText(wentBack))
@@ -86,7 +86,7 @@ async function poll(
   session: Session,
   thing: string,
   condition: string,
-  ask: () => Promise<{ readonly verdict: Verdict; readonly view: unknown }>,
+  ask: () => Promise<{ readonly verdict: ConditionState; readonly view: unknown }>,
 ): Promise<'holds' | 'never'> {
   const isOver = createPatience(session.timeoutMs)
   for (;;) {

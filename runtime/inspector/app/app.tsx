@@ -135,7 +135,7 @@ function Away() {
   )
 }
 
-/** The same page at another central, which lets in who is signed in here. */
+/** The same page at another central, which takes over the session of this one. */
 function Elsewhere({ central }: { readonly central: CentralView }) {
   const go = (event: MouseEvent): void => {
     event.preventDefault()

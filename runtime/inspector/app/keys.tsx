@@ -20,7 +20,7 @@ export const KEYS = [
   },
 ] as const
 
-/** Whoever types into a field is left alone. */
+/** Keys that are typed into a field are no shortcuts. */
 export function listenToKeys(): () => void {
   let isGoing = false
   const press = (event: KeyboardEvent): void => {

@@ -39,7 +39,7 @@ export function withQuery({ path, query }: Route, changes: Readonly<Record<strin
   return text === '' ? path : `${path}?${text}`
 }
 
-/** The same address at the moment that the page shows: who looks into the past stays there until they want back. */
+/** The same address at the moment that the page shows: links from a page of the past stay in the past. */
 export function atThisMoment(href: string): string {
   const at = route.get().query.get('at')
   const { path, query } = routeOf(href)

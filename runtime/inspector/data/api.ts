@@ -34,7 +34,7 @@ export function useCsrf(token: string): void {
   csrf = token
 }
 
-/** Who knows of the session of this browser, which other tabs share: they may begin another one, or end it. */
+/** What keeps the session of this browser, which other tabs share: they may begin another one, or end it. */
 interface SessionKeeper {
   /**
    * Takes up the session that there is by now; throws where this page should not go on with it unasked. The session of

@@ -21,7 +21,7 @@ export const otherCentrals = createStore<readonly CentralView[]>([])
 let ticket: string | undefined
 
 /**
- * Keeps asking who they are, and for what lets this page in there: when this central is gone it is too late. `onSilence`
+ * Keeps asking for their addresses, and for a ticket that lets this page in: when this central is gone it is too late. `onSilence`
  * is called when there is no answer. Answers how to stop.
  */
 function rememberCentrals(onSilence: () => void): () => void {

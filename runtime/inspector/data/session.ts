@@ -9,7 +9,7 @@ import { useResource } from './resource.ts'
 const AGAIN_MS = 1_000
 
 /** Who is signed in, as central answers it. */
-export interface Session {
+export interface SessionView {
   readonly name: string
   readonly role: 'admin' | 'viewer'
   readonly csrf: string
@@ -23,21 +23,21 @@ export interface Session {
 export const cameFrom = createStore<string | undefined>(undefined)
 
 /** `undefined`: not known yet; `null`: nobody. */
-export const session = createStore<Session | null | undefined>(undefined)
+export const session = createStore<SessionView | null | undefined>(undefined)
 
 /** Whether the session has ended under a page that stays, since it holds what nobody has yet. */
 export const isCutOff = createStore(false)
 
-/** Who signs in at one tab goes on in the others. */
+/** A sign-in at one tab holds for the others. */
 const tabs = new BroadcastChannel('konor-session')
 tabs.addEventListener('message', () => void joinSession())
 
-function begun(found: Session): void {
+function begun(found: SessionView): void {
   taken(found)
   tabs.postMessage('begun')
 }
 
-function taken(found: Session): void {
+function taken(found: SessionView): void {
   useCsrf(found.csrf)
   isCutOff.set(false)
   session.set(found)
@@ -48,7 +48,7 @@ async function joinSession(): Promise<void> {
   // A page with a session of its own takes up the other one when it writes.
   if (before && !isCutOff.get()) return
   try {
-    taken(await getJson<Session>('/session'))
+    taken(await getJson<SessionView>('/session'))
   } catch {
     // It is as it was, and says so.
     return
@@ -61,7 +61,7 @@ async function joinSession(): Promise<void> {
 keepSession({
   async renew(isByItself) {
     const before = session.get()
-    const found = await getJson<Session>('/session')
+    const found = await getJson<SessionView>('/session')
     const isAnother = before && before.name !== found.name
     // Taken up unseen, it would let the next button that is pressed act as somebody else.
     if (!isAnother || !isByItself) taken(found)
@@ -102,7 +102,7 @@ export async function resumeSession(): Promise<void> {
     if (name === 'ticket') cameFrom.set('the central where it was')
     try {
       const body = { [name]: decodeURIComponent(secret) }
-      const found = await send<Session & { readonly from?: string }>('POST', SECRETS[name], { body })
+      const found = await send<SessionView & { readonly from?: string }>('POST', SECRETS[name], { body })
       if (found.from !== undefined) cameFrom.set(found.from)
       return begun(found)
     } catch {
@@ -115,7 +115,7 @@ export async function resumeSession(): Promise<void> {
 /** Only central's own word signs somebody out: a page that opens while central restarts asks until it answers. */
 async function resumeOwn(): Promise<void> {
   try {
-    taken(await getJson<Session>('/session'))
+    taken(await getJson<SessionView>('/session'))
   } catch (thrown) {
     if (!(thrown instanceof Problem && thrown.isAway)) return session.set(null)
     connection.set({ ...connection.get(), state: 'away' })
@@ -123,7 +123,7 @@ async function resumeOwn(): Promise<void> {
   }
 }
 
-/** Whether somebody is still signed in here; if not, the page asks for that. Who gets no answer is taken to be. */
+/** Whether somebody is still signed in here; if not, the page asks for that. Without an answer: yes. */
 export async function isStillSignedIn(): Promise<boolean> {
   try {
     await getJson('/session')
@@ -134,7 +134,7 @@ export async function isStillSignedIn(): Promise<boolean> {
 }
 
 export async function signIn(apiKey: string): Promise<void> {
-  begun(await send<Session>('POST', '/session', { body: { apiKey } }))
+  begun(await send<SessionView>('POST', '/session', { body: { apiKey } }))
 }
 
 /** Leaves for the identity provider. */
@@ -150,7 +150,7 @@ async function comeBack(returned: string): Promise<void> {
   // What the provider sent along is good once, and belongs into no history.
   go(wanted.startsWith(RETURN_PATH) ? '/' : wanted, { replace: true })
   try {
-    begun(await send<Session>('POST', '/session', { body: { returned } }))
+    begun(await send<SessionView>('POST', '/session', { body: { returned } }))
   } catch (thrown) {
     refusedSignIn.set(thrown instanceof Problem ? thrown : undefined)
     session.set(null)
@@ -161,7 +161,7 @@ export async function signOut(): Promise<void> {
   try {
     await send('DELETE', '/session')
   } catch (thrown) {
-    // Who is signed out already need not be told.
+    // A session that has ended already is no error.
     if (!(thrown instanceof Problem) || thrown.status !== 401) throw thrown
   }
   isCutOff.set(false)

@@ -4,7 +4,7 @@ import { Problem } from '../data/api.ts'
 import { useMoment } from '../data/moment.ts'
 import { session } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
-import { Refusal } from './panel.tsx'
+import { ProblemNotice } from './panel.tsx'
 
 export interface ActionProps {
   /** The verb, as the command line has it. */
@@ -111,7 +111,7 @@ function Confirmation({
       </h2>
       <div>{effect}</div>
       {command !== undefined && <Copyable text={command} />}
-      {problem !== undefined && <Refusal problem={problem} />}
+      {problem !== undefined && <ProblemNotice problem={problem} />}
       <footer>
         <button type="button" autofocus onClick={close}>
           Leave it

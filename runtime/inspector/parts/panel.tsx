@@ -31,7 +31,7 @@ interface LoadedProps<Body> {
 /** What was asked for once it is there; a refusal in its own words; what is old says so and stays. */
 export function Loaded<Body>({ of: { data, problem, atMs }, children }: LoadedProps<Body>) {
   if (data === undefined)
-    return problem === undefined ? <p class="quiet">asking central …</p> : <Refusal problem={problem} />
+    return problem === undefined ? <p class="quiet">asking central …</p> : <ProblemNotice problem={problem} />
   const isOld = problem !== undefined && atMs > 0
   return (
     <>
@@ -45,7 +45,7 @@ export function Loaded<Body>({ of: { data, problem, atMs }, children }: LoadedPr
   )
 }
 
-export function Refusal({
+export function ProblemNotice({
   problem,
 }: {
   readonly problem: { readonly message: string; readonly errors: readonly string[] }

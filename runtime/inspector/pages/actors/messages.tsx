@@ -12,7 +12,7 @@ const TOP = 46
 const LANES_MAX = 8
 const ROWS_MAX = 60
 
-/** Who said what to whom while a record was folded, from top to bottom. */
+/** The messages between actors while a record was folded, from top to bottom. */
 export function Messages({ seq }: { readonly seq: number }) {
   const record = useResource<RecordDetailView>(`/records/${seq}`, { isAtItsOwnTime: true })
   return (

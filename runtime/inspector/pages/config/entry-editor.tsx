@@ -6,7 +6,7 @@ import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Value } from '../../parts/covered.tsx'
-import { Panel, Refusal } from '../../parts/panel.tsx'
+import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { isSealed } from '../../../sealing/sealed-value.ts'
 import { getJson, Problem } from '../../data/api.ts'
@@ -195,7 +195,7 @@ function SealedEntry({ path, name, version }: SealedEntryProps) {
       <button type="button" onClick={reveal} aria-label={`reveal ${name}`}>
         reveal
       </button>
-      {problem !== undefined && <Refusal problem={problem} />}
+      {problem !== undefined && <ProblemNotice problem={problem} />}
     </span>
   )
 }

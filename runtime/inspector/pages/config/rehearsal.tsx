@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import type { RehearsalView } from '../../../rehearsals/rehearsal-view.ts'
 import { Problem, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { Refusal } from '../../parts/panel.tsx'
+import { ProblemNotice } from '../../parts/panel.tsx'
 import type { Change } from './change-commands.ts'
 import { documentOf, type SetPage } from './set-page.ts'
 
@@ -42,7 +42,7 @@ export function Rehearsal({ set, change }: RehearsalProps) {
       <button type="button" onClick={begin} disabled={data?.state === 'running'}>
         Rehearse it
       </button>
-      {problem !== undefined && <Refusal problem={problem} />}
+      {problem !== undefined && <ProblemNotice problem={problem} />}
       {data !== undefined && (
         <span role="status">
           {data.runs} of {data.wanted} runs:{' '}

@@ -32,7 +32,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   const changes = changesOf(edits, set.items)
   const wrong = Object.entries(edits).find(([, text]) => text !== null && 'wrong' in valueOf(text))
   const denied = useHindranceAt(`configset${set.path}`)
-  // Who typed the same value as somebody else undoes nothing.
+  // To type the value that somebody else has set meanwhile undoes nothing.
   const meanwhile = editing.meanwhile.filter(({ key }) => changes.some(one => one.key === key))
   const others = `others changed ${namesText(meanwhile.map(({ key }) => key))} meanwhile`
   const unreadable = wrong && `the value of ${wrong[0]} cannot be read`

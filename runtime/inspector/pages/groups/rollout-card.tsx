@@ -59,7 +59,7 @@ interface ProgressProps {
   readonly failed: number
 }
 
-/** All nodes as a bar: who has applied it, who was reached, who failed. */
+/** All nodes as a bar: those that have applied it, were reached, or failed. */
 function Progress({ applied, reached, all, failed }: ProgressProps) {
   const width = (count: number): number => (all === 0 ? 0 : (100 * count) / all)
   const label = `${applied} of ${all} nodes have applied it, ${reached} may have it, ${failed} failed`

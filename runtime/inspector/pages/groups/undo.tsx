@@ -17,26 +17,10 @@ interface UndoProps {
 
 /** Puts earlier content back, as a new revision. */
 export function Undo({ group, to }: UndoProps) {
-  const { name, candidate, committed, previous } = group
-  const { seq } = useMoment()
+  const { name, candidate, committed } = group
   const denied = useHindranceAt(`group/${name}`)
-  const isFirst = to === undefined && previous === undefined && candidate === undefined
   const current = candidate?.revision ?? committed?.revision
-  // What rolls out is given up. Otherwise it is not always the revision before: central passes over those that differ in
-  // the seals of their values alone.
-  const isAsked = to === undefined && candidate === undefined && previous !== undefined && seq === undefined
-  const found = useResource<{ readonly to: number | null }>(
-    isAsked ? `/groups/${encodeURIComponent(name)}/undo` : undefined,
-  )
-  // An older central does not know the question: then it chooses when it undoes.
-  const isUntold = isAsked && found.data === undefined && found.problem?.isAway === false
-  const before = isUntold ? previous.revision : isAsked ? found.data?.to : committed?.revision
-  const target = to ?? before ?? undefined
-  const unless = isFirst
-    ? 'there is nothing before it'
-    : isAsked && target === undefined
-      ? (found.problem?.message ?? 'central is asked what was there before')
-      : undefined
+  const { revision, isSent = false, unless } = useUndoTarget(group, to)
   return (
     <Action
       verb="undo"
@@ -45,15 +29,43 @@ export function Undo({ group, to }: UndoProps) {
       command={`konor rollout undo ${name}${to === undefined ? '' : ` --to ${to}`}`}
       isGrave
       unless={denied ?? unless}
-      effect={<UndoPreview group={group} from={current} to={target} />}
+      effect={<UndoPreview group={group} from={current} to={revision} />}
       act={() =>
         send('POST', `/groups/${encodeURIComponent(name)}/rollback`, {
           ifMatch: String(current),
-          ...((to !== undefined || (isAsked && !isUntold)) && { body: { to: target } }),
+          ...(isSent && { body: { to: revision } }),
         })
       }
     />
   )
+}
+
+/** The revision whose content an undo brings back. */
+interface UndoTarget {
+  /** What the preview shows; undefined while it is not known. */
+  readonly revision?: number | undefined
+  /** Whether the request names it. Otherwise central chooses when it undoes. */
+  readonly isSent?: boolean
+  /** Why nothing can be undone now. */
+  readonly unless?: string
+}
+
+function useUndoTarget({ name, candidate, committed, previous }: GroupView, chosen?: number): UndoTarget {
+  const isPast = useMoment().seq !== undefined
+  // It is not always the revision before: central passes over those that differ in the seals of their values alone.
+  const asksCentral = chosen === undefined && candidate === undefined && previous !== undefined && !isPast
+  const { data, problem } = useResource<{ readonly to: number | null }>(
+    asksCentral ? `/groups/${encodeURIComponent(name)}/undo` : undefined,
+  )
+  if (chosen !== undefined) return { revision: chosen, isSent: true }
+  // A rollout under way is given up, and what is committed stays.
+  if (candidate !== undefined) return { revision: committed?.revision }
+  if (previous === undefined) return { revision: committed?.revision, unless: 'there is nothing before it' }
+  if (isPast) return { revision: committed?.revision }
+  // An older central refuses the question.
+  if (data === undefined && problem?.isAway === false) return { revision: previous.revision }
+  if (typeof data?.to === 'number') return { revision: data.to, isSent: true }
+  return { unless: problem?.message ?? 'central is asked what was there before' }
 }
 
 interface UndoPreviewProps {

@@ -121,7 +121,7 @@ function Fleet() {
   )
 }
 
-/** By name, since a map tells none without a mouse; first who went last, and not who was replaced long ago. */
+/** By name, since a map tells none without a mouse; the nodes that went last come first, not those replaced long ago. */
 function Away({ nodes }: { readonly nodes: readonly NodeView[] }) {
   const newest = nodes.toSorted((a, b) => Date.parse(b.since) - Date.parse(a.since))
   return (

@@ -6,7 +6,7 @@ import { Problem, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Statechart } from '../../chart/statechart.tsx'
 import { useState } from 'preact/hooks'
-import { Heading, Loaded, Panel, Refusal } from '../../parts/panel.tsx'
+import { Heading, Loaded, Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
@@ -94,7 +94,7 @@ function Verification({ policy }: { readonly policy: PolicyView }) {
         </button>
       }
     >
-      {problem !== undefined && <Refusal problem={problem} />}
+      {problem !== undefined && <ProblemNotice problem={problem} />}
       {found === undefined ? (
         <p class="quiet">
           Every order of facts, deadlines and decisions is played through, with a few nodes.

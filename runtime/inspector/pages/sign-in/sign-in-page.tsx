@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { Problem } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { goToProvider, refusedSignIn, signIn } from '../../data/session.ts'
-import { Heading, Refusal } from '../../parts/panel.tsx'
+import { Heading, ProblemNotice } from '../../parts/panel.tsx'
 
 export function SignInPage() {
   const [problem, setProblem] = useState<Problem | undefined>(refusedSignIn.get())
@@ -41,7 +41,7 @@ export function SignInPage() {
           API key
           <input name="key" type="password" autocomplete="current-password" required />
         </label>
-        {problem !== undefined && <Refusal problem={problem} />}
+        {problem !== undefined && <ProblemNotice problem={problem} />}
         <button type="submit" class={provider === undefined ? 'main' : undefined}>
           Sign in
         </button>
