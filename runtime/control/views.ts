@@ -80,6 +80,10 @@ export interface PathView {
   readonly by: string
   /** Left out where every group runs this version. */
   readonly running?: readonly RunningView[]
+  /** With `running`: the versions that groups run or are about to, the newest first. An edit starts from one. */
+  readonly startsFrom?: readonly RunningView[]
+  /** Of the head, in a namespace: the approvals that a change needs, and the path of the schema that it must fit. */
+  readonly rules?: { readonly approvals: number; readonly schema?: string }
   /** Key → why somebody should change its value; left out where there is nothing to say. */
   readonly warnings?: Readonly<Record<string, string>>
 }

@@ -183,3 +183,17 @@ test('the history tells of each version which groups ran it, and not what became
   const [undone] = cluster.reads.groupRevisions('g', { limit: 5 }).items
   t.like(undone, { revision: 2, outcome: 'rolled-back', reason: 'rejected: n: bad value' })
 })
+
+test('an edit starts from what a group runs, once it has rejected the head', async t => {
+  const { cluster, reads, declare } = await declared()
+  await declare('/a', { x: 1 })
+  await cluster.declareGroup('g', ['/a'])
+  await cluster.join('n', 'g')
+  await cluster.apply('g')
+  await cluster.report('n', 'g', 1, 'applied')
+  t.is((await reads.path('/a')).startsFrom, undefined)
+  await declare('/a', { x: 2 })
+  await cluster.apply('g')
+  await cluster.report('n', 'g', 2, 'rejected', 1)
+  t.deepEqual((await reads.path('/a')).startsFrom, [{ version: 1, groups: ['g'] }])
+})

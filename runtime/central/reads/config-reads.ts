@@ -4,12 +4,13 @@ import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import type { Control } from '../../control/control.ts'
 import type { HistoryView, KeyView, Page, PageRequest, PathView, RunningView } from '../../control/views.ts'
 import type { Standing } from '../../engine/leader.ts'
-import { runningGroups } from '../../engine/standing-set.ts'
+import { groupsThatLeft, runningGroups } from '../../engine/standing-set.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { sameValue } from '../../planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import { type ActorRecord, contextAt, contextOf } from '../../kernel/actor-record.ts'
 import { isoTime } from '../../ports/iso-time.ts'
+import { approvalsIn, namespacesOf } from '../../governance/namespaces.ts'
 import { schemaFor } from '../../governance/schemas.ts'
 import { hasNotes } from '../../manifest/schema-notes.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -67,8 +68,17 @@ export function createConfigReads(leader: Standing, blobs: DecodedBlobs, wallMs:
         ...(await warningsAt(leader.view, blobs, set, entry, entries, wallMs())),
       }
       const warned = Object.keys(warnings).length === 0 ? {} : { warnings }
-      const view = { ...pathView(set, entry, entries), ...warned }
-      return running.length === 0 ? view : { ...view, running: running.map(({ pin: _pin, ...one }) => one) }
+      const view = {
+        ...pathView(set, entry, entries),
+        ...warned,
+        ...(version === undefined && rulesAt(leader.view, path)),
+      }
+      if (running.length === 0) return view
+      return {
+        ...view,
+        running: running.map(({ pin: _pin, ...one }) => one),
+        startsFrom: editStarts(leader.view, set),
+      }
     },
     paths: (prefix, page, keep) => pathsBelow(leader, prefix, page, keep),
     history: (path, page) => historyOf(configSetAt(leader.view, path), page),
@@ -110,6 +120,24 @@ function runningBeside(
     found.set(pin.version, one)
   }
   return [...found.values()]
+}
+
+/** For each group the head, when that runs there or is on its way; otherwise the version that the group stays with. */
+function editStarts(view: StateView, { path, head }: ConfigSetContext): RunningView[] {
+  const staying = new Set(groupsThatLeft(view, path))
+  const found = new Map<number, string[]>()
+  for (const { group, pin } of runningGroups(view, path)) {
+    const version = staying.has(group) ? pin.version : head.version
+    found.set(version, [...(found.get(version) ?? []), group])
+  }
+  return [...found].map(([version, groups]) => ({ version, groups })).sort((a, b) => b.version - a.version)
+}
+
+function rulesAt(view: StateView, path: string): Pick<PathView, 'rules'> {
+  const namespaces = namespacesOf(view, path)
+  if (namespaces.length === 0) return {}
+  const schema = schemaFor(view, path)?.at
+  return { rules: { approvals: approvalsIn(namespaces), ...(schema !== undefined && { schema }) } }
 }
 
 function pathView(set: ConfigSetContext, entry: VersionEntry, entries: PathView['entries']): PathView {

@@ -91,6 +91,11 @@ export const configSet = defineKind<ConfigSetRow>({
       },
       {
         running: array(object(running)),
+        startsFrom: {
+          ...array(object(running)),
+          description: 'what an edit can start from, the newest first',
+        },
+        rules: object({ approvals: integer }, { schema: text('the path of the schema that it has to fit') }),
         warnings: { ...mapOf(text()), description: 'keys with why somebody should change their values' },
       },
     ),

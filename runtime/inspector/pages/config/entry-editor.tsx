@@ -1,6 +1,4 @@
 import { useState } from 'preact/hooks'
-import { approvalsIn } from '../../../governance/namespaces.ts'
-import { useAll } from '../../app/list.ts'
 import { useMoment } from '../../data/moment.ts'
 import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
@@ -13,7 +11,6 @@ import { getJson, Problem } from '../../data/api.ts'
 import { valueText } from '../../parts/words.ts'
 import type { SetPage } from './set-page.ts'
 import { madeOf } from './edits.ts'
-import { type NamespaceRow, namespacesAt } from './namespaces-at.ts'
 import { Review } from './review.tsx'
 import { type IsSecret, useSecrets } from './secrets.ts'
 import { StartChoice, useStart } from './start.tsx'
@@ -30,8 +27,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const known = set.items.map(({ key }) => key)
   const added = Object.keys(edits).filter(key => !known.includes(key))
   const canEdit = useCanEdit()
-  const namespaces = useAll<NamespaceRow>('/namespaces')
-  const isSecret = useSecrets(set, namespaces)
+  const isSecret = useSecrets(set)
   const made = madeOf(edits, set.items)
   useUnsent(Object.keys(made).length > 0)
   return (
@@ -73,7 +69,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
           edits={made}
           editing={editing}
           isSecret={isSecret}
-          approvals={approvalsIn(namespacesAt(set.path, namespaces.data?.items ?? []))}
+          approvals={set.rules?.approvals ?? 0}
         />
       )}
     </Panel>

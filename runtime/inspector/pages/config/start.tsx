@@ -1,10 +1,8 @@
 import { useState } from 'preact/hooks'
-import type { GroupView, RunningView } from '../../../control/views.ts'
-import { useAll } from '../../app/list.ts'
+import type { RunningView } from '../../../control/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { namesText } from '../../parts/words.ts'
 import type { SetPage } from './set-page.ts'
-import { standingVersions } from './standing-versions.ts'
 
 /** What a change starts from. */
 export interface Start {
@@ -24,35 +22,32 @@ export interface Start {
   choose(version: number | undefined): void
 }
 
-/** Follows what the groups of a path run, where that is not what is declared. */
+/** Central says which versions a change can start from, where groups do not run what is declared. */
 export function useStart(declared: SetPage): Start {
-  const { path, running } = declared
-  const groups = useAll<GroupView>(running === undefined ? undefined : '/groups')
+  const { path, startsFrom = [] } = declared
   const [chosen, choose] = useState<{ readonly version: number; readonly declared: number }>()
-  const standing = standingVersions(declared, groups.data?.items ?? [])
   // Somebody else declared another one since: then it is to be chosen again.
   const from = chosen?.declared === declared.version ? chosen.version : undefined
-  const isUnclear = running !== undefined && standing.length > 1 && from === undefined
-  const isKnown = running === undefined || groups.data?.next === null
-  const version = from ?? (isKnown && standing.length === 1 ? standing[0]?.version : undefined)
+  const isUnclear = startsFrom.length > 1 && from === undefined
+  const version = from ?? (startsFrom.length === 1 ? startsFrom[0]?.version : undefined)
   const isOther = version !== undefined && version !== declared.version
   const then = useResource<SetPage>(isOther ? `/config${path}/?version=${version}&limit=1000` : undefined)
-  const isThere = isKnown && (!isOther || then.data !== undefined)
-  const isDeclaredStanding = standing.some(one => one.version === declared.version)
-  const choices = isDeclaredStanding ? standing : [{ version: declared.version, groups: [] }, ...standing]
+  const isThere = !isOther || then.data !== undefined
+  const hasDeclared = startsFrom.some(one => one.version === declared.version)
+  const choices = hasDeclared ? startsFrom : [{ version: declared.version, groups: [] }, ...startsFrom]
   const { items, next } = then.data ?? declared
   return {
     set: { ...declared, items, next },
     version: version ?? declared.version,
     from,
     isThere,
-    choices: running !== undefined && isKnown && choices.length > 1 ? choices : [],
+    choices: choices.length > 1 ? choices : [],
     isUnclear,
     unless: isUnclear
       ? 'groups run different versions: choose the one that it starts from'
       : isThere
         ? undefined
-        : ((groups.problem ?? then.problem)?.message ?? 'central is asked what the groups run'),
+        : (then.problem?.message ?? 'central is asked what the groups run'),
     choose: one => choose(one === undefined ? undefined : { version: one, declared: declared.version }),
   }
 }
