@@ -102,3 +102,15 @@ function cellText(value: string | number | boolean | null | undefined): string {
   // A cell that breaks the line would lie about where it ends, and colours of its own about how wide it is.
   return visibleText(text).replace(/[\n\t]/g, ' ')
 }
+
+/** A table indented below its title; nothing when it has no rows. */
+export function titledTable<Row>(
+  title: string,
+  rows: readonly Row[],
+  columns: readonly Column<Row>[],
+  isWide: boolean,
+): string {
+  if (rows.length === 0) return ''
+  const table = renderTable(rows, columns, isWide)
+  return title === '' ? table : `${title}\n${table.replace(/^/gm, '  ').trimEnd()}\n`
+}

@@ -3,7 +3,7 @@ import type { ActorDetailView } from '../../control/views.ts'
 import type { StateSummary } from '../../replay/state-summary.ts'
 import { unverifiedRecords } from '../../replay/replay.ts'
 import type { Column } from '../../kinds/column.ts'
-import { renderTable } from './print.ts'
+import { titledTable } from './print.ts'
 
 /** What a state holds, for a person: a heading, then a table for each kind of thing that is there. */
 export function renderState(summary: StateSummary, isWide: boolean): string {
@@ -38,8 +38,7 @@ function section<Row>(
   columns: readonly Column<Row>[],
   isWide: boolean,
 ): string {
-  if (rows.length === 0) return ''
-  return `\n${title}\n${renderTable(rows, columns, isWide).replace(/^/gm, '  ').trimEnd()}\n`
+  return rows.length === 0 ? '' : `\n${titledTable(title, rows, columns, isWide)}`
 }
 
 function cut(shown: readonly unknown[], count: number): string {

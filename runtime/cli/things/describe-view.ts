@@ -1,7 +1,7 @@
 import type { Column } from '../../kinds/column.ts'
 import type { Part } from '../../kinds/part.ts'
 import type { Client } from '../client/client.ts'
-import { type Printable, renderTable } from '../output/print.ts'
+import { type Printable, titledTable } from '../output/print.ts'
 
 /** How many of the newest revisions or versions a description shows. */
 export const NEWEST = 10
@@ -68,7 +68,7 @@ export async function description(
     const content = isCovered ? (section.covered ?? section.content) : section.content
     return columns === undefined
       ? `${title}\n${stringify(content)}`
-      : tableText(title, content as readonly never[], columns, isWide)
+      : titledTable(title, content as readonly never[], columns, isWide)
   }
   const text = (isWide: boolean, isCovered: boolean): string =>
     sections
@@ -76,15 +76,4 @@ export async function description(
       .filter(part => part !== '')
       .join('\n')
   return { data, names: [name], text }
-}
-
-function tableText<Row>(
-  title: string,
-  rows: readonly Row[],
-  columns: readonly Column<Row>[],
-  isWide: boolean,
-): string {
-  if (rows.length === 0) return ''
-  const table = renderTable(rows, columns, isWide)
-  return title === '' ? table : `${title}\n${table.replace(/^/gm, '  ').trimEnd()}\n`
 }
