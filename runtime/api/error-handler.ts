@@ -28,8 +28,8 @@ export function sendProblem(
   members: object = {},
 ): FastifyReply {
   const { status, retryable } = error.spec
-  // Closing at once would break the connection under a client that still sends, and the answer would be lost. What comes is
-  // thrown away instead, for as long as a request may take to arrive.
+  // Closing at once would break the connection under a client that still sends, and the answer would be lost. What
+  // comes is thrown away instead, for as long as a request may take to arrive.
   if (status === 413) reply.removeHeader('connection')
   if ((status === 429 || status === 503) && retryable && !reply.hasHeader('Retry-After'))
     reply.header('Retry-After', '1')

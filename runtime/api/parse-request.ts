@@ -52,8 +52,8 @@ const EVENTS = '/events'
 
 /**
  * An actor's address holds slashes, a router's parameter none. So it is folded into one percent-encoded segment before
- * routing: `/api/v1/actors/sub/web/n1/events` becomes `/api/v1/actors/sub%2Fweb%2Fn1/events`. An address that came encoded
- * gives the same; for an address that itself ends in `/events` that is the way to say so.
+ * routing: `/api/v1/actors/sub/web/n1/events` becomes `/api/v1/actors/sub%2Fweb%2Fn1/events`. An address that came
+ * encoded gives the same; for an address that itself ends in `/events` that is the way to say so.
  */
 export function rewriteActorUrl(url: string): string {
   const queryAt = url.indexOf('?')

@@ -240,7 +240,10 @@ interface Failure {
 
 /** Before there is a connection: names, routes, firewalls, and ports where nobody listens. */
 const CONNECTING = new Set(['connect', 'getaddrinfo'])
-/** How a handshake of TLS ends that never came to a request: the codes of X.509 in Node, and that of a server without TLS. */
+/**
+ * How a handshake of TLS ends that never came to a request: the codes of X.509 in Node, and that of a server
+ * without TLS.
+ */
 const HANDSHAKE =
   /^(CERT_|CRL_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|HOSTNAME_|INVALID_|PATH_LENGTH_|ERR_TLS_|ERR_SSL_WRONG_VERSION)/
 

@@ -13,7 +13,10 @@ declare module 'fastify' {
     needsNoJournal?: boolean
     /** It stops or undoes something, and the cause may be a script that has used up the rate of the same key. */
     hasNoRateLimit?: boolean
-    /** Its body may hold values that are to be sealed: the journal must not get a digest that they can be guessed from. */
+    /**
+     * Its body may hold values that are to be sealed: the journal must not get a digest that they can be guessed
+     * from.
+     */
     holdsValues?: boolean
     /** For the OpenAPI document: its body is manifests, which a parser turns into another shape before validation. */
     takesManifests?: boolean

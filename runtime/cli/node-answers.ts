@@ -12,8 +12,9 @@ const NODES_TOLD_MAX = 10
 type Asks = Pick<Client, 'get' | 'list'>
 
 /**
- * A retry asks nodes again that refused what their group runs, and its job is over as soon as they are asked. Notes which
- * they are before it is sent, and answers how to wait for them: `KONOR_CLI_ROLLOUT_FAILED` when one refuses again.
+ * A retry asks nodes again that refused what their group runs, and its job is over as soon as they are asked. Notes
+ * which they are before it is sent, and answers how to wait for them: `KONOR_CLI_ROLLOUT_FAILED` when one refuses
+ * again.
  */
 export async function watchRetry(
   { io, followTimeoutMs }: Pick<Session, 'io' | 'followTimeoutMs'>,

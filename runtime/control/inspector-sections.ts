@@ -1,6 +1,6 @@
 /**
- * The sections of the inspector, in the order of its navigation; `key` leads there after `g`. Central answers these paths,
- * and all below them, with the page. Addresses are shared and bookmarked: they never change.
+ * The sections of the inspector, in the order of its navigation; `key` leads there after `g`. Central answers these
+ * paths, and all below them, with the page. Addresses are shared and bookmarked: they never change.
  */
 export const INSPECTOR_SECTIONS = [
   { title: 'Overview', path: '/', key: 'o' },

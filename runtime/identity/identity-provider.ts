@@ -4,7 +4,10 @@ import type { Claims } from '../governance/claim-rules.ts'
 export interface VerifiedToken {
   /** Whom it is about, as this cluster calls them: `ana@example.com`. */
   readonly name: string
-  /** `PROVIDER.PERSON`, as digests: what tells this person from a later one of the same name. Left out: nothing does. */
+  /**
+   * `PROVIDER.PERSON`, as digests: what tells this person from a later one of the same name. Left out: nothing
+   * does.
+   */
   readonly subject?: string
   readonly claims: Claims
   readonly issuedAtMs: number

@@ -22,7 +22,10 @@ import { requestRoutes, whoAmIRoute } from './requests.ts'
 import { sessionRoutes, sessionTicketRoutes } from './session.ts'
 import { sealRoutes } from './seal.ts'
 
-/** Declares the routes of one resource; each runs in a scope of its own. `../route-facts.ts` says what their `config` may hold. */
+/**
+ * Declares the routes of one resource; each runs in a scope of its own. `../route-facts.ts` says what their
+ * `config` may hold.
+ */
 export type DeclareRoutes = (app: FastifyInstance, context: ApiContext) => void
 
 /** All resources, in the order in which the OpenAPI document lists them. */

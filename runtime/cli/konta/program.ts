@@ -22,7 +22,10 @@ import { readSettings, reloadedSettings } from './read-settings.ts'
 import { refuseSecretsOfShell, unitOf } from './service-unit.ts'
 import { FollowedGroups } from './followed-groups.ts'
 
-/** A command that steers an application waits for a pass under way, which may wait for another one to become healthy. */
+/**
+ * A command that steers an application waits for a pass under way, which may wait for another one to become
+ * healthy.
+ */
 const PATIENCE_MS = 10 * 60_000
 
 interface Common {

@@ -1,11 +1,11 @@
-import type { GroupView, JobView, KeyView, PathView } from '../../control/views.ts'
-import { isSealed } from '../../sealing/sealed-value.ts'
-import type { Client } from '../client/client.ts'
-import { RemoteError } from '../client/remote-error.ts'
-import { linesOf, NEW_KEYS_MAX, newKeysText, tellChange } from './change-text.ts'
-import type { EntryRow } from './columns.ts'
-import type { Session } from '../session.ts'
-import { configRoute } from '../things/config-sets.ts'
+import type { GroupView, JobView, KeyView, PathView } from '../control/views.ts'
+import { isSealed } from '../sealing/sealed-value.ts'
+import type { Client } from './client/client.ts'
+import { RemoteError } from './client/remote-error.ts'
+import { linesOf, NEW_KEYS_MAX, newKeysText, tellChange } from './output/change-text.ts'
+import type { EntryRow } from './output/columns.ts'
+import type { Session } from './session.ts'
+import { configRoute } from './things/config-sets.ts'
 
 /** Keys whose values are told; a longer command line is a script's, and the rest is counted. */
 const KEYS_TOLD_MAX = 20
@@ -141,7 +141,10 @@ async function isListed(client: Client, path: string): Promise<boolean> {
   return groups.some(({ sets }) => sets.includes(`/${path.replaceAll(/^\/+|\/+$/g, '')}`))
 }
 
-/** `unseen` when central does not say, as to a key that may only write: then it is unknown whether a value is sealed. */
+/**
+ * `unseen` when central does not say, as to a key that may only write: then it is unknown whether a value is
+ * sealed.
+ */
 async function ifThere<View>(asked: Promise<View>): Promise<View | 'unseen' | undefined> {
   try {
     return await asked

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { tempDir } from '../../../simulations/kit/temp-dir.ts'
-import { konorWithServer } from '../run-konor.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { konorWithServer } from './run-konor.test.kit.ts'
 
 test('of a file with sixty keys the one that changed is told', async t => {
   const { konor } = await konorWithServer(t)
