@@ -77,7 +77,10 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     },
   )
 
-  const list = object({ items: array(ref('Rehearsal')) })
+  const list = object({
+    items: array(ref('Rehearsal')),
+    next: { type: 'null', description: 'there is one page' },
+  })
   app.get(
     '/api/v1/rehearsals',
     {
