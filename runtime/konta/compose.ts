@@ -36,13 +36,14 @@ import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
 import { untilWell, type Waiting, whenStalled } from './until-well.ts'
 
-/** As Compose says it of services for which others wait, and of hooks. */
-const UNFIT =
+/** How `docker compose up` says that a service for which others wait, or a hook, has failed. */
+const UNHEALTHY_OUTPUT =
   /^dependency failed to start|^service ".*" didn't complete successfully|retained for inspection\)/m
 
 const NO_COMPOSE =
   '`docker compose version` fails for the user that konta runs as: install the Compose plug-in for all users'
 
+/** A release to bring up, and how. */
 export interface Up {
   readonly app: string
   readonly folder: string
@@ -60,7 +61,8 @@ export interface Up {
   readonly onImages: (brought: Pick<Brought, 'images' | 'names'>) => Promise<void>
 }
 
-type Added = Pick<Up, 'app' | 'folder'> & {
+/** What goes into the compose file that konta lays over that of an application. */
+type Override = Pick<Up, 'app' | 'folder'> & {
   readonly images: Release['images']
   readonly services: Readonly<Record<string, ComposeService>>
   /** Services that shall have no containers. */
@@ -70,21 +72,28 @@ type Added = Pick<Up, 'app' | 'folder'> & {
 }
 
 /** Calls Compose with the files of a release. */
-type Call = (args: readonly string[], options?: CommandOptions) => Promise<CommandResult>
+type RunCompose = (args: readonly string[], options?: CommandOptions) => Promise<CommandResult>
 
-export type Outcome =
+/** What a release runs with now that it is healthy, or why it is not. */
+export type UpResult =
   | (Required<Pick<Release, 'images' | 'names' | 'done'>> & Pick<Release, 'traits'>)
-  | Problem
+  | UpFailure
 
-interface Problem {
+/**
+ * How far a release came that failed.
+ *
+ * - `could-not-prepare`: its files, its compose file or its images could not be had, or its project is not ours.
+ *   Nothing that runs was touched.
+ * - `could-not-start`: containers were touched, and Docker failed for a reason that may pass, such as a taken port.
+ * - `unhealthy`: it came up and did not become healthy. The release itself is to blame.
+ */
+type FailureCause = 'could-not-prepare' | 'could-not-start' | 'unhealthy'
+
+export interface UpFailure {
   readonly problem: string
-  /**
-   * `content`: it came up and did not become healthy. `moment`: it could not be brought up, which may pass.
-   * `before`: the same, and nothing that runs was touched.
-   */
-  readonly lies: 'content' | 'moment' | 'before'
+  readonly cause: FailureCause
   /** It ran with other images than the release had. */
-  readonly hasOthers?: boolean
+  readonly hasOtherImages?: boolean
 }
 
 /** Docker Compose, called as people call it. Only containers that were made from our folders are ever touched. */
@@ -108,11 +117,14 @@ export class Compose {
     return 'problem' in read ? undefined : traitsOf(servicesToRun(read.model))
   }
 
-  /** Brings an application to a release, and waits until all of it is well. */
-  async up(asked: Up): Promise<Outcome> {
+  /**
+   * Brings an application to a release in three parts, one for each `FailureCause`: prepares (reads the compose file,
+   * builds and pulls), starts the containers, and waits until all of them are healthy.
+   */
+  async up(asked: Up): Promise<UpResult> {
     const { app, folder, before = {}, isExact = false, hasWayBack = false, settings } = asked
     const stranger = strangerIn(await this.#seen(app))
-    if (stranger !== undefined) return { problem: stranger, lies: 'before' }
+    if (stranger !== undefined) return { problem: stranger, cause: 'could-not-prepare' }
     const read = await this.#read(app, folder)
     if ('problem' in read) return read
     const { call, model } = read
@@ -121,16 +133,17 @@ export class Compose {
       services[name] === undefined && provider === undefined ? [name] : [],
     )
     const names = namesIn(app, services)
-    const others = isExact ? [] : askingForOthers(before, names)
-    const hasOthers = others.length > 0
-    const kept = await imagesToKeep(before.images ?? {}, others)
+    const renamed = isExact ? [] : askingForOthers(before, names)
+    const hasOtherImages = renamed.length > 0
+    const kept = await imagesToKeep(before.images ?? {}, renamed)
     const values = await this.#valuesOf(app, variablesOf(model), call)
     const given = await givenDigests(model, { folder, values, salt: this.#instance })
     const override = await this.#override({ app, folder, services, off, given, images: kept })
-    const compose: Call = (args, options) => call(['-f', override, ...args], options)
-    const needing = Object.entries(services).filter(([name]) => kept[name] === undefined)
-    const noImages = await bring(asked, Object.fromEntries(needing), compose)
-    if (noImages !== undefined) return noImages
+    const compose: RunCompose = (args, options) => call(['-f', override, ...args], options)
+    const withoutImage = Object.entries(services).filter(([name]) => kept[name] === undefined)
+    const imageFailure = await bring(asked, Object.fromEntries(withoutImage), compose)
+    if (imageFailure !== undefined) return imageFailure
+    // From here on, containers that run are touched.
     try {
       const found = await this.#seen(app)
       const running = found.filter(one => hasWayBack && isOurService(one) && one.status === 'running')
@@ -143,12 +156,12 @@ export class Compose {
       await remove(found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one))))
       const waiting = { look: () => this.#seen(app), traits, timeoutMs: settings.healthTimeoutMs }
       const failure = await start(compose, waiting, settings)
-      if (failure !== undefined) return { ...failure, hasOthers }
+      if (failure !== undefined) return { ...failure, hasOtherImages }
       // One that was not touched may be unhealthy only because it misses another one for a moment.
       const isStarted = (one: SeenContainer) =>
         found.every(({ id, startedAt }) => id !== one.id || startedAt !== one.startedAt)
-      const outcome = await untilWell(waiting, one => (hasWayBack || hasOthers) && isStarted(one))
-      if ('problem' in outcome) return { ...outcome, lies: 'content', hasOthers }
+      const outcome = await untilWell(waiting, one => (hasWayBack || hasOtherImages) && isStarted(one))
+      if ('problem' in outcome) return { ...outcome, cause: 'unhealthy', hasOtherImages }
       // An older konta remembered ids alone: such an image may be one that had another name.
       const certain = Object.entries(names).flatMap(([service, name]) => {
         const known = kept[service] === undefined ? name : before.names?.[service]
@@ -156,7 +169,7 @@ export class Compose {
       })
       return { ...outcome, names: Object.fromEntries(certain), traits: traitsOf(services) }
     } catch (thrown) {
-      return { problem: (thrown as Error).message, lies: 'moment', hasOthers }
+      return { problem: (thrown as Error).message, cause: 'could-not-start', hasOtherImages }
     }
   }
 
@@ -188,11 +201,12 @@ export class Compose {
     return projectContainers({ instance: this.#instance, dataDir: this.#dataDir }, app)
   }
 
-  async #read(app: string, folder: string): Promise<{ call: Call; model: ComposeModel } | Problem> {
+  /** The compose file as Compose understands it, and a way to call Compose with the variables that it may see. */
+  async #read(app: string, folder: string): Promise<{ call: RunCompose; model: ComposeModel } | UpFailure> {
     const base = await composeCallOf(app, folder)
-    if (base === undefined) return { problem: 'it has no compose file', lies: 'before' }
+    if (base === undefined) return { problem: 'it has no compose file', cause: 'could-not-prepare' }
     const callWith =
-      (names: readonly string[]): Call =>
+      (names: readonly string[]): RunCompose =>
       (args, options) =>
         runCommand('docker', [...base.args, ...args], {
           ...options,
@@ -202,21 +216,21 @@ export class Compose {
         })
     const configWith = (names: readonly string[]) => callWith(names)(['config', '--format', 'json'])
     let needed: readonly string[] | undefined = []
-    let said = await configWith(needed)
-    if (said.code !== 0) {
+    let config = await configWith(needed)
+    if (config.code !== 0) {
       needed = await neededByDocker()
       // Without its plug-in Docker complains of a flag, which reads like a fault of the file.
-      if (needed === undefined) return { problem: NO_COMPOSE, lies: 'before' }
-      if (needed.length > 0) said = await configWith(needed)
+      if (needed === undefined) return { problem: NO_COMPOSE, cause: 'could-not-prepare' }
+      if (needed.length > 0) config = await configWith(needed)
     }
-    if (said.code !== 0)
+    if (config.code !== 0)
       return {
-        problem: envErrorIn(said.stderr) ?? `its compose file is wrong: ${reasonOf(said)}`,
-        lies: 'before',
+        problem: envErrorIn(config.stderr) ?? `its compose file is wrong: ${reasonOf(config)}`,
+        cause: 'could-not-prepare',
       }
-    const model = parseModel(said.stdout)
+    const model = parseModel(config.stdout)
     // Compose itself shows which variables it would fill in: with any of them it prints another model.
-    const [own, { stdout }] = [needed, said]
+    const [own, { stdout }] = [needed, config]
     const unused = await mostOf(
       otherVariables().filter(name => !variablesOf(model).includes(name)),
       async names => (await configWith([...own, ...names])).stdout === stdout,
@@ -225,7 +239,7 @@ export class Compose {
   }
 
   /** What Compose takes these variables to be: it fills them into a file that names them. */
-  async #valuesOf(app: string, names: readonly string[], call: Call): Promise<Record<string, string>> {
+  async #valuesOf(app: string, names: readonly string[], call: RunCompose): Promise<Record<string, string>> {
     if (names.length === 0) return {}
     const asked = Object.fromEntries(names.map(name => [name, `\${${name}-}`]))
     const file = await this.#write(`${app}.variables`, JSON.stringify({ 'x-konta': asked }))
@@ -234,7 +248,7 @@ export class Compose {
   }
 
   /** A second compose file, with what konta adds to that of an application. */
-  async #override({ app, folder, services, off, given, images }: Added): Promise<string> {
+  async #override({ app, folder, services, off, given, images }: Override): Promise<string> {
     const labels = { 'konta.managed': 'true', 'konta.instance': this.#instance, 'konta.app': app }
     const data = this.#dataDir
     const folders = { data, release: folder, shared: join(data, 'shared', app) }
@@ -282,9 +296,9 @@ async function neededByDocker(): Promise<readonly string[] | undefined> {
 /** Builds and pulls for as long as it makes progress. */
 async function bring(
   { app, settings: { buildTimeoutMs }, onImages }: Up,
-  services: Added['services'],
-  compose: Call,
-): Promise<Problem | undefined> {
+  services: Override['services'],
+  compose: RunCompose,
+): Promise<UpFailure | undefined> {
   const timeoutMs = WORK_TIMEOUT_MS
   const brought = await bringImages({
     app,
@@ -297,17 +311,20 @@ async function bring(
   if (brought.failure === undefined) return undefined
   const reason = reasonOf(brought.failure)
   const isLate = reason === `it made no progress for ${buildTimeoutMs / 1_000} s`
-  return { problem: isLate ? `${reason} with its images, see deploy.build_timeout` : reason, lies: 'before' }
+  return {
+    problem: isLate ? `${reason} with its images, see deploy.build_timeout` : reason,
+    cause: 'could-not-prepare',
+  }
 }
 
 /** `docker compose up`, and then anew for the services that it leaves without a network. */
 async function start(
-  compose: Call,
+  compose: RunCompose,
   waiting: Waiting,
   settings: Up['settings'],
-): Promise<Problem | undefined> {
+): Promise<UpFailure | undefined> {
   const { buildTimeoutMs, jobTimeoutMs = buildTimeoutMs, removeOrphans } = settings
-  const up = async (...args: readonly string[]): Promise<Problem | undefined> => {
+  const up = async (...args: readonly string[]): Promise<UpFailure | undefined> => {
     const ended = new AbortController()
     const stalled = whenStalled(waiting, jobTimeoutMs, ended.signal)
     const result = await compose(['up', '--detach', '--quiet-pull', '--no-build', ...args], {
@@ -317,15 +334,17 @@ async function start(
     ended.abort()
     if (result.code === 0) return undefined
     const problem = reasonOf(result)
-    const isUnfit = UNFIT.test(result.stderr) || problem.endsWith('deploy.job_timeout')
-    return { problem, lies: isUnfit ? 'content' : 'moment' }
+    const isUnhealthy = UNHEALTHY_OUTPUT.test(result.stderr) || problem.endsWith('deploy.job_timeout')
+    return { problem, cause: isUnhealthy ? 'unhealthy' : 'could-not-start' }
   }
   const failure = await up(...(removeOrphans ? ['--remove-orphans'] : []))
   if (failure !== undefined) return failure
-  const cut = (await waiting.look()).filter(
+  const cutOff = (await waiting.look()).filter(
     one => isOurService(one) && one.isCutOff && one.service in waiting.traits,
   )
-  return cut.length === 0 ? undefined : up('--force-recreate', '--no-deps', ...cut.map(one => one.service))
+  return cutOff.length === 0
+    ? undefined
+    : up('--force-recreate', '--no-deps', ...cutOff.map(one => one.service))
 }
 
 /** Compose keeps the container of a hook that failed, and forgets it when the hook is gone from the file. */

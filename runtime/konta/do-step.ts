@@ -1,4 +1,4 @@
-import type { Compose, Outcome, Up } from './compose.ts'
+import type { Compose, Up, UpFailure, UpResult } from './compose.ts'
 import type { LookedApp } from './look.ts'
 import { type Container, rejectedImages, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
@@ -23,13 +23,13 @@ export interface StepTools {
   readonly hindered: Set<string>
 }
 
-/** So often is content tried that stops what runs before it fails. */
+/** Tries of a release that cannot be started: each of them stops what runs. */
 const TRIES_MAX = 3
 
 type Deploying = Step & { readonly do: 'deploy' }
 type Healing = Step & { readonly do: 'heal' }
 
-const WORDS = {
+const LOG_WORDS = {
   keep: 'stays',
   leave: 'left alone',
   tell: 'drifted',
@@ -42,6 +42,14 @@ const WORDS = {
 /** What came of a step. `failed again`: that was told with the first try. `cut off`: konta was told to end. */
 export type StepEnd = 'well' | 'failed' | 'failed again' | 'cut off'
 
+/**
+ * Does one step for one application, and notes what came of it. When a deployment fails, its cause decides:
+ *
+ *     cause              the release before   the new release
+ *     could-not-prepare  was never touched    is tried again, later each time
+ *     could-not-start    is brought back      is tried again, `TRIES_MAX` times in all
+ *     unhealthy          is brought back      is given up until a new commit or a retry
+ */
 export async function doStep(tools: StepTools, step: Step): Promise<StepEnd> {
   const { app, reason } = step
   const { state, say, apps } = tools
@@ -52,19 +60,10 @@ export async function doStep(tools: StepTools, step: Step): Promise<StepEnd> {
     ...(repository === undefined ? {} : { repository }),
   }
   const level = step.do === 'keep' ? 'debug' : 'info'
-  say(`${app}: ${WORDS[step.do]}${reason === '' ? '' : `, ${reason}`}`, level)
+  say(`${app}: ${LOG_WORDS[step.do]}${reason === '' ? '' : `, ${reason}`}`, level)
   switch (step.do) {
     case 'keep':
-      await state.note(
-        app,
-        withWayBack({
-          ...before,
-          ...well(before),
-          ...standingWith(before, { done: doneOf(tools.containers, app) }),
-          again: null,
-          healing: null,
-        }),
-      )
+      await state.note(app, kept(before, doneOf(tools.containers, app)))
       return 'well'
     case 'leave':
       return 'well'
@@ -83,6 +82,12 @@ export async function doStep(tools: StepTools, step: Step): Promise<StepEnd> {
   }
 }
 
+/** All runs as it should: no try is waited for any more. */
+function kept(before: AppState, done: NonNullable<Release['done']>): AppState {
+  const known = withKnownOfCurrent(before, { done })
+  return withRollbackEntry({ ...known, ...well(before), again: null, healing: null })
+}
+
 /** What failed before keeps its own reason: this one only says that it is not tried now. */
 function blocked(before: AppState, reason: string): AppState {
   if ((before.again || before.healing) && before.state !== 'healthy') return before
@@ -90,15 +95,15 @@ function blocked(before: AppState, reason: string): AppState {
   return { ...before, state: 'failed', reason: before.reason || reason }
 }
 
-/** The release that runs, with what is known of it since: its images, and services that have done their work. */
-function standingWith(
-  { pin, good }: AppState,
+/** Adds what is known since to the release that should run: its images, and services that have done their work. */
+function withKnownOfCurrent(
+  before: AppState,
   { done, ...images }: Pick<Release, 'done'> & Partial<Pick<Release, 'images' | 'names' | 'traits'>>,
-): Partial<AppState> {
-  const standing = pin ?? good
-  if (standing === null) return {}
-  const known = { ...standing, ...images, done: [...new Set([...(standing.done ?? []), ...(done ?? [])])] }
-  return pin === null ? { good: known } : { pin: known }
+): AppState {
+  const current = before.pin ?? before.good
+  if (current === null) return before
+  const known = { ...current, ...images, done: [...new Set([...(current.done ?? []), ...(done ?? [])])] }
+  return before.pin === null ? { ...before, good: known } : { ...before, pin: known }
 }
 
 function well({ pin }: AppState) {
@@ -106,94 +111,102 @@ function well({ pin }: AppState) {
 }
 
 async function deploy(tools: StepTools, before: AppState, step: Deploying): Promise<StepEnd> {
-  const { app, release, why, attempt = release.content } = step
-  const { state, signal } = tools
-  await state.note(app, { ...before, state: 'deploying', reason: step.reason, applied: null })
-  const outcome = await bringUp(tools, app, release, { hasWayBack: before.good !== null })
-  const entry = { at: new Date().toISOString(), commit: release.commit, why }
-  if ('images' in outcome) {
-    const good = { ...release, ...outcome }
-    // A commit that left the images as they were is no reason to try the rejected ones again.
-    const isSame = Object.entries(before.good?.traits ?? {}).every(
-      ([service, { tag }]) => tag === undefined || good.images[service] === before.good?.images[service],
-    )
-    const rejected = step.attempt === undefined && isSame ? rejectedImages(before) : []
-    const after = {
-      ...before,
-      state: 'healthy',
-      reason: '',
-      good,
-      applied: good.content,
-      failed: rejected.length === 0 ? null : [good.content, ...rejected].join(' '),
-      rejected: [],
-      again: null,
-      healing: null,
-      envProblem: null,
-    } as const
-    const detail = step.attempt === undefined ? '' : step.reason
-    await state.note(app, withEntry(after, { ...entry, outcome: 'healthy', detail, release: good }))
-    return 'well'
-  }
-  // The state says that it was cut off: the next pass begins anew.
-  if (signal?.aborted === true && outcome.lies !== 'content') return 'cut off'
-  if (outcome.lies === 'moment') tools.hindered.add(app)
-  const again = againAfter(before.again, attempt)
-  const isWorthIt = outcome.lies === 'before' || (outcome.lies === 'moment' && again.times < TRIES_MAX)
-  const back =
-    outcome.lies === 'before'
-      ? { applied: before.applied, told: `tried again at ${again.at}` }
-      : await goBack(tools, app, before)
-  const reason = `${step.attempt === undefined ? '' : 'with a newer image, '}${outcome.problem}; ${back.told}`
-  tools.say(`${app}: failed, ${reason}`, 'error')
+  const { app, release } = step
+  await tools.state.note(app, { ...before, state: 'deploying', reason: step.reason, applied: null })
+  const result = await bringUp(tools, app, release, { hasWayBack: before.good !== null })
+  if ('problem' in result) return failDeployment(tools, before, step, result)
+  await tools.state.note(app, deployed(before, step, { ...release, ...result }))
+  return 'well'
+}
+
+/** The state after `good` became healthy. A step has an `attempt` when it tries newer images of the same content. */
+function deployed(before: AppState, { why, attempt, reason }: Deploying, good: Release): AppState {
+  // A commit that left the images as they were is no reason to try the rejected ones again.
+  const hasSameImages = Object.entries(before.good?.traits ?? {}).every(
+    ([service, { tag }]) => tag === undefined || good.images[service] === before.good?.images[service],
+  )
+  const rejected = attempt === undefined && hasSameImages ? rejectedImages(before) : []
   const after = {
     ...before,
-    state: 'failed',
-    reason,
-    applied: back.applied,
-    ...(isWorthIt ? { again } : { failed: attempt, rejected: rejectedImages(before), again: null }),
+    state: 'healthy',
+    reason: '',
+    good,
+    applied: good.content,
+    failed: rejected.length === 0 ? null : [good.content, ...rejected].join(' '),
+    rejected: [],
+    again: null,
+    healing: null,
+    envProblem: null,
   } as const
+  const entry = { at: new Date().toISOString(), commit: good.commit, why }
+  const detail = attempt === undefined ? '' : reason
+  return withEntry(after, { ...entry, outcome: 'healthy', detail, release: good })
+}
+
+/** Does what the table above `doStep` says. */
+async function failDeployment(
+  tools: StepTools,
+  before: AppState,
+  step: Deploying,
+  { cause, problem }: UpFailure,
+): Promise<StepEnd> {
+  const { app, release, why, attempt = release.content } = step
+  const entry = { at: new Date().toISOString(), commit: release.commit, why }
+  // The state still says `deploying`: the next pass begins anew.
+  if (tools.signal?.aborted === true && cause !== 'unhealthy') return 'cut off'
+  if (cause === 'could-not-start') tools.hindered.add(app)
+  const again = againAfter(before.again, attempt)
+  const isFirstTry = again.times === 1
+  const isGivenUp = cause === 'unhealthy' || (cause === 'could-not-start' && again.times >= TRIES_MAX)
+  const { applied, sequel } =
+    cause === 'could-not-prepare'
+      ? { applied: before.applied, sequel: `tried again at ${again.at}` }
+      : await goBack(tools, app, before)
+  const reason = `${step.attempt === undefined ? '' : 'with a newer image, '}${problem}; ${sequel}`
+  tools.say(`${app}: failed, ${reason}`, 'error')
+  const next = isGivenUp ? { failed: attempt, rejected: rejectedImages(before), again: null } : { again }
+  const after = { ...before, state: 'failed', reason, applied, ...next } as const
   const failure = { ...entry, outcome: 'failed', detail: reason, release: null } as const
-  // Only the first of several tries: the history is also how far one can go back.
-  await state.note(app, again.times === 1 || !isWorthIt ? withEntry(after, failure) : after)
-  return again.times === 1 ? 'failed' : 'failed again'
+  // Tries in between stay out of the history, since its length is also how far one can go back.
+  await tools.state.note(app, isFirstTry || isGivenUp ? withEntry(after, failure) : after)
+  return isFirstTry ? 'failed' : 'failed again'
 }
 
-/** The release before, with the very images that it ran. */
+/** Brings the release before back, with the very images that it ran. `sequel` ends the reason that people read. */
 async function goBack(tools: StepTools, app: string, { good }: AppState) {
-  if (good === null) return { applied: null, told: 'there is no release before it' }
-  const outcome = await bringUp(tools, app, good, { isExact: true })
+  if (good === null) return { applied: null, sequel: 'there is no release before it' }
+  const result = await bringUp(tools, app, good, { isExact: true })
   const commit = good.commit.slice(0, 12)
-  return 'images' in outcome
-    ? { applied: good.content, told: `${commit} runs again` }
-    : { applied: null, told: `and ${commit} does not come back: ${outcome.problem}` }
+  return 'problem' in result
+    ? { applied: null, sequel: `and ${commit} does not come back: ${result.problem}` }
+    : { applied: good.content, sequel: `${commit} runs again` }
 }
 
+/** Brings up the release that should run already: after drift, a rollback or a change of the .env. */
 async function heal(tools: StepTools, before: AppState, step: Healing): Promise<StepEnd> {
   const { app, release, isExact = false } = step
   const { state, compose, signal } = tools
-  const standing = { ...(before.pin ?? before.good), ...release }
   // Its files are written before its containers have them: cut off in between, only this tells that they do not.
   await state.note(app, { ...before, applied: null })
   await compose.restartIll(app)
-  const outcome = await bringUp(tools, app, standing, { isExact })
-  if ('images' in outcome) {
-    const healed = standingWith(before, outcome)
+  const result = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, { isExact })
+  if (!('problem' in result)) {
     const after = {
-      ...before,
+      ...withKnownOfCurrent(before, result),
       ...afterHealing(before, step),
-      ...healed,
       applied: release.content,
       healing: null,
     }
-    await state.note(app, withWayBack(isExact ? after : { ...after, envProblem: null }))
+    await state.note(app, withRollbackEntry(isExact ? after : { ...after, envProblem: null }))
     return 'well'
   }
+  const { cause, problem, hasOtherImages } = result
   if (signal?.aborted === true) return 'cut off'
-  if (outcome.lies === 'moment') tools.hindered.add(app)
-  if (outcome.hasOthers === true && (await keepImages(tools, before, step, outcome.problem))) return 'failed'
+  if (cause === 'could-not-start') tools.hindered.add(app)
+  if (hasOtherImages === true && (await restoreImages(tools, before, step, problem))) return 'failed'
   const healing = againAfter(before.healing, release.content)
-  const after = { ...before, state: 'drifted', applied: null, reason: outcome.problem, healing } as const
-  await state.note(app, withWayBack(after))
+  const after = { ...before, state: 'drifted', applied: null, reason: problem, healing } as const
+  await state.note(app, withRollbackEntry(after))
   return healing.times === 1 ? 'failed' : 'failed again'
 }
 
@@ -205,8 +218,8 @@ function afterHealing(before: AppState, { held }: Healing): Pick<AppState, 'stat
   return { state: failed !== null || again || envProblem ? 'failed' : 'blocked', reason: held }
 }
 
-/** The .env on this server asks for images that do not run here: those of until then do again, if they can. */
-async function keepImages(
+/** The .env on this server asks for images that do not run here: the earlier ones are brought back, if they can be. */
+async function restoreImages(
   tools: StepTools,
   before: AppState,
   { app, release, why }: Healing,
@@ -217,8 +230,7 @@ async function keepImages(
   const reason = `${problem}, with what its .env on this server asks for; the images of before run again`
   tools.say(`${app}: ${reason}`, 'error')
   const after = {
-    ...before,
-    ...standingWith(before, back),
+    ...withKnownOfCurrent(before, back),
     state: 'failed',
     reason,
     envProblem: reason,
@@ -234,13 +246,13 @@ async function keepImages(
  * Tells in the history that somebody went back, once, and what came of it. It names no release, since those of the
  * history are in the order in which one goes further back.
  */
-function withWayBack(after: AppState): AppState {
+function withRollbackEntry(after: AppState): AppState {
   const { pin, history, state, reason } = after
   if (pin === null) return after
   const outcome = state === 'pinned' ? 'healthy' : 'failed'
   const [last] = history
-  const isTold = last?.why === 'rollback' && last.commit === pin.commit
-  if (isTold && (last.outcome === outcome || last.outcome === 'healthy')) return after
+  const isNoted = last?.why === 'rollback' && last.commit === pin.commit
+  if (isNoted && (last.outcome === outcome || last.outcome === 'healthy')) return after
   const at = new Date().toISOString()
   return withEntry(after, { at, commit: pin.commit, outcome, why: 'rollback', detail: reason, release: null })
 }
@@ -251,7 +263,7 @@ async function bringUp(
   app: string,
   release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>,
   how: Pick<Up, 'isExact' | 'hasWayBack'>,
-): Promise<Outcome> {
+): Promise<UpResult> {
   const { content } = release
   const wanted = apps.get(app)
   try {
@@ -260,7 +272,7 @@ async function bringUp(
     const onImages: Up['onImages'] = brought => noteImages(state, app, brought)
     return await compose.up({ app, folder, settings, before: release, ...how, onImages })
   } catch (thrown) {
-    return { problem: (thrown as Error).message, lies: 'before' }
+    return { problem: (thrown as Error).message, cause: 'could-not-prepare' }
   }
 }
 

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import type { Outcome } from './compose.ts'
+import type { UpResult } from './compose.ts'
 import { doSteps } from './do-steps.ts'
 import { rejectedImages, type Step } from './plan-pass.ts'
 import { NEW_APP } from './state.ts'
@@ -19,9 +19,10 @@ async function serverWithPort(t: ExecutionContext, holder: string, signal?: Abor
   const tried: string[] = []
   let has: string | undefined = holder
   const compose = {
-    up: async ({ app }: { readonly app: string }): Promise<Outcome> => {
+    up: async ({ app }: { readonly app: string }): Promise<UpResult> => {
       tried.push(app)
-      if (has !== undefined && has !== app) return { problem: 'port is already allocated', lies: 'moment' }
+      if (has !== undefined && has !== app)
+        return { problem: 'port is already allocated', cause: 'could-not-start' }
       has = app
       return { images: {}, names: {}, done: [] }
     },
@@ -66,21 +67,24 @@ test('what is gone stays while its successor does not run, and comes back when i
   await state.note('old', { ...NEW_APP, state: 'healthy', good, applied: 'old' })
   const steps = [deploy('new'), { do: 'remove', app: 'old', reason: 'it is gone', after: ['new'] } as const]
   const calls: string[] = []
-  const compose = (problem: Outcome) => ({
+  const compose = (problem: UpResult) => ({
     ...tools.compose,
-    up: async ({ app }: { readonly app: string }): Promise<Outcome> => {
+    up: async ({ app }: { readonly app: string }): Promise<UpResult> => {
       calls.push(`up ${app}`)
       return app === 'new' ? problem : { images: {}, names: {}, done: [] }
     },
     down: async (app: string) => void calls.push(`down ${app}`),
   })
-  const ill = await doSteps({ ...tools, compose: compose({ problem: 'no image', lies: 'before' }) }, steps)
+  const ill = await doSteps(
+    { ...tools, compose: compose({ problem: 'no image', cause: 'could-not-prepare' }) },
+    steps,
+  )
   t.like(ill, { isWhole: true, failed: ['new'], done: [] })
   t.deepEqual(calls.splice(0), ['up new'])
   t.like(state.of('old'), { state: 'blocked', good })
   t.regex(state.of('old').reason, /stays until new runs/)
 
-  const taken = { problem: 'port is already allocated', lies: 'moment' } as const
+  const taken = { problem: 'port is already allocated', cause: 'could-not-start' } as const
   t.like(await doSteps({ ...tools, compose: compose(taken) }, steps), { failed: ['new'], done: ['old'] })
   t.deepEqual(calls, ['up new', 'down old', 'up new', 'up old'])
   t.like(state.of('old'), { state: 'healthy', applied: 'old' })
@@ -125,7 +129,7 @@ test('a rejected image stays rejected through a commit that fails and one that h
   const running = { images: { main: 'old' }, names: {}, done: [], traits }
   const good = { content: 'first', commit: 'c', ...running }
   await state.note('web', { ...NEW_APP, state: 'failed', good, applied: 'first', failed: 'first bad' })
-  for (const outcome of [{ problem: 'main is unhealthy', lies: 'content' } as const, running]) {
+  for (const outcome of [{ problem: 'main is unhealthy', cause: 'unhealthy' } as const, running]) {
     await doSteps({ ...tools, compose: { ...tools.compose, up: async () => outcome } }, [deploy('web')])
     t.deepEqual(rejectedImages(state.of('web')), ['bad'])
   }

@@ -1,3 +1,5 @@
+// The images of services: which are kept, how they are built and pulled, newer ones under a tag, and their removal.
+
 import { createHash } from 'node:crypto'
 import type { ComposeService } from './compose-model.ts'
 import { type CommandResult, reasonOf, runCommand } from './run-command.ts'

@@ -16,7 +16,7 @@ export class KeptApps {
   readonly #bell: Bell
   readonly #ending = new AbortController()
   #watching: Promise<void> = Promise.resolve()
-  #told: readonly AppReport[] = []
+  #reported: readonly AppReport[] = []
   #gathering: NodeJS.Timeout | undefined
   #listener: () => void = () => undefined
 
@@ -37,7 +37,7 @@ export class KeptApps {
   }
 
   list(): readonly AppReport[] {
-    return this.#told
+    return this.#reported
   }
 
   onChanged(listener: () => void): void {
@@ -72,8 +72,8 @@ export class KeptApps {
     const { dataDir, settings, say } = this.#options
     try {
       const { apps } = await readStatus(dataDir, settings())
-      if (JSON.stringify(apps) === JSON.stringify(this.#told)) return
-      this.#told = apps
+      if (JSON.stringify(apps) === JSON.stringify(this.#reported)) return
+      this.#reported = apps
       this.#listener()
     } catch (thrown) {
       say(`the state of applications cannot be told: ${(thrown as Error).message}`, 'error')

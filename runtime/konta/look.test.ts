@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { lookAtRepositories } from './look.ts'
+import { lookAtRepositories, movedFrom, placesOf, problemsOf } from './look.ts'
+import { type AppState, type KontaState, NEW_APP } from './state.ts'
 
 const SETTINGS = {
   intervalMs: 1,
@@ -45,4 +46,51 @@ test('values that fit into no file are a problem of their application alone, wit
   t.like(apps, [{ name: 'api', group: 'g' }, { name: 'web' }])
   t.regex(apps[0]?.problem ?? '', /values of group g .*rate-limit and rate\.limit/)
   t.is(apps[1]?.problem, undefined)
+})
+
+test('a change is turned down at once only when nothing is tried again', t => {
+  const again = { content: '2', times: 1, at: 'soon' }
+  const problem = (apps: Readonly<Record<string, Partial<AppState>>>, isPatient = true) => {
+    const looked = {
+      apps: Object.keys(apps).map(name => ({ name, repository: '', group: 'edge' })),
+      repositories: [],
+      unread: new Map(),
+    }
+    const failed = Object.entries(apps).map(([name, app]) => [name, { ...NEW_APP, state: 'failed', ...app }])
+    const state = { apps: Object.fromEntries(failed) }
+    return problemsOf({ repositories: [] }, looked as never, state as never, isPatient).get('edge')
+  }
+  t.like(problem({ web: { again } }), { mayPass: true })
+  t.like(problem({ web: { again } }, false), { mayPass: false })
+  t.like(problem({ web: {} }), { mayPass: false })
+  for (const apps of [
+    { web: {}, api: { again } },
+    { api: { again }, web: {} },
+  ])
+    t.like(problem(apps), { mayPass: false, reason: 'web is failed: ' })
+  t.is(problem({ web: { state: 'healthy' } }), undefined)
+})
+
+test('another place is asked about in each pass, until nothing is left of the one before', t => {
+  const at = (path: string) => ({
+    repositories: [{ name: '', url: '/infrastructure', branch: 'main', path }],
+  })
+  const looked = (...names: readonly string[]) => ({ apps: names.map(name => ({ name })) as never })
+  let state: KontaState = {
+    version: '1',
+    last_commit: null,
+    last_deploy_time: null,
+    instance: 'i',
+    checkedAt: null,
+    apps: { web: NEW_APP },
+  }
+  t.deepEqual(movedFrom(state, at('vps0')), [], 'an older konta remembered no place')
+  state = { ...state, places: placesOf(state, at('vps0'), looked('web')) }
+  t.deepEqual(movedFrom(state, at('vps0')), [])
+  for (let pass = 0; pass < 2; pass++) {
+    t.deepEqual(movedFrom(state, at('vps1')), [''])
+    state = { ...state, places: placesOf(state, at('vps1'), looked('other')) }
+  }
+  state = { ...state, places: placesOf(state, at('servers/vps0'), looked('web')) }
+  t.deepEqual(movedFrom(state, at('servers/vps0')), [], 'it has the same applications')
 })

@@ -4,7 +4,7 @@ import { chatBody } from '../webhooks/notice-body.ts'
 import { postOverHttp, signedHeaders } from '../webhooks/delivery.ts'
 import type { StepsDone } from './do-steps.ts'
 import type { Step } from './plan-pass.ts'
-import type { AppState, KontaState, Letter, Reason, Told } from './state.ts'
+import type { AppState, KontaState, Letter, Reason, KnownFailures } from './state.ts'
 import type { Hooks } from './hooks.ts'
 import type { Receiver, Say } from './settings.ts'
 import type { StateKeeper } from './state-file.ts'
@@ -35,7 +35,7 @@ export interface Passed {
 }
 
 /** What a pass has to tell, and what people know then. */
-export function newsOf(passed: Passed): { readonly news: readonly News[]; readonly told: Told } {
+export function newsOf(passed: Passed): { readonly news: readonly News[]; readonly told: KnownFailures } {
   const { before, after, done, unread, read } = passed
   // An older konta did not note it, but had run its hooks.
   const told = before.told ?? {

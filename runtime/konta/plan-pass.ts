@@ -89,7 +89,7 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
   const stepForOther = ([app, before]: (typeof others)[number]): Step => {
     const { pin, good, repository = '' } = before
     if (pin !== null || unread.includes(repository))
-      return standing({ app, before, held: heldBefore(before) }, observed, options)
+      return stepForCurrent({ app, before, held: heldBefore(before) }, observed, options)
     const isMoved = moved.includes(repository) && !options.prune
     const reason = read.includes(repository)
       ? isMoved
@@ -101,7 +101,8 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
     if (reason !== '') return { do: 'block', app, reason }
     const after = options.prune || good === null ? [] : newIn(repository, wanted, state)
     const waiting = after.find(name => own.every(step => step.app !== name || step.do !== 'deploy'))
-    if (waiting !== undefined) return standing({ app, before, held: staysFor(waiting) }, observed, options)
+    if (waiting !== undefined)
+      return stepForCurrent({ app, before, held: staysFor(waiting) }, observed, options)
     return { do: 'remove', app, after, reason: 'it is gone from the repository; its volumes stay' }
   }
   const steps = [...own, ...others.map(stepForOther)]
@@ -150,7 +151,7 @@ function stepFor(
   const isNew = (before?.pin ?? null) === null && good?.content !== content
   if (!isNew) {
     const newer = problem === undefined ? imageStep(app, before, observed, options) : problem
-    return typeof newer === 'string' ? standing({ app, before, held: newer }, observed, options) : newer
+    return typeof newer === 'string' ? stepForCurrent({ app, before, held: newer }, observed, options) : newer
   }
   const wait = waitOf(before, content, options)
   const hasFailed = before?.failed === content
@@ -167,7 +168,7 @@ function stepFor(
     (hasFailed
       ? 'this content did not become healthy: konta retry tries it again'
       : `this content is tried again at ${wait}`)
-  return standing({ app, before, held }, observed, options)
+  return stepForCurrent({ app, before, held }, observed, options)
 }
 
 /** The ids of the newer images that did not become healthy with the release that runs. */
@@ -213,7 +214,7 @@ function imageStep(
   }
 }
 
-interface Standing {
+interface HeldApp {
   readonly app: string
   readonly before: AppState | undefined
   /** Why something newer does not run; empty when there is none. */
@@ -221,8 +222,8 @@ interface Standing {
 }
 
 /** What is to be done for the release that runs, or should. */
-function standing(
-  { app, before, held }: Standing,
+function stepForCurrent(
+  { app, before, held }: HeldApp,
   { containers, renewed = [] }: Observed,
   options: PassOptions,
 ): Step {

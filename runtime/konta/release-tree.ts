@@ -197,12 +197,12 @@ class Gathered {
     const found = await this.#files.find(posix.basename(link.path), from)
     // So is a link with an absolute path: it may be meant for a container, and konta never follows it.
     if (found.depth >= partsOf(top).length) return false
-    const told = `the link ${link.path} leads to ${await this.#files.text(link)}`
-    if (found.place !== 'repository') throw unfit(`${told}, which is outside of the repository`)
+    const where = `the link ${link.path} leads to ${await this.#files.text(link)}`
+    if (found.place !== 'repository') throw unfit(`${where}, which is outside of the repository`)
     const entry = found.entry ?? (await this.#files.find(`${found.path}.age`)).entry
-    if (entry === undefined) throw unfit(`${told}, which Git does not have`)
+    if (entry === undefined) throw unfit(`${where}, which Git does not have`)
     if (entry.path === '' || tops.some(one => isWithin(entry.path, one)))
-      throw unfit(`${told}, which holds the link itself`)
+      throw unfit(`${where}, which holds the link itself`)
     this.isChanged = true
     await this.#add(found.entry === undefined ? `${place}.age` : place, entry, [...tops, entry.path])
     return true

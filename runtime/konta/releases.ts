@@ -23,7 +23,7 @@ const ORIGIN = '.origin.json'
 /** As a release is named while it is written, and the index that Git has for it. */
 const DRAFT = /^[0-9a-f]{16}(-[0-9a-f]{12})?\.draft(\.index)?$/
 
-export interface Wanted {
+export interface WantedRelease {
   /** Undefined for an application that its repository has no more: only what is here can run. */
   readonly source: GitSource | undefined
   readonly app: string
@@ -63,7 +63,7 @@ export class Releases {
   }
 
   /** The folder of an application in a release. That appears whole, with its secrets open, or not at all. */
-  async folderOf(wanted: Wanted): Promise<string> {
+  async folderOf(wanted: WantedRelease): Promise<string> {
     const { app, content } = wanted
     const release = this.#releaseOf(app, content)
     if (!(await exists(release))) await this.#write(release, wanted)
@@ -77,7 +77,7 @@ export class Releases {
     return join(this.#dataDir, 'releases', app, folderNameOf(content))
   }
 
-  async #write(release: string, { source, content, files }: Wanted): Promise<void> {
+  async #write(release: string, { source, content, files }: WantedRelease): Promise<void> {
     if (source === undefined || (files === undefined && treeOf(content) !== content))
       throw new KonorError('KONOR_APPS_FAILED', `${release} is gone, and cannot be written again`)
     const draft = `${release}.draft`

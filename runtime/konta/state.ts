@@ -19,13 +19,13 @@ export interface KontaState {
   readonly troubles?: Troubles
   /** The hooks that each repository had when it was read last, by its name: they tell when it cannot be read. */
   readonly hooks?: Readonly<Record<string, string>>
-  readonly told?: Told
+  readonly told?: KnownFailures
   readonly letters?: readonly Letter[]
   readonly apps: Readonly<Record<string, AppState>>
 }
 
 /** What people last heard to be wrong: applications, and repositories that could not be read. */
-export interface Told {
+export interface KnownFailures {
   readonly ill: readonly string[]
   readonly unread: readonly string[]
 }

@@ -46,7 +46,7 @@ export async function readStatus(
       const { repository = '' } = app
       return {
         name,
-        ...standingOf(name, app, seen, troubles[repository]),
+        ...stateNow(name, app, seen, troubles[repository]),
         wanted: commits[repository] ?? commit,
         applied: commitThatRuns(app),
         services: seen.containers
@@ -71,15 +71,15 @@ async function seenBy(
 }
 
 /** What happened since the last pass shows at once. */
-function standingOf(
+function stateNow(
   name: string,
   { state, reason, good, pin, applied, pausedAt }: AppState,
   { containers, problem }: Seen,
   trouble: Trouble | undefined,
 ): Pick<AppReport, 'state' | 'reason'> {
   if (pausedAt) return { state: 'blocked', reason: `paused since ${pausedAt}: konta resume ${name}` }
-  const standing = pin ?? good
-  const drift = problem ?? (standing === null ? undefined : driftOf(name, standing, containers))
+  const current = pin ?? good
+  const drift = problem ?? (current === null ? undefined : driftOf(name, current, containers))
   // Its reason says that the release before runs again, which may be so no longer.
   if (state === 'failed' && applied !== null && drift !== undefined)
     return { state, reason: `${reason}; now ${drift}` }

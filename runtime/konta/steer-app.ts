@@ -85,13 +85,13 @@ function pinned(app: string, before: AppState, to: string | undefined): Partial<
 function releaseBefore({ state, pin, good }: AppState, releases: readonly Release[]): Release | undefined {
   // What people see is the newer one that is being deployed: they want back what was healthy until then.
   if (state === 'deploying' && pin === null) return good ?? undefined
-  const standing = pin ?? good
-  const same = releases.filter(one => one.content === standing?.content && one.commit === standing.commit)
-  const own = same.find(({ images }) => isDeepStrictEqual(images, standing?.images)) ?? same[0]
+  const current = pin ?? good
+  const same = releases.filter(one => one.content === current?.content && one.commit === current.commit)
+  const own = same.find(({ images }) => isDeepStrictEqual(images, current?.images)) ?? same[0]
   const older = releases.slice(own === undefined ? 0 : releases.indexOf(own) + 1)
   return older.find(
     ({ content, images }) =>
-      content !== standing?.content || !isDeepStrictEqual(images, (own ?? standing).images),
+      content !== current?.content || !isDeepStrictEqual(images, (own ?? current).images),
   )
 }
 

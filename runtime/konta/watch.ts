@@ -30,8 +30,8 @@ export interface WatchOptions extends Omit<PassRequest, 'settings'> {
 /** Looks again and again, and at once when something rings: a webhook, new values of a group, somebody who steers. */
 export async function watchRepository(options: WatchOptions): Promise<void> {
   const { settings, signal, say, bell = new Bell() } = options
-  const told = { passes: 0, failures: 0, lastGoodMs: 0 }
-  const server = options.listen && (await serve(options, bell, told))
+  const tally = { passes: 0, failures: 0, lastGoodMs: 0 }
+  const server = options.listen && (await serve(options, bell, tally))
   signal.addEventListener('abort', () => bell.ring())
   let failures = 0
   let isBusy = false
@@ -39,7 +39,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
     try {
       const { failed, notRead } = await runPass({ ...options, settings: settings(), isPatient: true })
       if (notRead !== undefined) throw notRead
-      told.lastGoodMs = failed.length === 0 ? Date.now() : told.lastGoodMs
+      tally.lastGoodMs = failed.length === 0 ? Date.now() : tally.lastGoodMs
       failures = 0
     } catch (thrown) {
       if (isKonorError(thrown, 'KONOR_APPS_BUSY')) {
@@ -50,7 +50,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
       }
       // A full disk too is over some day, and until then there is nothing else that keeps the applications.
       failures++
-      told.failures++
+      tally.failures++
       say(
         isKonorError(thrown)
           ? `${thrown.code}: ${thrown.message}`
@@ -59,7 +59,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
       )
     }
     isBusy = false
-    told.passes++
+    tally.passes++
     // A little of chance: many servers with one repository do not ask in the same second.
     const waitMs = settings().intervalMs * Math.min(failures + 1, BACKOFF_MAX) * (0.9 + Math.random() * 0.2)
     await bell.wait(waitMs)
@@ -93,10 +93,10 @@ export class Bell {
 async function serve(
   { listen, settings, say }: WatchOptions,
   bell: Bell,
-  told: { readonly passes: number; readonly failures: number; readonly lastGoodMs: number },
+  tally: { readonly passes: number; readonly failures: number; readonly lastGoodMs: number },
 ) {
   const server = createServer((request, response) => {
-    if (request.method === 'GET' && request.url === '/metrics') return answer(response, 200, metrics(told))
+    if (request.method === 'GET' && request.url === '/metrics') return answer(response, 200, metrics(tally))
     if (request.method !== 'POST' || request.url !== '/hooks/git') return answer(response, 404, 'not found\n')
     const take = (delivery: Delivery | undefined): void => {
       if (delivery === undefined) return answer(response, 413, 'too large\n')
@@ -166,19 +166,19 @@ function refIn(body: Buffer): string | undefined {
   }
 }
 
-function metrics(told: {
+function metrics(tally: {
   readonly passes: number
   readonly failures: number
   readonly lastGoodMs: number
 }): string {
   return [
     '# TYPE konta_passes_total counter',
-    `konta_passes_total ${told.passes}`,
+    `konta_passes_total ${tally.passes}`,
     '# TYPE konta_failures_total counter',
-    `konta_failures_total ${told.failures}`,
+    `konta_failures_total ${tally.failures}`,
     '# HELP konta_last_good_timestamp_seconds When everything was last as the repository says.',
     '# TYPE konta_last_good_timestamp_seconds gauge',
-    `konta_last_good_timestamp_seconds ${told.lastGoodMs / 1_000}`,
+    `konta_last_good_timestamp_seconds ${tally.lastGoodMs / 1_000}`,
     '',
   ].join('\n')
 }
