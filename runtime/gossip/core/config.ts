@@ -1,6 +1,8 @@
+// The parameters of the protocol, their presets, and how they scale with the number of members.
+
 /**
  * How a member behaves. Times in milliseconds. All members of a cluster should run the same preset: what one calls
- * late another must not call dead. `presets.ts` has the sets that are tested.
+ * late another must not call dead. `PRESETS` has the sets that are tested.
  */
 export interface GossipConfig {
   /** T: one member is probed in each period. */

@@ -66,7 +66,7 @@ export function compareLives(a: Life, b: Life): number {
 /** Incarnations by which an accusation may be ahead of what its subject has said; more would use them up. */
 const INCARNATION_LEAP_MAX = 2 ** 20
 
-/** Whether nobody but its subject may speak of this life, being where its own word has got to. */
+/** Whether a claimed life is so far ahead of the known one that it counts only on its subject's own word. */
 export function isBeyond(claimed: Life, known: Life): boolean {
   if (claimed.epoch !== known.epoch) return claimed.epoch > known.epoch
   return claimed.incarnation - known.incarnation > INCARNATION_LEAP_MAX

@@ -1,3 +1,11 @@
+// The core packs updates into datagrams by their size, but knows no encoder: `wire/` imports `core/`, never the other
+// way. So sizes are added up here, field by field in the order of `fieldsOf` in `wire/message-fields.ts`. A field that
+// is added there is added here, or `wire/packet-body.test.ts` fails.
+//
+// A `nack` with `seq` 300, from a member at epoch 3 and incarnation 0, is `[kind, id, 3, 0, 300]`:
+//
+//     2 (array and kind) + 17 (id) + 1 (epoch) + 1 (incarnation) + 3 (seq) = 24, and `DATAGRAM_OVERHEAD_BYTES`
+
 import { DATAGRAM_OVERHEAD_BYTES, type MemberId, type Message, type Update } from './messages.ts'
 
 /** The head of an array of up to twenty-three fields, and the kind, which is one of them. */
@@ -21,53 +29,57 @@ export function messageSizeBytes(message: Message, life?: { epoch: number; incar
 }
 
 /**
- * Bytes of one update within a list. An accusation is `[state, id, epoch, incarnation, accusers]`, life `[state, id,
- * epoch, incarnation, address?, metaHash?, signature?]`, farewell `[state, id, epoch, incarnation, signature?]`; who
- * signs is named by its signature, so that its id is left out.
+ * Bytes of one update within a list. A signature holds the key of its member, so a signed update has null for `id`.
+ *
+ *     suspect, dead  [state, id, epoch, incarnation, accusers]
+ *     left           [state, id, epoch, incarnation, signature?]
+ *     alive          [state, id, epoch, incarnation, address?, metaHash?, signature?]
  */
 export function updateSizeBytes(update: Update): number {
   const { accusers, address, metaHash, signature, state } = update
-  const nameBytes = signature === undefined ? ID_BYTES : NULL_BYTES
-  const headSizeBytes = ENVELOPE_BYTES + nameBytes + lifeSizeBytes(update)
-  if (state === 'suspect' || state === 'dead') return headSizeBytes + idsBytes(accusers ?? [])
+  const idBytes = signature === undefined ? ID_BYTES : NULL_BYTES
+  const commonBytes = ENVELOPE_BYTES + idBytes + lifeSizeBytes(update)
+  if (state === 'suspect' || state === 'dead') return commonBytes + idsBytes(accusers ?? [])
   const signatureBytes = optionalBytes(signature?.length)
-  if (state === 'left') return headSizeBytes + signatureBytes
+  if (state === 'left') return commonBytes + signatureBytes
   const metaHashBytes = optionalBytes(metaHash === undefined ? undefined : metaHash.length / 2)
   const addressBytes = address === undefined ? NULL_BYTES : textBytes(address)
-  return headSizeBytes + addressBytes + metaHashBytes + signatureBytes
+  return commonBytes + addressBytes + metaHashBytes + signatureBytes
 }
 
 function fieldsSizeBytes(message: Message): number {
   switch (message.kind) {
     case 'ping': {
       const { heartbeat, localHealth, seq, updates } = message
-      return headBytes(seq) + headBytes(localHealth) + listBytes(updates) + optionalBytes(heartbeat?.length)
+      return (
+        uintBytes(seq) + uintBytes(localHealth) + updatesBytes(updates) + optionalBytes(heartbeat?.length)
+      )
     }
     case 'ack': {
       const { heartbeat, loopLagMs, seq, subject, updates, viewHash } = message
       const subjectBytes = subject === undefined ? NULL_BYTES : 1 + ID_BYTES + lifeSizeBytes(subject)
-      const stateBytes = headBytes(viewHash) + headBytes(loopLagMs)
+      const stateBytes = uintBytes(viewHash) + uintBytes(loopLagMs)
       return (
-        headBytes(seq) + subjectBytes + stateBytes + listBytes(updates) + optionalBytes(heartbeat?.length)
+        uintBytes(seq) + subjectBytes + stateBytes + updatesBytes(updates) + optionalBytes(heartbeat?.length)
       )
     }
     case 'ping-request':
-      return headBytes(message.seq) + ID_BYTES + listBytes(message.updates)
+      return uintBytes(message.seq) + ID_BYTES + updatesBytes(message.updates)
     case 'nack':
-      return headBytes(message.seq)
+      return uintBytes(message.seq)
     case 'gossip':
-      return listBytes(message.updates)
+      return updatesBytes(message.updates)
     case 'digest':
-      return headBytes(message.viewHash) + integersBytes(message.buckets)
+      return uintBytes(message.viewHash) + integersBytes(message.buckets)
     case 'sync':
-      return integersBytes(message.buckets) + listBytes(message.records) + FLAG_BYTES
+      return integersBytes(message.buckets) + updatesBytes(message.records) + FLAG_BYTES
     case 'join':
       return updateSizeBytes(message.record)
     case 'welcome':
-      return listBytes(message.records)
+      return updatesBytes(message.records)
     case 'event': {
       const { lamport, name, payload } = message
-      return headBytes(lamport) + ID_BYTES + textBytes(name) + stringBytes(payload.length)
+      return uintBytes(lamport) + ID_BYTES + textBytes(name) + byteStringBytes(payload.length)
     }
     case 'error':
       return textBytes(message.code)
@@ -75,17 +87,17 @@ function fieldsSizeBytes(message: Message): number {
 }
 
 function lifeSizeBytes({ epoch, incarnation }: { epoch: number; incarnation: number }): number {
-  return headBytes(epoch) + headBytes(incarnation)
+  return uintBytes(epoch) + uintBytes(incarnation)
 }
 
-function listBytes(updates: readonly Update[]): number {
+function updatesBytes(updates: readonly Update[]): number {
   let sizeBytes = headBytes(updates.length)
   for (const update of updates) sizeBytes += updateSizeBytes(update)
   return sizeBytes
 }
 
 function integersBytes(values: readonly number[]): number {
-  return values.reduce((sizeBytes, value) => sizeBytes + headBytes(value), headBytes(values.length))
+  return values.reduce((sizeBytes, value) => sizeBytes + uintBytes(value), headBytes(values.length))
 }
 
 function idsBytes(ids: readonly MemberId[]): number {
@@ -93,22 +105,26 @@ function idsBytes(ids: readonly MemberId[]): number {
 }
 
 function optionalBytes(lengthBytes: number | undefined): number {
-  return lengthBytes === undefined ? NULL_BYTES : stringBytes(lengthBytes)
+  return lengthBytes === undefined ? NULL_BYTES : byteStringBytes(lengthBytes)
 }
 
 /** UTF-16 units take at most three bytes each in UTF-8; addresses and codes are ASCII in practice. */
 function textBytes(text: string): number {
   let sizeBytes = 0
   for (let at = 0; at < text.length; at++) sizeBytes += text.charCodeAt(at) < 0x80 ? 1 : 3
-  return stringBytes(sizeBytes)
+  return byteStringBytes(sizeBytes)
 }
 
-function stringBytes(lengthBytes: number): number {
+function byteStringBytes(lengthBytes: number): number {
   return headBytes(lengthBytes) + lengthBytes
 }
 
-/** The head of a string or list of this length, which is also all of an integer of this value. */
-function headBytes(value: number): number {
+/** The head of a string or a list says its length, as an integer does. */
+function headBytes(length: number): number {
+  return uintBytes(length)
+}
+
+function uintBytes(value: number): number {
   if (value < 24) return 1
   if (value < 0x1_00) return 2
   if (value < 0x1_00_00) return 3

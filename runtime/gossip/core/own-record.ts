@@ -1,3 +1,5 @@
+// What a member says of itself: that it lives, that an accusation is false, that it leaves.
+
 import { isRunning, type MemberState } from './member-state.ts'
 import type { RecordState, Update } from './messages.ts'
 import { isBeyond, type MemberRecord } from './member-record.ts'
@@ -44,24 +46,38 @@ export function storeSelf(state: MemberState, update: Update, status: 'alive' | 
   if (slot !== undefined) state.order.insert(slot)
 }
 
-/** Others speak of us: an accusation of this life is answered with a later one, which only we can begin. */
+/**
+ * Takes an update about this member from another one. A life is (epoch, incarnation), and only we can begin a later
+ * one: that is how a false accusation is refuted. With us at epoch 3, incarnation 5:
+ *
+ *     update            means                                    we
+ *     any, epoch 4      our stored epoch is behind               report a conflict
+ *     suspect, epoch 2  an accusation of an earlier start        announce our present life
+ *     suspect (3, 4)    an accusation that is refuted already    do nothing
+ *     suspect (3, 5)    an accusation of this life               go on as (3, 6)
+ *     alive (3, 5)      our own record, passed on                do nothing
+ *     alive (3, 7)      another process has our id               report a conflict, go on as (3, 8)
+ */
 export function hearOfSelf(state: MemberState, update: Update): void {
   const { self } = state
   if (self.phase !== 'running') return
   if (isForged(state, update)) return reportConflict(state, self.id, 'forged')
   if (update.epoch > self.epoch) return reportConflict(state, self.id, 'own-epoch-behind', update.address)
+  const isAlive = update.state === 'alive'
   if (update.epoch < self.epoch) {
-    // An accusation of a former life is still about: our present life supersedes it wherever it comes.
-    if (update.state !== 'alive' && !state.queue.has(self.id)) announceSelf(state)
+    if (!isAlive && !state.queue.has(self.id)) announceSelf(state)
     return
   }
-  if (update.state === 'left' || (update.state === 'alive' && update.incarnation > self.incarnation))
-    reportConflict(state, self.id, 'own-id-in-use', update.address)
-  if (
-    update.state === 'alive' ? update.incarnation <= self.incarnation : update.incarnation < self.incarnation
-  )
-    return
-  // Nobody who proves lives believes it, and answering would use up what incarnations there are.
+  const isLaterLife = update.incarnation > self.incarnation
+  const isOfOtherProcess = update.state === 'left' || (isAlive && isLaterLife)
+  if (isOfOtherProcess) reportConflict(state, self.id, 'own-id-in-use', update.address)
+  const overridesUs = isLaterLife || (!isAlive && update.incarnation === self.incarnation)
+  if (overridesUs) refute(state, update)
+}
+
+function refute(state: MemberState, update: Update): void {
+  const { self } = state
+  // Members that check signatures ignore so large a leap, and following it would use up our incarnations.
   if (state.seal !== undefined && isBeyond(update, self)) return
   self.incarnation = update.incarnation + 1
   state.awareness.adjust(1)
@@ -69,7 +85,7 @@ export function hearOfSelf(state: MemberState, update: Update): void {
   state.events.push({ type: 'SELF_REFUTED', incarnation: self.incarnation })
 }
 
-/** Of our life and farewell only we speak, and whoever passes on what we signed. */
+/** `alive` and `left` must bear our signature. Accusations come from others and have none. */
 function isForged({ seal }: MemberState, update: Update): boolean {
   if (seal === undefined || update.state === 'suspect' || update.state === 'dead') return false
   return update.signature === undefined || !seal.verify(update)

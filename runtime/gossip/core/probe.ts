@@ -1,3 +1,5 @@
+// What probing keeps: the open probe, the round-trip time and local health that time it, and pings made for others.
+
 import type { MemberAddress, MemberId } from './messages.ts'
 import type { GossipConfig } from './config.ts'
 

@@ -1,3 +1,5 @@
+// One step of a member: the inputs that a host gives it, and the outputs and events that it answers with.
+
 import type { MemberAddress, MemberId, Message, Sender } from './messages.ts'
 
 /** `nowMs` is monotonic time of the host, any start; it never goes back, and the wall clock has no part in it. */

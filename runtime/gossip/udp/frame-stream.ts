@@ -11,7 +11,7 @@ export interface UnfinishedBytes {
   give(sizeBytes: number): void
 }
 
-interface Wanted {
+interface PendingRead {
   readonly sizeBytes: number
   readonly resolve: (bytes: Buffer) => void
   readonly reject: (error: Error) => void
@@ -27,7 +27,7 @@ export class FrameStream {
   readonly #unfinished: UnfinishedBytes
   #chunks: Buffer[] = []
   #heldBytes = 0
-  #wanted: Wanted | undefined
+  #wanted: PendingRead | undefined
   #room: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined
   #ended: Error | undefined
   #cancelTimeout: CancelTimer = () => {}

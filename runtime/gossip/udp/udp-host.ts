@@ -118,7 +118,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
   /** Binds UDP and TCP and brings the member to life, alone. Throws `KONOR_GOSSIP_ADDRESS`, `KONOR_GOSSIP_BIND`. */
   static async start<M extends MemberPort>(options: UdpHostOptions<M>): Promise<UdpHost<M>> {
     const bind = parseGossipAddress(options.bind)
-    const told =
+    const advertised =
       options.advertise === undefined ? { ...bind, port: 0 } : parseGossipAddress(options.advertise)
     // The sockets are bound before the member is made, as its address is theirs; a connection that comes in between is
     // refused.
@@ -139,7 +139,10 @@ export class UdpHost<M extends MemberPort = MemberPort> {
         GossipStreams.listen(address, { sockets: network, credentials, clock, random, onMessage, desk }),
       address => DatagramSocket.bind(network, address, () => clock.monotonicMs()),
     )
-    const address = formatGossipAddress({ ...told, port: told.port === 0 ? sockets.port : told.port })
+    const address = formatGossipAddress({
+      ...advertised,
+      port: advertised.port === 0 ? sockets.port : advertised.port,
+    })
     const begin = (side: HostSide): void => {
       living = side
     }

@@ -1,5 +1,5 @@
 /** Why a datagram changed nothing. */
-export type Refusal =
+export type PacketRefusal =
   /** Too short, too long, or without our magic. */
   | 'foreign'
   /** Another version of the protocol. */
@@ -39,10 +39,10 @@ export interface ChannelStats {
   readonly sessionsAdmitted: number
   readonly sessionsKnown: number
   readonly requestsHeld: number
-  readonly refused: Readonly<Record<Refusal, number>>
+  readonly refused: Readonly<Record<PacketRefusal, number>>
 }
 
-export function noRefusals(): Record<Refusal, number> {
+export function noRefusals(): Record<PacketRefusal, number> {
   return {
     foreign: 0,
     version: 0,

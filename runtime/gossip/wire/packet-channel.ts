@@ -7,7 +7,7 @@ import {
   type Message,
   type Sender,
 } from '../core/messages.ts'
-import { type ChannelStats, noRefusals, type Refusal } from './channel-stats.ts'
+import { type ChannelStats, noRefusals, type PacketRefusal } from './channel-stats.ts'
 import {
   type Cookies,
   createCookies,
@@ -45,7 +45,7 @@ export type Receipt =
       readonly replies: Replies
     }
   | { readonly verdict: 'handshake'; readonly replies: Replies }
-  | { readonly verdict: 'refused'; readonly reason: Refusal; readonly replies: Replies }
+  | { readonly verdict: 'refused'; readonly reason: PacketRefusal; readonly replies: Replies }
 
 type Replies = readonly Uint8Array[]
 
@@ -205,9 +205,9 @@ export class PacketChannel {
 
   /** What the packet says of its sender's keys. */
   #heard(peer: PeerSession, { header, body, nowMs }: Opened): void {
-    const told = (header.flags & FLAG_KEYRING_DIGEST) !== 0
+    const hasDigest = (header.flags & FLAG_KEYRING_DIGEST) !== 0
     peer.keyId = header.keyId
-    peer.keyringDigest = told
+    peer.keyringDigest = hasDigest
       ? Buffer.from(body.subarray(0, KEY_ID_BYTES)).toString('hex')
       : keyringDigest([header.keyId])
     this.#sessions.touch(peer, nowMs)
@@ -325,7 +325,7 @@ export class PacketChannel {
     return totalBytes <= causeBytes * AMPLIFICATION_MAX ? replies : NO_REPLIES
   }
 
-  #refuse(reason: Refusal, replies: Replies = NO_REPLIES): Receipt {
+  #refuse(reason: PacketRefusal, replies: Replies = NO_REPLIES): Receipt {
     this.#refused[reason]++
     return { verdict: 'refused', reason, replies }
   }

@@ -1,3 +1,5 @@
+// One sealed packet: its cipher, its header, and how its key is derived.
+
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 import {
   GROUP_KEY_BYTES,

@@ -1,3 +1,5 @@
+// The X25519 key of one process, the proof that it belongs to a member, and the keys of pairs that follow from it.
+
 import { diffieHellman, type KeyObject } from 'node:crypto'
 import { privateKeyOf, publicBytesOf, publicKeyOf } from '../../../actors/vocabulary/raw-keys.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'

@@ -1,3 +1,5 @@
+// Before a peer is known: cookies that challenge it, requests that wait for it, and a limit on what it may cost.
+
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Random } from '../../ports/random.ts'
 import type { MemberAddress, Message } from '../core/messages.ts'
@@ -54,7 +56,7 @@ function periodOf(nowMs: number): number {
 }
 
 /** A session of no peer: what is asked at an address before anybody is known there. */
-const WHOEVER = 'whoever'
+const NO_SESSION = 'whoever'
 
 /**
  * Challenges to addresses at which nobody is known. An answer may come from another address (a member with several), so
@@ -69,7 +71,7 @@ export class Knocks {
   }
 
   issue(to: MemberAddress, nowMs: number): Uint8Array {
-    const cookie = this.#cookies.issue(WHOEVER, to, nowMs)
+    const cookie = this.#cookies.issue(NO_SESSION, to, nowMs)
     const name = nameOf(cookie)
     this.#addresses.delete(name)
     this.#addresses.set(name, to)
@@ -81,7 +83,7 @@ export class Knocks {
   /** The address that was asked with this cookie not long ago. */
   addressOf(cookie: Uint8Array, nowMs: number): MemberAddress | undefined {
     const address = this.#addresses.get(nameOf(cookie))
-    if (address === undefined || !this.#cookies.verify(cookie, WHOEVER, address, nowMs)) return undefined
+    if (address === undefined || !this.#cookies.verify(cookie, NO_SESSION, address, nowMs)) return undefined
     return address
   }
 }
@@ -97,8 +99,8 @@ interface Held {
 }
 
 /**
- * The newest ping or join that went to each address. A peer that does not know our session drops it and asks who we
- * are; when that is settled the request is sent again, so that a first meeting costs no failed probe.
+ * The newest ping or join that went to each address. A peer that does not know our session drops it and asks for our
+ * proof; when that is settled the request is sent again, so that a first meeting costs no failed probe.
  */
 export class HeldRequests {
   /** In the order in which they were sent. */
