@@ -78,7 +78,7 @@ class Client:
         """Its first byte is 0 in a forked child that has not joined the group yet."""
         self._pid = os.getpid()
         self._joining: dict[int, LockType] = {}
-        """The thread that holds it makes this process a member of the group; by pid, since a fork copies locks as they are."""
+        """Held while this process joins the group; by pid, since a fork copies locks as they are."""
         self._joins_at = 0.0
         self._older = Snapshot(group), Snapshot(group)
         """A snapshot that nobody keeps fresh, and the same one that says so."""

@@ -206,7 +206,7 @@ class Core:
                 self._conclude(Outcome(activation, job.phase, reason))
 
     def close(self) -> None:
-        """No listener is begun and nothing is acknowledged any more. Takes no lock: a signal may interrupt its holder."""
+        """No listener is begun, nothing acknowledged any more. Takes no lock: a signal may interrupt its holder."""
         self._closed = True
         self._jobs.clear()
         self.settle_at = None
