@@ -3,10 +3,9 @@ import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type BlobFetcher, type BlobServer, createBlobServer } from '../../runtime/links/blob-transfer.ts'
 import { type Heartbeat, createHeartbeat } from '../../runtime/links/heartbeat.ts'
-import { withinBounds } from '../../runtime/links/apps-within-bounds.ts'
+import { clipApps, clipReason } from '../../runtime/links/clip-text.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../runtime/links/link-codec.ts'
 import type { Link, LinkHandler } from '../../runtime/links/link.ts'
-import { clipReason } from '../../runtime/links/message-bounds.ts'
 import {
   type AgentMessage,
   type CentralMessage,
@@ -105,7 +104,7 @@ export class CentralSession implements LinkHandler {
   sendApps(): void {
     const { apps } = this.#options
     if (apps !== undefined && this.#isWelcomed && !this.#ended)
-      this.#send({ t: 'apps', apps: withinBounds(apps.list()) })
+      this.#send({ t: 'apps', apps: clipApps(apps.list()) })
   }
 
   /** The agent stops in good order. */

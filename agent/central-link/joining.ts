@@ -1,3 +1,5 @@
+// How a node comes into its cluster: its tokens, the addresses of central, its name, and why a group is not served yet.
+
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Token } from '../../actors/vocabulary/token.ts'
 import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'

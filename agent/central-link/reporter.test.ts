@@ -7,7 +7,7 @@ import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import {
   REPORT_COALESCE_MS,
   REPORT_DETAILS_MS,
-  REPORT_GROUPS_MAX,
+  REPORT_BATCH_GROUPS,
   REPORT_RESEND_MS,
   REPORTS_IN_FLIGHT_MAX,
   Reporter,
@@ -46,7 +46,7 @@ function setUp(names: readonly string[]) {
 }
 
 test('everything is said at link-up, in messages of bounded size, and nothing before', t => {
-  const names = Array.from({ length: REPORT_GROUPS_MAX + 1 }, (_, index) => `g${index}`)
+  const names = Array.from({ length: REPORT_BATCH_GROUPS + 1 }, (_, index) => `g${index}`)
   const { clock, reporter, sent, change } = setUp(names)
   change('g0')
   clock.advanceBy(REPORT_COALESCE_MS)
@@ -54,7 +54,7 @@ test('everything is said at link-up, in messages of bounded size, and nothing be
   reporter.linkUp()
   t.deepEqual(
     sent.map(message => message.groups.length),
-    [REPORT_GROUPS_MAX, 1],
+    [REPORT_BATCH_GROUPS, 1],
   )
 })
 
@@ -107,7 +107,7 @@ test('a group whose last message is not recorded waits, and what it says then is
 })
 
 test('messages in flight are bounded; a recorded one makes room', t => {
-  const count = REPORT_GROUPS_MAX * (REPORTS_IN_FLIGHT_MAX + 1)
+  const count = REPORT_BATCH_GROUPS * (REPORTS_IN_FLIGHT_MAX + 1)
   const { reporter, sent } = setUp(Array.from({ length: count }, (_, index) => `g${index}`))
   reporter.linkUp()
   t.is(sent.length, REPORTS_IN_FLIGHT_MAX)
@@ -151,7 +151,7 @@ test('groups that have much to say of their programs share no message', t => {
   const programs = Array.from({ length: 16 }, () => ({ ...program, said: '€'.repeat(1_024) }))
   const sizes: number[] = []
   const reporter = new Reporter({
-    groups: () => Array.from({ length: REPORT_GROUPS_MAX }, (_, index) => `g${index}`),
+    groups: () => Array.from({ length: REPORT_BATCH_GROUPS }, (_, index) => `g${index}`),
     report: group => ({ ...reportOf(group, 1), programs }),
     traceparent: () => undefined,
     nextSeq: () => sizes.length + 1,

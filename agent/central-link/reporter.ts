@@ -3,8 +3,8 @@ import type { ReportMessage } from '../../runtime/links/protocol.ts'
 import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/links/link.ts'
 import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
 
-/** Groups in one message: fewer when they have much to say of their programs. */
-export const REPORT_GROUPS_MAX = 32
+/** Groups sent in one message, fewer when they say much of their programs. Central accepts twice as many. */
+export const REPORT_BATCH_GROUPS = 32
 /** A character takes at most so many bytes; what is left of a message is for what is around the reports. */
 const BYTES_PER_CHARACTER = 3
 const REPORT_CHARACTERS_MAX = (LINK_MESSAGE_BYTES_MAX * 0.75) / BYTES_PER_CHARACTER
@@ -110,7 +110,7 @@ export class Reporter {
     while (this.#up && this.#inFlight.size < REPORTS_IN_FLIGHT_MAX) {
       const sendable = [...this.#waiting].filter(group => !this.#unrecorded.has(group))
       if (sendable.length === 0) return
-      const { groups, reports } = this.#fitting(sendable.slice(0, REPORT_GROUPS_MAX))
+      const { groups, reports } = this.#fitting(sendable.slice(0, REPORT_BATCH_GROUPS))
       if (reports.length > 0 && !this.#send(groups, reports)) return
       for (const group of groups) {
         this.#waiting.delete(group)

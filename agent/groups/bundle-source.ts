@@ -1,3 +1,5 @@
+// Where bundles come from: the store, else central or a peer. `openBundles` then opens their sealed values.
+
 import { decodeCanonical, decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'

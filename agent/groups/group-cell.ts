@@ -81,8 +81,8 @@ export class GroupCell {
   }
 
   tell(event: GroupEvent, to: readonly string[]): void {
-    const told = 'state' in event ? { ...event, state: this.asOpened(event.state) } : event
-    for (const key of to) this.#listeners.get(key)?.(told)
+    const opened = 'state' in event ? { ...event, state: this.asOpened(event.state) } : event
+    for (const key of to) this.#listeners.get(key)?.(opened)
   }
 
   /** A state with digest and size of the bytes that processes get: they are others where values were sealed. */

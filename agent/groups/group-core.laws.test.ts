@@ -2,6 +2,8 @@ import { env } from 'node:process'
 import test from 'ava'
 import fc from 'fast-check'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import { sameGeneration } from '../store/group-record.ts'
+import type { GroupState } from './group-state.ts'
 import { GroupDriver, candidate, generation, process } from './testing/group-driver.ts'
 
 /**
@@ -161,6 +163,8 @@ class Watcher {
 function broken(watcher: Watcher, wasPending: number | undefined): string | undefined {
   const { driver } = watcher
   const { served, report } = driver
+  const invariant = brokenInvariant(driver.state)
+  if (invariant !== undefined) return `it does not hold that ${invariant}`
   for (const { event } of driver.heard.splice(0))
     if ('state' in event) {
       const { activation, digest, revision: of } = event.state
@@ -190,6 +194,29 @@ function broken(watcher: Watcher, wasPending: number | undefined): string | unde
   watcher.applied.add(active.digest)
   if (wasPending !== active.activation) return undefined
   return owing(watcher, active.activation)
+}
+
+/** The first of the invariants above `GroupState` and `GroupRecord` that does not hold. */
+function brokenInvariant(state: GroupState): string | undefined {
+  const { record, writing, preparing, prepared, applying, guard, desire } = state
+  const { activation, active, good, previous, pinned, refused } = record
+  const promised = preparing?.round.activation ?? prepared?.activation ?? 0
+  const invariants = {
+    'activation numbers never fall': writing === null || writing.record.activation >= activation,
+    'a candidate is preparing or prepared': preparing === null || prepared === null,
+    'a promised number is on disk': promised <= activation,
+    'applying is about what is active': applying === null || applying.activation === active?.activation,
+    'the guard has something to guard': guard === null || active !== null,
+    'peers pass on no candidate': !state.isFromPeer || desire?.candidate === null,
+    'nothing is fresh without a link': state.staleSinceMs !== null || state.linked,
+    'the active number was given out': active === null || active.activation <= activation,
+    'what is applied is good': active?.outcome !== 'applied' || sameGeneration(active, good),
+    'what is pending is pinned': active?.outcome !== 'pending' || pinned?.revision === active.revision,
+    'previous is not good': previous === null || !sameGeneration(previous, good),
+    'a revision is refused once':
+      new Set(refused.map(one => `${one.timeline}/${one.revision}`)).size === refused.length,
+  }
+  return Object.entries(invariants).find(([, holds]) => !holds)?.[0]
 }
 
 /** What is wrong when the node says applied: a process that still owes its acknowledgement. */

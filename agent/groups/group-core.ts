@@ -11,7 +11,7 @@ import {
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import { isRemembered, type Programs, programsDueAtMs, withTime } from './programs.ts'
 import { reconcile } from './reconcile.ts'
-import { isDiverged, servedState, standingOf } from './group-views.ts'
+import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './round.ts'
 import { takeInput } from './take-input.ts'
 
@@ -33,7 +33,7 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   noteOverdue(draft)
   noteStaleness(draft)
   if (draft.state === state) return { state, actions: draft.actions }
-  const isTurn = differs(standingOf(state), standingOf(draft.state))
+  const isTurn = differs(revisionReportOf(state), revisionReportOf(draft.state))
   if (isTurn || draft.state.programs !== state.programs)
     draft.actions.push({ do: 'report', isDetail: !isTurn })
   if (differs(servedState(state), servedState(draft.state))) draft.actions.push({ do: 'announce' })

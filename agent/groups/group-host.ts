@@ -240,8 +240,8 @@ export class GroupHost implements GroupService {
         `nothing of activation ${activation} is awaited of this process`,
       )
     const { reason } = acknowledgement
-    const told = reason === undefined ? {} : { reason: this.#cells.withoutSecrets(reason) }
-    cell.take({ type: 'ACKNOWLEDGED', registration, acknowledgement: { ...acknowledgement, ...told } })
+    const cleaned = reason === undefined ? {} : { reason: this.#cells.withoutSecrets(reason) }
+    cell.take({ type: 'ACKNOWLEDGED', registration, acknowledgement: { ...acknowledgement, ...cleaned } })
   }
 
   status(registration: Registration, { state, said }: ProgramStatus): void {

@@ -1,3 +1,5 @@
+// Central's signed word for what a group committed: how it is verified, and what it means when a peer brings it.
+
 import type { Desire } from '../../actors/vocabulary/desire.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { verifyCommitted } from '../../runtime/links/committed-proof.ts'

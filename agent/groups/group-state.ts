@@ -1,3 +1,5 @@
+// The state of a group on this node, what it wants next, and the draft in which one step changes it.
+
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Desire } from '../../actors/vocabulary/desire.ts'
 import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
@@ -21,8 +23,25 @@ import { NO_PROGRAMS, type Programs, programsToRemember } from './programs.ts'
 export const REGISTRATIONS_MAX = 4096
 
 /**
- * One group on this node. `record` is what is on disk, and the only thing that anyone is told of; while `writing`,
- * the next record is on its way there and no other is begun. The rest lives as long as the agent.
+ * One group on this node. `record` is what is on disk, and processes and central hear only what follows from it. The
+ * rest lives as long as the agent. A revision goes through the fields in this order:
+ *
+ *     desire ─► bundles ─► preparing ─► prepared ─► record.active, applying ─► record.good
+ *     wanted    fetched    processes    staged      served, processes owe      applied
+ *                          are asked                their acknowledgement
+ *
+ * After every step these hold; `group-core.laws.test.ts` checks them:
+ *
+ * - `writing.record.activation >= record.activation`. While `writing` is set, no other write is begun.
+ * - `preparing` and `prepared` are never both set. The number that either was promised is on disk already: it is at
+ *   most `record.activation`.
+ * - `applying` is about `record.active`: both have the same activation number. After a rejection it stays, as
+ *   `isLate`, since the processes may still say ok.
+ * - `guard` is set only while there is a `record.active`. An activation sets it, a fallback clears it.
+ * - `isFromPeer` implies a `desire` without a candidate: peers pass on only what is committed.
+ * - `staleSinceMs` is null only while `linked`.
+ *
+ * While `falling` is set, nothing is staged or activated, and a retry waits.
  */
 export interface GroupState {
   readonly record: GroupRecord

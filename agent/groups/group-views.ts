@@ -1,5 +1,8 @@
+// What others see of a group: the state that processes are served, and the report to central.
+
 import { type HeldGeneration, refusalOf, sameGeneration } from '../store/group-record.ts'
 import type { GroupReport, ProgramReport, Progress } from '../../actors/vocabulary/report.ts'
+import { clipText } from '../../runtime/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
@@ -56,14 +59,14 @@ function stateOf(state: GroupState, generation: HeldGeneration, activation: numb
 /** What central is told of the group. */
 export function reportOfGroup(state: GroupState): GroupReport {
   const programs = programsToTell(state.programs)
-  return { ...standingOf(state), processes: countProcesses(state), programs }
+  return { ...revisionReportOf(state), processes: countProcesses(state), programs }
 }
 
 /**
  * Where the node stands. All but a refusal by a program that came later follows from what is on disk, so no crash takes
  * a word of it back.
  */
-export function standingOf(state: GroupState): Omit<GroupReport, 'processes' | 'programs'> {
+export function revisionReportOf(state: GroupState): Omit<GroupReport, 'processes' | 'programs'> {
   const { group, active, activation, fallback } = state.record
   return {
     group,
@@ -111,10 +114,11 @@ const SAID_LENGTH_MAX = 16_384
  */
 function programsToTell(programs: Programs): readonly ProgramReport[] {
   const listed = listPrograms(programs)
-  const told = listed.length <= LINK_PROGRAMS_MAX ? listed : eachNameFirst(listed).slice(0, LINK_PROGRAMS_MAX)
-  const speaking = told.filter(({ said }) => said !== undefined).length
+  const reported =
+    listed.length <= LINK_PROGRAMS_MAX ? listed : eachNameFirst(listed).slice(0, LINK_PROGRAMS_MAX)
+  const speaking = reported.filter(({ said }) => said !== undefined).length
   const length = Math.min(LINK_REASON_LENGTH_MAX, Math.floor(SAID_LENGTH_MAX / speaking))
-  return told.map(one => (one.said === undefined ? one : { ...one, said: clip(one.said, length) }))
+  return reported.map(one => (one.said === undefined ? one : { ...one, said: clipText(one.said, length) }))
 }
 
 function eachNameFirst(listed: readonly ProgramReport[]): readonly ProgramReport[] {
@@ -127,8 +131,4 @@ function eachNameFirst(listed: readonly ProgramReport[]): readonly ProgramReport
     return isFirst
   })
   return [...first, ...others]
-}
-
-function clip(text: string, length: number): string {
-  return text.length <= length ? text : `${text.slice(0, length - 1).toWellFormed()}…`
 }

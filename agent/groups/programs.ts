@@ -233,8 +233,8 @@ function reportOf(one: ProgramHere | ProgramMissed): ProgramReport {
   const { process, instance, revision, sinceMs } = one
   const status = 'status' in one ? one.status : undefined
   const said = one.said ?? status?.said
-  const told = { process, instance, revision, state: stateOf(one), sinceMs: Math.trunc(sinceMs) }
-  return said === undefined ? told : { ...told, said }
+  const report = { process, instance, revision, state: stateOf(one), sinceMs: Math.trunc(sinceMs) }
+  return said === undefined ? report : { ...report, said }
 }
 
 function stateOf(one: ProgramHere | ProgramMissed): ProgramReport['state'] {
@@ -291,10 +291,10 @@ export function rememberedPrograms(known: readonly ProgramReport[], now: Now): P
  * revision.
  */
 export function isRemembered(programs: Programs, known: readonly ProgramReport[]): boolean {
-  return standing(programsToRemember(programs)) === standing(known)
+  return namesAndStates(programsToRemember(programs)) === namesAndStates(known)
 }
 
-function standing(programs: readonly ProgramReport[]): string {
+function namesAndStates(programs: readonly ProgramReport[]): string {
   return programs
     .map(({ process, state }) => `${process}\0${state}`)
     .toSorted()

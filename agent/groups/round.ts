@@ -1,3 +1,5 @@
+import { clipText } from '../../runtime/links/clip-text.ts'
+
 /**
  * One round of asking processes: all that owe an answer, until the last has given it, one refuses, or time is up. An
  * instance that breaks off without `bye` leaves its debt to its process: the next instance of it takes the debt over.
@@ -24,8 +26,8 @@ export interface Round {
 
 export type RoundResult = { readonly ok: true } | { readonly ok: false; readonly reason: string }
 
-/** Longest reason that is stored and reported; a process may say what it likes. */
-export const REASON_LENGTH_MAX = 1000
+/** Longest reason that is stored and reported, with the name of its process; it is below the link's bound. */
+const STORED_REASON_LENGTH_MAX = 1000
 /** Processes that a reason names at most. */
 const NAMED_MAX = 5
 
@@ -183,9 +185,7 @@ export function withCount(
 }
 
 export function bounded(reason: string): string {
-  return reason.length <= REASON_LENGTH_MAX
-    ? reason
-    : `${reason.slice(0, REASON_LENGTH_MAX - 1).toWellFormed()}…`
+  return clipText(reason, STORED_REASON_LENGTH_MAX)
 }
 
 /** A process that is expected back in a moment, and has had no chance to say what it thinks of a change. */

@@ -23,14 +23,14 @@ export function textsOf(value: CborValue): readonly string[] {
 export function withoutSecrets(text: string, secrets: Iterable<string>): string {
   const longestFirst = [...new Set(secrets)].toSorted((one, other) => other.length - one.length)
   const isCut = text.length >= LINK_REASON_LENGTH_MAX
-  let told = text
+  let cleaned = text
   for (const secret of longestFirst) {
-    if (secret.length < SHORT_LENGTH) told = told.replaceAll(alone(secret), HIDDEN)
-    else told = told.replaceAll(secret, HIDDEN)
-    if (isCut) told = withoutBeginning(told, secret)
-    if (told.startsWith('…')) told = withoutEnd(told, secret)
+    if (secret.length < SHORT_LENGTH) cleaned = cleaned.replaceAll(alone(secret), HIDDEN)
+    else cleaned = cleaned.replaceAll(secret, HIDDEN)
+    if (isCut) cleaned = withoutBeginning(cleaned, secret)
+    if (cleaned.startsWith('…')) cleaned = withoutEnd(cleaned, secret)
   }
-  return told
+  return cleaned
 }
 
 function alone(secret: string): RegExp {

@@ -1,3 +1,5 @@
+// The node's gossip member: where it is bound, how it is started, and how its keys follow central's.
+
 import { createMember, type Member } from '../../runtime/gossip/core/member.ts'
 import type { UdpHost, UdpHostOptions } from '../../runtime/gossip/udp/udp-host.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'

@@ -11,7 +11,7 @@ import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import type { AgentStore } from '../store/agent-store.ts'
-import type { BundleKey, GossipStanding, NodeState } from '../store/node-state.ts'
+import type { BundleKey, StoredGossip, NodeState } from '../store/node-state.ts'
 import {
   followKeys,
   type GossipHost,
@@ -52,7 +52,7 @@ export interface MembershipOptions {
 }
 
 /** What central wants of this node's membership. */
-interface Wanted {
+interface WantedGossip {
   readonly invitation: GossipInvitation | null
   readonly bundleKeys: readonly BundleKey[]
 }
@@ -67,7 +67,7 @@ export class Membership {
   readonly #identity: MemberIdentity
   readonly #heartbeats: HeartbeatSource | undefined
   readonly #log: MembershipLog
-  #wanted: Wanted = { invitation: null, bundleKeys: [] }
+  #wanted: WantedGossip = { invitation: null, bundleKeys: [] }
   #members: readonly string[] = []
   #localHost: string | undefined
   #host: GossipHost | undefined
@@ -195,7 +195,7 @@ export class Membership {
     this.#cancelKeeping?.()
   }
 
-  #want(change: Partial<Wanted>): void {
+  #want(change: Partial<WantedGossip>): void {
     this.#wanted = { ...this.#wanted, ...change }
     this.#settle()
   }
@@ -257,7 +257,7 @@ export class Membership {
    * Whether a new member has to take the place of this one. It says no farewell: to the others the new one is a later
    * life of the same node.
    */
-  #isOutdated(host: GossipHost, gossip: GossipStanding): boolean {
+  #isOutdated(host: GossipHost, gossip: StoredGossip): boolean {
     // Starts were forgotten, and others may know this node by a later one than this member tells of.
     if (this.#isOutlived || this.#options.store.state.boot > this.#epoch) return true
     if (gossip.invitation.preset !== this.#followed?.preset) return true
@@ -265,7 +265,7 @@ export class Membership {
     return place !== undefined && hostOf(place.advertise ?? place.bind) !== hostOf(host.address)
   }
 
-  #placesOf({ address }: GossipStanding): ReturnType<typeof whereToBind> {
+  #placesOf({ address }: StoredGossip): ReturnType<typeof whereToBind> {
     return whereToBind({ chosen: this.#options.bind, last: address, localHost: this.#localHost })
   }
 
@@ -287,7 +287,7 @@ export class Membership {
     return { ...state, gossip, bundleKeys }
   }
 
-  async #begin(gossip: GossipStanding): Promise<GossipHost> {
+  async #begin(gossip: StoredGossip): Promise<GossipHost> {
     const { store, clock, random, logger } = this.#options
     const { startHost = options => UdpHost.start(options) } = this.#options
     // A second member of one start needs a life of its own, or nobody would believe that it is the newer one.
@@ -316,7 +316,7 @@ export class Membership {
     return host
   }
 
-  #follow(host: GossipHost, { invitation, members }: GossipStanding): void {
+  #follow(host: GossipHost, { invitation, members }: StoredGossip): void {
     host.describe({ metaHash: groupTagsOf(this.#options.store.state.bundleKeys) })
     if (this.#followed === invitation && !this.#isAlone) return
     this.#hold(host, invitation)

@@ -40,7 +40,7 @@ export class MissedKeys {
   #rounds = 0
   /** The addresses that were asked last, and the key that each has answered to use. */
   #asked = new Map<string, string | undefined>()
-  readonly #told = new Set<keyof typeof OBSTACLES>()
+  readonly #logged = new Set<keyof typeof OBSTACLES>()
 
   constructor(options: MissedKeysOptions) {
     this.#options = options
@@ -63,7 +63,7 @@ export class MissedKeys {
     this.#cancel = undefined
     this.#rounds = 0
     this.#asked.clear()
-    this.#told.clear()
+    this.#logged.clear()
   }
 
   stop(): void {
@@ -110,8 +110,8 @@ export class MissedKeys {
     const strangers = answers.filter(([, keyId]) => keyId !== keyring.state.primary)
     if (answers.length > strangers.length) return
     const obstacle = strangers.length > 0 ? 'other-key' : 'silence'
-    if (this.#told.has(obstacle)) return
-    this.#told.add(obstacle)
+    if (this.#logged.has(obstacle)) return
+    this.#logged.add(obstacle)
     const members = (strangers.length > 0 ? strangers : [...this.#asked]).map(([address]) => address)
     this.#options.logger.warn({ reason: obstacle, members }, OBSTACLES[obstacle])
   }

@@ -1,3 +1,5 @@
+// The other members as this node sees them, and which of them may share a group with it.
+
 import { createHmac } from 'node:crypto'
 import type { MemberStatus } from '../../runtime/gossip/core/member-record.ts'
 import type { MemberAddress, MemberId } from '../../runtime/gossip/core/messages.ts'

@@ -1,3 +1,5 @@
+// What peers say to one another: the bounds, the question, the answer, and their seal.
+
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'

@@ -1,5 +1,11 @@
 import test from 'ava'
-import { entriesAsEnvironment, variableName } from './entries-as-environment.ts'
+import {
+  cleanEnvironment,
+  entriesAsEnvironment,
+  keysOfTheSystem,
+  variableName,
+  withoutKeys,
+} from './entries-as-environment.ts'
 
 test('keys become variables, text stays, everything else is JSON', t => {
   const entries = {
@@ -58,3 +64,14 @@ test('what an environment cannot hold is refused', t => {
 function manyLarge(): Record<string, string> {
   return Object.fromEntries(Array.from({ length: 11 }, (_, n) => [`k${n}`, 'x'.repeat(100_000)]))
 }
+
+test('an entry does not replace what the system needs, unless its key says so', t => {
+  const entries = { path: '/orders', home: 'https://shop', PATH: '/opt/bin', user: 'shop', port: 1 }
+  t.deepEqual(keysOfTheSystem(entries), ['path', 'home'])
+  t.deepEqual(withoutKeys(entries, ['path', 'home']), { PATH: '/opt/bin', user: 'shop', port: 1 })
+})
+
+test('a clean environment holds no key of ours', t => {
+  const ours = { PATH: '/bin', HOME: '/h', LC_ALL: 'C', KONOR_API_KEY: 'secret', AWS_SECRET: 'secret' }
+  t.deepEqual(cleanEnvironment(ours), { PATH: '/bin', HOME: '/h', LC_ALL: 'C' })
+})

@@ -129,7 +129,7 @@ function writeTo(stream: number, chunk: Buffer, at: number): Promise<number> {
 const KEPT_BYTES = 16_384
 /** What is told of it: it has to fit into a reason, with what is said before it. */
 const LINES_MAX = 8
-const TOLD_LENGTH_MAX = 800
+const QUOTE_LENGTH_MAX = 800
 
 /** Colours, and other orders to a terminal. */
 // eslint-disable-next-line no-control-regex
@@ -154,9 +154,9 @@ export class LastLines {
       .split(/[\r\n]+/)
       .map(line => line.trimEnd())
       .filter(line => line !== '' && !FRAME.test(line))
-    let told = lines.slice(-LINES_MAX)
-    while (told.length > 1 && told.join('\n').length > TOLD_LENGTH_MAX) told = told.slice(1)
-    const text = told.join('\n')
-    return text.length <= TOLD_LENGTH_MAX ? text : `…${text.slice(1 - TOLD_LENGTH_MAX).toWellFormed()}`
+    let kept = lines.slice(-LINES_MAX)
+    while (kept.length > 1 && kept.join('\n').length > QUOTE_LENGTH_MAX) kept = kept.slice(1)
+    const text = kept.join('\n')
+    return text.length <= QUOTE_LENGTH_MAX ? text : `…${text.slice(1 - QUOTE_LENGTH_MAX).toWellFormed()}`
   }
 }

@@ -371,7 +371,7 @@ class CommandRun {
 
   async #take(signal: NodeJS.Signals): Promise<void> {
     const isTerminal = this.#signals.terminalSendsInterrupt
-    const told = this.#witness.wasHit(this.#clock).then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
+    const hit = this.#witness.wasHit(this.#clock).then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
     const isEnding =
       ENDING_SIGNALS.has(signal) ||
       // A terminal that was closed does not come back: nobody would see what is started again.
@@ -379,20 +379,20 @@ class CommandRun {
       // There is no program that it could be meant for.
       (signal === 'SIGQUIT' && !this.#command.isThere)
     if (signal === 'SIGQUIT') this.#quit = { copy: this.#command.starts, atMs: this.#clock.monotonicMs() }
-    if (isEnding && this.#endingSignal === undefined) return this.#end(signal, told)
+    if (isEnding && this.#endingSignal === undefined) return this.#end(signal, hit)
     const isSecond = this.#endingSignal !== undefined && signal === 'SIGTERM'
-    if (!isSecond && !(await told)) this.#command.signal(signal)
+    if (!isSecond && !(await hit)) this.#command.signal(signal)
     if (isSecond && this.#clock.monotonicMs() - this.#endingMs > ONE_ORDER_MS) this.#command.kill()
   }
 
-  #end(signal: NodeJS.Signals, told: Promise<boolean>): void {
+  #end(signal: NodeJS.Signals, hit: Promise<boolean>): void {
     this.#endingSignal = signal
     this.#endingMs = this.#clock.monotonicMs()
     this.#command.stopStarting()
     this.#stopWaiting?.()
     // An end that was ordered says nothing about the values.
     void this.#client?.close()
-    this.#ending = told.then(isTold => this.#command.end(signal, isTold))
+    this.#ending = hit.then(hasSignal => this.#command.end(signal, hasSignal))
     if (!this.#command.running) this.#finish(128 + constants.signals[signal])
   }
 }

@@ -56,7 +56,7 @@ test('who passes the order on is told alone', async t => {
 
 test('when everybody was told by others, nobody is told again', async t => {
   const { command, lines } = await begun(t, 'sh "$SERVER"; exit 0')
-  const stopped = command.stop({ ...order, isTold: true })
+  const stopped = command.stop({ ...order, hasSignal: true })
   command.signal('SIGTERM')
   await stopped
   t.deepEqual(lines(), ['ready', 'told', 'finished'])

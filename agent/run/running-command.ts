@@ -28,8 +28,8 @@ export interface EndingOrder {
   readonly graceMs?: number
   /** Default SIGTERM. */
   readonly signal?: NodeJS.Signals
-  /** Whether all of them were told already. */
-  readonly isTold?: boolean
+  /** Whether all of them have got the signal already, as from a terminal. */
+  readonly hasSignal?: boolean
 }
 
 /** A command that was started, with all that it starts itself. It ends once. */
@@ -104,12 +104,12 @@ export class RunningCommand {
     return this.#stopped
   }
 
-  async #stop({ clock, graceMs, signal = 'SIGTERM', isTold = false }: EndingOrder): Promise<void> {
+  async #stop({ clock, graceMs, signal = 'SIGTERM', hasSignal = false }: EndingOrder): Promise<void> {
     const cancel = graceMs === undefined ? () => undefined : clock.startTimer(graceMs, () => this.kill())
-    const told = new Set<number>()
+    const signalled = new Set<number>()
     const tell = (pids: readonly number[]): void => {
-      for (const pid of pids) if (!told.has(pid)) signalProcess(pid, signal)
-      for (const pid of pids) told.add(pid)
+      for (const pid of pids) if (!signalled.has(pid)) signalProcess(pid, signal)
+      for (const pid of pids) signalled.add(pid)
     }
     const seenTops = new Set<number>()
     let idleMs = 0
@@ -118,9 +118,9 @@ export class RunningCommand {
       if (this.#tree.look().length === 0 || (this.#killed && ++lastLooks > LAST_LOOKS)) break
       // Each process gets the signal once: a parent first, since it may pass it on; what it leaves behind after its
       // end.
-      for (const top of isTold ? [] : this.#tree.tops()) {
+      for (const top of hasSignal ? [] : this.#tree.tops()) {
         const all = this.#tree.below(top)
-        if (all.some(pid => told.has(pid))) idleMs = 0
+        if (all.some(pid => signalled.has(pid))) idleMs = 0
         else if (!seenTops.has(top)) tell(this.#tree.hearers(top, signal))
         // The program has ended, and its shell goes on: to its last line, or to start the program once more.
         else if (idleMs > SHELL_ENDS_MS) tell(all)

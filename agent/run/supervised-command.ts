@@ -55,7 +55,7 @@ export class SupervisedCommand {
   /** What the command that runs was started with. */
   #startedWith: Entries = {}
   /** What was warned of already. */
-  readonly #told = new Set<string>()
+  readonly #warned = new Set<string>()
   /** Aborted when the command is not to be started any more. */
   readonly #ending = new AbortController()
   /** Starts and stops come one after the other, from any caller: there is never a second command. */
@@ -114,9 +114,9 @@ export class SupervisedCommand {
   }
 
   /** Asks the command to end; resolves when nobody is left of it. `isTold`: everybody was asked already. */
-  async end(signal: NodeJS.Signals, isTold: boolean): Promise<void> {
+  async end(signal: NodeJS.Signals, hasSignal: boolean): Promise<void> {
     this.#ending.abort()
-    await this.#latest?.stop({ clock: this.#options.clock, signal, isTold })
+    await this.#latest?.stop({ clock: this.#options.clock, signal, hasSignal })
   }
 
   /** Resolves when nothing that was asked for is under way. */
@@ -236,13 +236,13 @@ export class SupervisedCommand {
   async #startReplaced(environment: NodeJS.ProcessEnv): Promise<RunningCommand> {
     const { command, clock, warn } = this.#options
     const beganMs = clock.monotonicMs()
-    for (let isTold = false; ; isTold = true) {
+    for (let hasWarned = false; ; hasWarned = true) {
       try {
         return await RunningCommand.start(command, environment, clock)
       } catch (thrown) {
         const isReplaced = this.#latest !== undefined && isProgramAway(thrown)
         if (!isReplaced || clock.monotonicMs() - beganMs > REPLACING_MS) throw thrown
-        if (!isTold) warn(`${thrown instanceof Error ? thrown.message : ''}: waiting for its file`)
+        if (!hasWarned) warn(`${thrown instanceof Error ? thrown.message : ''}: waiting for its file`)
         await new Promise<void>(resolve => clock.startTimer(REPLACING_LOOK_MS, resolve))
         if (this.#ending.signal.aborted) throw thrown
       }
@@ -329,8 +329,8 @@ export class SupervisedCommand {
 
   /** Tells of some keys, unless it was told before. */
   #warnOnce(keys: readonly string[], message: string): void {
-    if (keys.length > 0 && !this.#told.has(message)) this.#options.warn(message)
-    this.#told.add(message)
+    if (keys.length > 0 && !this.#warned.has(message)) this.#options.warn(message)
+    this.#warned.add(message)
   }
 }
 

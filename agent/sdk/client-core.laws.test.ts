@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import type { Change, Snapshot } from './snapshot.ts'
-import { CHANGES_WAITING_MAX, ClientCore, type Outcome } from './client-core.ts'
+import { CHANGES_WAITING_MAX, ClientCore, type ProcessAnswer } from './client-core.ts'
 import type { Rejection } from './konor-client.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 200
@@ -67,7 +67,7 @@ class Program {
     return objects ? { reject: 'no' } : undefined
   }
 
-  #hear({ phase, activation, outcome }: Outcome): void {
+  #hear({ phase, activation, outcome }: ProcessAnswer): void {
     if (!this.#isLinked) return
     const what = `${phase} ${activation}`
     this.#said.add(what)

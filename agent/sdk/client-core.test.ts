@@ -1,6 +1,6 @@
 import test from 'ava'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
-import { ClientCore, type Outcome } from './client-core.ts'
+import { ClientCore, type ProcessAnswer } from './client-core.ts'
 import type { Snapshot } from './snapshot.ts'
 
 function snapshotOf(activation: number, timeout: number): Snapshot {
@@ -9,7 +9,7 @@ function snapshotOf(activation: number, timeout: number): Snapshot {
 }
 
 test('a change with a lower activation than the one that is held is turned down and not swapped in', async t => {
-  const outcomes: Outcome[] = []
+  const outcomes: ProcessAnswer[] = []
   const core = new ClientCore({
     group: 'web',
     clock: new VirtualClock(),

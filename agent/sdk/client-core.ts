@@ -16,7 +16,7 @@ export const CHANGES_WAITING_MAX = 16
 /** As long as a program may take to start: until then each new listener is told of all that changed since `connect`. */
 const STARTING_MS = 60_000
 
-export interface Outcome {
+export interface ProcessAnswer {
   readonly activation: number
   readonly phase: 'prepare' | 'applied'
   readonly outcome: 'ok' | 'rejected'
@@ -36,7 +36,7 @@ export interface ClientCoreOptions {
   readonly settleMs: number
   readonly onStart?: StartListener | undefined
   /** Carries an outcome to the agent, or drops it while there is none: the agent will ask again. */
-  readonly acknowledge: (outcome: Outcome) => void
+  readonly acknowledge: (outcome: ProcessAnswer) => void
   /** Tells the developer of a value that has another type than the code expects. */
   readonly warn: (message: string) => void
 }
@@ -73,7 +73,7 @@ export class ClientCore {
   #idle: Promise<void> = Promise.resolve()
   #closed = false
   #met = false
-  #lastOutcome: Outcome | undefined
+  #lastOutcome: ProcessAnswer | undefined
   /** A snapshot that nobody keeps fresh, and the same one that says so. */
   #older: { readonly of: Snapshot; readonly aged: Snapshot } | undefined
   #cancelSettle: () => void = () => undefined
@@ -346,7 +346,7 @@ export class ClientCore {
     return firstObjection([...listeners].map(listener => () => listener(change)))
   }
 
-  #conclude(outcome: Outcome): void {
+  #conclude(outcome: ProcessAnswer): void {
     if (this.#closed) return
     if (outcome.phase === 'applied') this.#lastOutcome = outcome
     this.#options.acknowledge(outcome)

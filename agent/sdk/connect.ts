@@ -8,6 +8,7 @@ import { nodeRandom } from '../../runtime/ports/node/node-random.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import { chosenSocketPath, thisSocketHost } from '../socket/default-socket-path.ts'
 import { ClientCore, type StartListener } from './client-core.ts'
+import { coreMembers, warnOfNoAgent, warnOfReport, warnOfType } from './core-client.ts'
 import { GroupFeed, type ProgramStatus } from './group-feed.ts'
 import type { KonorClient } from './konor-client.ts'
 import { MeasuredFeed } from './measured-feed.ts'
@@ -81,8 +82,8 @@ export interface SocketClient extends KonorClient {
  * `require` when it is not there.
  */
 export async function connect<Config = unknown>(options: ConnectOptions): Promise<KonorClient<Config>> {
-  const client: SocketClient = await connectClient(options, { onClose: () => forgetEnd(client) })
-  tellEnd(client)
+  const client: SocketClient = await connectClient(options, { onClose: () => unwatchExit(client) })
+  watchExit(client)
   return client as unknown as KonorClient<Config>
 }
 
@@ -100,7 +101,7 @@ export async function connectClient(
     settleMs: options.settleMs ?? SETTLE_MS,
     onStart: internals.onStart,
     acknowledge: outcome => feed.acknowledge(outcome),
-    warn: message => process.emitWarning(message, { type: 'KonorWarning', code: 'KONOR_SDK_TYPE' }),
+    warn: warnOfType,
   })
   let awaited = true
   let settle: (refusal: KonorError | undefined) => void = () => undefined
@@ -170,18 +171,13 @@ function clientOf(
     await feed.close()
   }
   return {
-    get: (key, fallback) => core.get(key, fallback),
+    ...coreMembers(core, close),
     get snapshot() {
       const { deafSinceMs } = feed
       return deafSinceMs === undefined ? core.snapshot : core.snapshotAsOf(deafSinceMs)
     },
-    onPrepare: listener => core.onPrepare(listener),
-    onChange: listener => core.onChange(listener),
-    onStale: listener => core.onStale(listener),
     refuse: reason => core.refuse(reason),
     report: (metric, value) => measured.report(metric, value),
-    close,
-    [Symbol.asyncDispose]: close,
     turnMs: spreadMs => feed.turnMs(spreadMs),
     get deadlineMs() {
       return feed.deadlineMs
@@ -201,13 +197,8 @@ function clientOf(
   }
 }
 
-function warnOfReport(message: string): void {
-  process.emitWarning(message, { type: 'KonorWarning', code: 'KONOR_SDK_REPORT' })
-}
-
 function warnOfAbsence({ message }: KonorError): void {
-  const text = `going on with defaults until the agent answers: ${message}`
-  process.emitWarning(text, { type: 'KonorWarning', code: 'KONOR_SDK_NO_AGENT' })
+  warnOfNoAgent(`going on with defaults until the agent answers: ${message}`)
 }
 
 function nameOfThisProgram(): string {
@@ -220,14 +211,14 @@ function noAnswer(): KonorError {
 }
 
 /** What a client can still say when its process ends. */
-export interface Mortal {
+export interface EndingClient {
   readonly isChanging: boolean
   status(status: { readonly state: 'failed'; readonly said: string }): void
   close(): Promise<void>
 }
 
 /** Clients of this process that nobody has closed. */
-const open = new Set<Mortal>()
+const openClients = new Set<EndingClient>()
 /** What nobody caught, and the process is about to end of. */
 let uncaught: string | undefined
 
@@ -236,28 +227,28 @@ let uncaught: string | undefined
  * or of an error that nobody caught, the agent hears of what. At that time only what is written at once leaves the
  * process, and a frame as short as these does. A signal that ends the program is heard by nobody here.
  */
-function tellEnd(client: Mortal): void {
-  if (open.size === 0) {
-    process.on('uncaughtExceptionMonitor', hear)
-    process.on('exit', tell)
+function watchExit(client: EndingClient): void {
+  if (openClients.size === 0) {
+    process.on('uncaughtExceptionMonitor', noteUncaught)
+    process.on('exit', reportExit)
   }
-  open.add(client)
+  openClients.add(client)
 }
 
 /** The client was closed: there is nothing left to say. */
-function forgetEnd(client: Mortal): void {
-  open.delete(client)
-  if (open.size > 0) return
-  process.off('uncaughtExceptionMonitor', hear)
-  process.off('exit', tell)
+function unwatchExit(client: EndingClient): void {
+  openClients.delete(client)
+  if (openClients.size > 0) return
+  process.off('uncaughtExceptionMonitor', noteUncaught)
+  process.off('exit', reportExit)
 }
 
-function hear(error: unknown): void {
+function noteUncaught(error: unknown): void {
   uncaught = error instanceof Error ? error.message || error.name : String(error)
 }
 
-function tell(code: number): void {
-  for (const client of open) {
+function reportExit(code: number): void {
+  for (const client of openClients) {
     if (code !== 0) client.status({ state: 'failed', said: uncaught ?? `exited ${code}` })
     // One that ends to be started again with a change has still to say what it thinks of it.
     else if (!client.isChanging) void client.close()

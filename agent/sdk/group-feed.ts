@@ -8,7 +8,7 @@ import type { Faults } from '../../runtime/ports/fault-points.ts'
 import type { DialLocal } from '../../runtime/ports/local-stream.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import { type AgentConnection, fetchBundle, type Fields, openAgentConnection } from './agent-connection.ts'
-import type { ClientCore, Outcome } from './client-core.ts'
+import type { ClientCore, ProcessAnswer } from './client-core.ts'
 import type { MeasuredMeans } from './measured-feed.ts'
 import type { Snapshot } from './snapshot.ts'
 
@@ -106,7 +106,7 @@ export class GroupFeed {
   }
 
   /** Sends an outcome if the agent is there. If it is not, hello will tell that it is still owed. */
-  acknowledge(outcome: Outcome): void {
+  acknowledge(outcome: ProcessAnswer): void {
     const connection = this.#connection
     if (connection === undefined) return
     const { faults, group } = this.#options

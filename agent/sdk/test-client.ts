@@ -1,7 +1,8 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
-import { ClientCore, type Outcome } from './client-core.ts'
+import { ClientCore, type ProcessAnswer } from './client-core.ts'
+import { coreMembers, warnOfReport, warnOfType } from './core-client.ts'
 import type { KonorClient } from './konor-client.ts'
 import { measuredProblem } from './measured-feed.ts'
 import type { Snapshot, ValuesOf } from './snapshot.ts'
@@ -48,13 +49,13 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
       awaited.get(keyOf(outcome))?.(answerOf(outcome))
       awaited.delete(keyOf(outcome))
     },
-    warn: message => process.emitWarning(message, { type: 'KonorWarning', code: 'KONOR_SDK_TYPE' }),
+    warn: warnOfType,
   })
   core.meet(snapshotOf(initialValues, 1), false, true)
   const reported: TestMeasurement[] = []
   let refused: string | undefined
   let closed = false
-  const ask = (phase: Outcome['phase'], activation: number, tell: () => void): Promise<TestOutcome> =>
+  const ask = (phase: ProcessAnswer['phase'], activation: number, tell: () => void): Promise<TestOutcome> =>
     new Promise((resolve, reject) => {
       if (closed) return reject(new Error('the test client is closed'))
       awaited.set(keyOf({ phase, activation }), resolve)
@@ -65,13 +66,10 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     core.close()
   }
   return {
-    get: (key, fallback) => core.get(key, fallback),
+    ...coreMembers(core, close),
     get snapshot() {
       return core.snapshot
     },
-    onPrepare: listener => core.onPrepare(listener),
-    onChange: listener => core.onChange(listener),
-    onStale: listener => core.onStale(listener),
     push: async values => {
       const next = snapshotOf(values, core.snapshot.activation + 1)
       return ask('applied', next.activation, () => core.change(next))
@@ -84,15 +82,13 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     report: (metric, value) => {
       const problem = measuredProblem(metric, value)
       if (problem === undefined) reported.push({ metric, value })
-      else process.emitWarning(problem, { type: 'KonorWarning', code: 'KONOR_SDK_REPORT' })
+      else warnOfReport(problem)
     },
     refuse: reason => void (refused = reason),
     get refused() {
       return refused
     },
     setStale: stale => core.setStale(stale),
-    close,
-    [Symbol.asyncDispose]: close,
   }
 }
 
@@ -108,10 +104,10 @@ function snapshotOf(values: Readonly<Record<string, CborValue>>, activation: num
   }
 }
 
-function answerOf({ outcome, reason }: Outcome): TestOutcome {
+function answerOf({ outcome, reason }: ProcessAnswer): TestOutcome {
   return outcome === 'ok' ? { outcome } : { outcome, reason: reason ?? '' }
 }
 
-function keyOf({ phase, activation }: Pick<Outcome, 'phase' | 'activation'>): string {
+function keyOf({ phase, activation }: Pick<ProcessAnswer, 'phase' | 'activation'>): string {
   return `${phase}/${activation}`
 }

@@ -1,3 +1,5 @@
+// The answers to `get`, `snapshot` and `report`, and the errors in their place.
+
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { encodeAsWritten, encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'

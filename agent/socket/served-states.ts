@@ -1,3 +1,5 @@
+// The generations that processes are told of, and their encoding in frames.
+
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeAsWritten, encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { GroupEvent, GroupService, ServedState } from '../groups/group-service.ts'

@@ -6,7 +6,7 @@ import { silentLogger } from '../../runtime/ports/logger.ts'
 import { VirtualClock } from '../../runtime/ports/virtual-clock.ts'
 import { FRAME_HEADER_BYTES, frameOf } from './frame.ts'
 import { ServedStates } from './served-states.ts'
-import { Session } from './session.ts'
+import { ProcessSession } from './session.ts'
 import {
   BUFFERED_TOTAL_MAX_BYTES,
   FRAME_TIMEOUT_MS,
@@ -43,7 +43,7 @@ function conversation() {
     holders: new Map(),
     buffered,
   }
-  const session = new Session(context, channel)
+  const session = new ProcessSession(context, channel)
   const say = (message: CborValue): void => session.receive(frameOf(encodeCanonical(message)))
   const pass = (ms: number): number => {
     clock.advanceBy(ms)

@@ -35,7 +35,7 @@ const CLOSING_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
  * the groups' events in between. Whatever goes wrong here ends this connection with an `error` frame and touches no
  * other. Time comes in through `sweep`; the network stays behind the channel.
  */
-export class Session implements RegistrationHolder {
+export class ProcessSession implements RegistrationHolder {
   readonly #context: SessionContext
   readonly #channel: SessionChannel
   readonly #reader = new FrameReader()
@@ -282,9 +282,9 @@ export class Session implements RegistrationHolder {
       const state = wireState(generation?.state ?? states.active(group), owesAck)
       const fields = deadlineMs === undefined ? state : { ...state, deadlineMs }
       const fits = generation !== undefined && generation.bundle.length <= leftBytes
-      const told = encodeWithValues(fields, fits ? generation : undefined)
-      leftBytes -= told.length
-      return [group, told]
+      const body = encodeWithValues(fields, fits ? generation : undefined)
+      leftBytes -= body.length
+      return [group, body]
     })
     const answer = encodeCanonical({ id: hello.id, ok: true, protocol: SOCKET_PROTOCOL, node: service.node })
     return appendToCborMap(answer, 'groups', rawCborMap(groups))

@@ -9,7 +9,7 @@ import { errorBody } from './answers.ts'
 import { frameOf } from './frame.ts'
 import { ServedStates } from './served-states.ts'
 import type { Measured, SessionChannel, SessionContext } from './session-context.ts'
-import { Session } from './session.ts'
+import { ProcessSession } from './session.ts'
 import { CONNECTIONS_MAX, HELLO_TIMEOUT_MS, LINGER_MS, REFUSALS_LINGERING_MAX } from './socket-limits.ts'
 import { listenUnixSocket } from './unix-socket.ts'
 
@@ -56,7 +56,7 @@ class SocketHostServer implements SocketServer {
   readonly path: string
   readonly #options: SocketServerOptions
   readonly #context: SessionContext
-  readonly #sessions = new Map<LocalStream, Session>()
+  readonly #sessions = new Map<LocalStream, ProcessSession>()
   #stopListening: () => Promise<void> = async () => undefined
   #refused = 0
   #closing: Promise<void> | undefined
@@ -125,7 +125,7 @@ class SocketHostServer implements SocketServer {
     socket.on('error', err => this.#context.logger.debug({ err }, 'a connection of a process broke'))
     if (this.#closing !== undefined || this.#sessions.size >= connectionsMax) return this.#refuse(socket)
     const outbox = new SocketOutbox(socket, clock, () => resume())
-    const session = new Session(this.#context, outbox)
+    const session = new ProcessSession(this.#context, outbox)
     const resume = (): void => {
       session.pump()
       if (!session.congested) socket.resume()

@@ -67,6 +67,10 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
   return new DiskAgentStore(identity, generations, stateFile, found)
 }
 
+/**
+ * `#state` changes only after its write has succeeded. The next write has the number `#counter + 1`, which names the
+ * slot that does not hold the newest sound copy. `#writing` is set exactly while changes wait or are being written.
+ */
 class DiskAgentStore implements AgentStore {
   readonly identity: KeyPair
   readonly generations: GenerationFiles

@@ -10,15 +10,15 @@ export interface HeldGeneration extends Generation {
 }
 
 /** `pending`: processes still owe an acknowledgement, or may come to. */
-export type Outcome = 'pending' | 'applied' | 'rejected'
+export type ActivationOutcome = 'pending' | 'applied' | 'rejected'
 
 export interface ActiveGeneration extends HeldGeneration {
   readonly activation: number
-  readonly outcome: Outcome
+  readonly outcome: ActivationOutcome
 }
 
 /** A revision that this node does not activate (again) until an admin retries. */
-export interface Refusal {
+export interface RefusedRevision {
   readonly timeline: number
   readonly revision: Revision
   readonly reason: string
@@ -44,7 +44,24 @@ export interface PinnedDebts extends Pick<Generation, 'revision' | 'digest'> {
 /** Processes whose debts outlive a restart; of more, those that registered first. It bounds the record. */
 export const PINNED_PROCESSES_MAX = 64
 
-/** The durable truth of one group on this node. Whatever is told to anyone follows from a record that is on disk. */
+/**
+ * The durable truth of one group on this node. Whatever is told to anyone follows from a record that is on disk.
+ *
+ * `active`, `good` and `previous` are what is served and the two steps back from it. With 6 and 7 applied, and 8 new:
+ *
+ *     after                      active      good  previous  besides
+ *     8 is activated             8 pending   7     6         `pinned` names the processes that owe
+ *     all of them say ok         8 applied   8     7
+ *     or one refuses             8 rejected  7     6         8 is in `refused`
+ *     or the agent is restarted  7 applied   7     6         `fallback` is from 8, `pinned` stays
+ *
+ * Invariants, which `groups/group-core.laws.test.ts` checks:
+ *
+ * - `active.activation <= activation`; it is less when a number was promised to processes that prepare.
+ * - An `active` that is `applied` is `good`. One that is `pending` is the generation of `pinned`.
+ * - `previous` is never the same generation as `good`.
+ * - `refused` has at most one entry for a revision of a timeline.
+ */
 export interface GroupRecord {
   readonly group: string
   /** False once the node was removed from the group; only the activation number is kept then. */
@@ -61,7 +78,7 @@ export interface GroupRecord {
   readonly candidate: HeldGeneration | null
   /** The newest proof of what the group committed, from central or from a peer. */
   readonly proof: CommittedProof | null
-  readonly refused: readonly Refusal[]
+  readonly refused: readonly RefusedRevision[]
   /** Of the active generation, or of the one that a restart took the node back from; null once it was decided. */
   readonly pinned: PinnedDebts | null
   /** One of each program that was here last and did not say farewell, or that is missed. */
@@ -101,7 +118,7 @@ export function sameGeneration(one: Generation | null, other: Generation | null)
   return one.revision === other.revision && one.digest === other.digest
 }
 
-export function refusalOf(record: GroupRecord, generation: HeldGeneration): Refusal | undefined {
+export function refusalOf(record: GroupRecord, generation: HeldGeneration): RefusedRevision | undefined {
   return record.refused.find(
     refusal => refusal.revision === generation.revision && refusal.timeline === generation.timeline,
   )

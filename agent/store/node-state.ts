@@ -17,7 +17,7 @@ export interface JoinedCluster {
 }
 
 /** How this node takes part in the cluster's gossip. Like all of the state it is sealed: it holds keys. */
-export interface GossipStanding {
+export interface StoredGossip {
   readonly invitation: GossipInvitation
   /** Where others reached this member when it ran last, `IP:PORT`; null before it was ever bound. */
   readonly address: string | null
@@ -46,7 +46,16 @@ export interface HeldToken {
   readonly refusal?: string
 }
 
-/** Everything the agent knows across restarts, besides its keys and the generations. */
+/**
+ * Everything the agent knows across restarts, besides its keys and the generations. It is written as a whole, so fields
+ * that one `update` changes are never found apart.
+ *
+ * - `tokens` are all of `cluster`, which is null until the first one is given. Once a token was redeemed, the id and
+ *   the key of `cluster` never change.
+ * - A token has its `secret` exactly while it is `pending`.
+ * - `groups` has one record a group at most, also of groups that were left. The write that leaves a group drops its
+ *   `valueKeys`.
+ */
 export interface NodeState {
   /** How often the agent started on this directory: makes report sequences rise across restarts. */
   readonly boot: number
@@ -65,7 +74,7 @@ export interface NodeState {
   readonly tokens: readonly HeldToken[]
   readonly groups: readonly GroupRecord[]
   /** Null until central has invited the node, and after it was removed. */
-  readonly gossip: GossipStanding | null
+  readonly gossip: StoredGossip | null
   readonly bundleKeys: readonly BundleKey[]
   readonly valueKeys: readonly HeldValueKey[]
   /** As they were given last: a start without any keeps them. */

@@ -1,3 +1,5 @@
+// What the store writes: the two copies of the state, the bundles, and the seal that both have.
+
 import { join } from 'node:path'
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'

@@ -33,7 +33,7 @@ export function createVitals(options: VitalsOptions): Vitals {
   const probes = new PeerProbes()
   const startedAtMs = clock.monotonicMs()
   let looked = { atMs: startedAtMs, cpuMs: gauge.cpuMs() }
-  let told: Uint8Array | undefined
+  let encoded: Uint8Array | undefined
 
   const look = (nowMs: number): Uint8Array => {
     const lag = gauge.takeLoopLag()
@@ -61,8 +61,8 @@ export function createVitals(options: VitalsOptions): Vitals {
   return {
     heartbeat() {
       const nowMs = clock.monotonicMs()
-      if (told === undefined || nowMs - looked.atMs >= VITALS_FRESH_MS) told = look(nowMs)
-      return told
+      if (encoded === undefined || nowMs - looked.atMs >= VITALS_FRESH_MS) encoded = look(nowMs)
+      return encoded
     },
     probed: (reached, roundTripMs) => probes.ended(clock.monotonicMs(), reached, roundTripMs),
     stop: () => gauge.stop(),

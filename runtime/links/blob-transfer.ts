@@ -1,3 +1,5 @@
+// Blobs in chunks over a link: the side that fetches, then the side that serves.
+
 import { createHash } from 'node:crypto'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'

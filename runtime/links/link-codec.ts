@@ -17,9 +17,9 @@ import {
   decodeSteered,
   MessageFields,
 } from './message-fields.ts'
+import { clipReason } from './clip-text.ts'
 import { LINK_CHUNK_BYTES } from './link.ts'
 import {
-  clipReason,
   LINK_BLOB_BYTES_MAX,
   LINK_CENTRALS_MAX,
   LINK_GOSSIP_KEYS_MAX,

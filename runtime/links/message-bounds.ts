@@ -1,3 +1,5 @@
+// What one message may hold. The decoder refuses more; `clip-text.ts` cuts texts down before they are sent.
+
 /** Groups in one report or one welcome. */
 export const LINK_GROUPS_MAX = 1_024
 /**
@@ -34,9 +36,3 @@ export const LINK_VALUE_KEYS_MAX = 4_096
 export const LINK_PROOF_BYTES_MAX = 64
 /** Largest blob that is transferred: a bundle of 16 MiB with the overhead of its encoding. */
 export const LINK_BLOB_BYTES_MAX = 17 * 1024 * 1024
-
-/** Text for people within its bound, its cut visible and never within a surrogate pair. */
-export function clipReason(text: string): string {
-  if (text.length <= LINK_REASON_LENGTH_MAX) return text.toWellFormed()
-  return `${text.slice(0, LINK_REASON_LENGTH_MAX - 1).toWellFormed()}…`
-}

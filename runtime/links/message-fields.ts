@@ -1,3 +1,5 @@
+// Reads the fields of a message within their bounds, and the larger parts that messages hold.
+
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'

@@ -6,7 +6,7 @@ import { silentLogger } from '../../../runtime/ports/logger.ts'
 import { VirtualClock } from '../../../runtime/ports/virtual-clock.ts'
 import { FRAME_HEADER_BYTES, frameOf } from '../frame.ts'
 import { ServedStates } from '../served-states.ts'
-import { Session } from '../session.ts'
+import { ProcessSession } from '../session.ts'
 import { IDLE_PING_MS } from '../socket-limits.ts'
 import { MemoryGroups } from './memory-groups.ts'
 
@@ -36,7 +36,7 @@ export function goldenFrames(): GoldenFrame[] {
     frames.push({ from, message, hex: Buffer.from(frame).toString('hex') })
   }
   const take = (frame: Uint8Array): void => note('agent', frame)
-  const session = new Session(
+  const session = new ProcessSession(
     {
       service: groups,
       states: new ServedStates(groups),

@@ -2,7 +2,12 @@ import test from 'ava'
 import type { Token } from '../../actors/vocabulary/token.ts'
 import { emptyRecord } from '../store/group-record.ts'
 import { emptyNodeState, withRecord } from '../store/node-state.ts'
+import { createMemoryTransport } from '../../runtime/links/memory-link.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { TestCentral } from '../testing/test-central.ts'
+import { silentLogger } from '../../runtime/ports/logger.ts'
 import { TOKENS_MAX, withTokenSettled, withTokens } from './joining.ts'
+import { agentStarter } from './linked-agent.test.kit.ts'
 
 const key = new Uint8Array(32).fill(1)
 const tokenOf = (group: string, fields: Partial<Token> = {}): Token => ({
@@ -62,4 +67,65 @@ test('tokens are bounded, and one of a group that was left makes room', t => {
   const { tokens } = withTokens(left, [tokenOf('one-more')])
   t.is(tokens.length, TOKENS_MAX)
   t.false(tokens.some(({ group }) => group === 'g1'))
+})
+
+test('an agent whose token names one central finds another one that is new, also after a restart', async t => {
+  const transport = createMemoryTransport()
+  const [central, another] = [new TestCentral(), new TestCentral()]
+  await central.listen(transport)
+  another.groups.push('web')
+  const start = agentStarter(t, transport, [central.token('web')])
+  const agent = await start()
+  await another.listen(transport, 'konor-2:7601')
+  t.teardown(() => another.close())
+  central.tellCentrals(another.address)
+  central.desire('web', { committed: central.generation(1, { 'rate-limit': 100 }) })
+  await pollUntil('it took all that was said', () => central.reports.get('web')?.active === 1)
+  await central.close()
+  await pollUntil('the other one welcomed it', () => another.links === 1 && agent.link === 'up')
+  await agent.stop()
+  await start()
+  t.is(another.links, 1)
+})
+
+test('an agent follows a central that moves twice, and finds it where it still is until it moves', async t => {
+  const transport = createMemoryTransport()
+  const places = ['konor-1:7601', 'konor-2:7601', 'konor-3:7601']
+  let central = new TestCentral()
+  await central.listen(transport, places[0])
+  const start = agentStarter(t, transport, [central.token('web')])
+  const agent = await start()
+  for (const [index, next] of places.slice(1).entries()) {
+    central.tellCentrals(next)
+    const generation = central.generation(index + 1, { place: index })
+    central.desire('web', { committed: generation })
+    await pollUntil('it took all that was said', () => central.reports.get('web')?.active === index + 1)
+    central.cut()
+    await pollUntil('it is back where central still is', () => central.links === 1 && agent.link === 'up')
+    await central.close()
+    central = new TestCentral()
+    central.groups.push('web')
+    await central.listen(transport, next)
+    await pollUntil('it followed', () => central.links === 1 && agent.link === 'up')
+  }
+  t.is(places.indexOf(central.address), 2)
+  await central.close()
+})
+
+test('a new name is spoken of, and taken by a node that was removed and joins again', async t => {
+  const transport = createMemoryTransport()
+  const central = new TestCentral()
+  await central.listen(transport)
+  t.teardown(() => central.close())
+  const warnings: string[] = []
+  const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) }
+  const start = agentStarter(t, transport, [central.token('web')])
+  await (await start({ logger })).stop()
+  t.deepEqual(warnings, [])
+  const renamed = await start({ name: 'n2', logger })
+  t.is(renamed.node, 'n1')
+  t.regex(warnings[0] ?? '', /stays n1.*konor node remove n1.*--name n2/)
+  await renamed.stop()
+  const joined = await start({ name: 'n2', tokens: [central.token('web', 'token-of-web-2')] })
+  t.is(joined.node, 'n2')
 })
