@@ -6,7 +6,7 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 
 /** How much of a reason an alert tells: it holds the words of programs, and goes to webhooks. */
-export const REASON_LENGTH_MAX = 500
+export const ALERT_REASON_LENGTH_MAX = 500
 
 const PAUSED_BY_SOMEBODY = 'paused by an admin'
 
@@ -92,7 +92,7 @@ function degradedGroup(view: StateView, record: ActorRecord<'group'>): Anomaly[]
 }
 
 function bounded(reason: string): string {
-  return reason.length <= REASON_LENGTH_MAX
+  return reason.length <= ALERT_REASON_LENGTH_MAX
     ? reason
-    : `${reason.slice(0, REASON_LENGTH_MAX - 1).toWellFormed()}…`
+    : `${reason.slice(0, ALERT_REASON_LENGTH_MAX - 1).toWellFormed()}…`
 }
