@@ -47,7 +47,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'the audit believes that all went well',
-    harm: 'what was refused is told to whoever asks later as done',
+    harm: 'what was refused is answered as done when it is asked again',
     promise: 11,
     file: 'runtime/kernel/fold',
     before: "const outcome = reply.ok ? { outcome: 'accepted' }",

@@ -24,7 +24,7 @@ const SEED = process.env['KONOR_SEED'] ?? (IS_FULL ? String(Date.now()) : 'crash
 console.error(`crash matrix: KONOR_SEED=${SEED}`)
 
 for (let index = 1; index <= CLUSTERS; index++)
-  test.serial(`cluster ${index} keeps its promises whoever is killed, wherever`, async t => {
+  test.serial(`cluster ${index} keeps its promises whichever program is killed, and wherever`, async t => {
     t.timeout(IS_FULL ? 30 * 60_000 : 8 * 60_000)
     await hurt(t, new SeededRandom(`${SEED}/${index}`))
   })

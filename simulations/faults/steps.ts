@@ -27,7 +27,7 @@ export const STEP_FAULTS: Recipes<{
       slowMs: draw.integer(15_000),
       forMs: draw.around(20_000),
     }),
-    tell: ({ mood, forMs }) => `whoever is told of alerts ${MOODS[mood]} for ${seconds(forMs)}`,
+    tell: ({ mood, forMs }) => `the receiver of alerts ${MOODS[mood]} for ${seconds(forMs)}`,
     begin({ cluster: { receiver }, lasts }, { mood, slowMs, forMs }) {
       if (receiver === undefined) return
       Object.assign(receiver, { mood, slowMs: mood === 'takes' ? slowMs : 0 })

@@ -14,7 +14,7 @@ test('what a member of the world has signed verifies, again and again, and nothi
     const proof = ann.prove(said)
     for (const hearer of [ann, bob, createMemberIdentity(seedOf(3))])
       t.true(hearer.verify(proof, ann.id, said))
-    t.true(bob.verify(Uint8Array.from(proof), ann.id, said), 'the bytes count, whoever holds them')
+    t.true(bob.verify(Uint8Array.from(proof), ann.id, said), 'a copy of the bytes counts, too')
     t.false(bob.verify(proof, bob.id, said), 'of somebody else')
     t.false(bob.verify(proof, ann.id, words(`number ${number + 1}`)), 'of something else')
     const garbled = Uint8Array.from(proof)

@@ -1,8 +1,11 @@
 import { Worker } from 'node:worker_threads'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { PlayOptions, Rehearser } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
+import type {
+  PlayOptions,
+  RehearsalOutcome,
+  Rehearser,
+} from '../../../runtime/rehearsals/rehearsal-outcome.ts'
 import type { RehearsalSpec } from '../../../runtime/rehearsals/rehearsal-spec.ts'
-import type { RehearsalOutcome } from '../../../runtime/rehearsals/rehearsal-outcome.ts'
 
 /** Memory of one thread, past which it ends: what ten thousand nodes need, twice over. */
 const WORKER_MEMORY_MB_MAX = 2_048
