@@ -14,7 +14,7 @@ import {
   createLivenessMonitor,
   type LivenessMonitor,
 } from '../../runtime/central/link-host/liveness-monitor.ts'
-import { ObservedTime } from '../../runtime/central/link-host/observed-time.ts'
+import { type ObservedTime, observedTimeFor } from '../../runtime/central/link-host/observed-time.ts'
 import { pureSteps } from '../../runtime/engine/pure-steps.ts'
 import { createLeader } from '../../runtime/engine/create-leader.ts'
 import type { Folded, RunningLeader } from '../../runtime/engine/leader.ts'
@@ -112,7 +112,7 @@ export class ModelledCentral {
     this.leader = leader
     const executors = { ...pureSteps, calendar: OPEN, check: PASSED }
     startStepRunner({ leader, executors, clock, random, logger, faults })
-    this.#time = new ObservedTime(clock, { toleratedLagMs: HEARTBEAT_MS / 2, graceMs: HEARTBEAT_MS })
+    this.#time = observedTimeFor(clock, HEARTBEAT_MS)
     this.#feed = new DesireFeed({ leader, proofs: PROOFS, faults, logger })
     this.#liveness = createLivenessMonitor({
       ...TIMES,

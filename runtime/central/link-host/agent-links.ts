@@ -27,13 +27,11 @@ import {
 } from './link-host-options.ts'
 import { createCommittedProofs, DesireFeed } from './desire-feed.ts'
 import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
-import { ObservedTime } from './observed-time.ts'
+import { type ObservedTime, observedTimeFor } from './observed-time.ts'
 import { RedeemGate } from './redeem-gate.ts'
 import { Session } from './session.ts'
 import type { SessionHost } from './session-host.ts'
 
-/** How far a timer of ours may be late, of a heartbeat, before what we did not hear meanwhile counts for nothing. */
-const TOLERATED_LAG_FRACTION = 0.5
 /** Agents that were welcomed together shall not all speak together: each gets a heartbeat up to so much shorter. */
 const HEARTBEAT_JITTER_FRACTION = 0.1
 
@@ -87,8 +85,7 @@ class AgentLinks implements SessionHost<Session> {
     this.apps = options.apps
     this.seals = options.seals
     this.#heartbeatMs = options.options.heartbeatMs ?? HEARTBEAT_MS
-    const toleratedLagMs = this.#heartbeatMs * TOLERATED_LAG_FRACTION
-    this.time = new ObservedTime(clock, { toleratedLagMs, graceMs: this.#heartbeatMs })
+    this.time = observedTimeFor(clock, this.#heartbeatMs)
     const proofs = createCommittedProofs(options.clusterId, options.keyPair.secretKey)
     this.feed = new DesireFeed({ leader, proofs, faults, logger })
     this.redeems = new RedeemGate(clock)

@@ -35,3 +35,14 @@ export class ObservedTime {
     return this.nowMs() >= this.#fairAtMs
   }
 }
+
+/** How far a timer of ours may be late, of a heartbeat, before what we did not hear meanwhile counts for nothing. */
+const TOLERATED_LAG_FRACTION = 0.5
+
+/** The time by which links with that heartbeat are judged, at a central and in a rehearsal. */
+export function observedTimeFor(clock: Clock, heartbeatMs: number): ObservedTime {
+  return new ObservedTime(clock, {
+    toleratedLagMs: heartbeatMs * TOLERATED_LAG_FRACTION,
+    graceMs: heartbeatMs,
+  })
+}
