@@ -16,7 +16,10 @@ import { type Central, CentralsCluster } from './centrals-cluster.ts'
 import { EventReader } from './event-reader.ts'
 
 const KEY = '/api/v1/config/web/count'
-const TIMEOUT_MS = 600_000
+/** The story takes minutes: 2,000 writes one after the other, a minute until history is dropped, and two copies. */
+const TIMEOUT_MS = 900_000
+/** A look at the records takes as long as two writes. */
+const WRITES_A_LOOK = 50
 
 async function konor(t: ExecutionContext, ...args: readonly string[]) {
   const program = spawnKonor(t, args)
@@ -106,7 +109,8 @@ testWithNats(
     let value = 0
     // Enough for versions that the state no longer lists to lie before the records that always stay.
     while (value < 700 || (await records(leader)).last < 2 * LIVE_RECORDS_MIN)
-      t.is((await leader.control.send('PUT', KEY, { value: ++value })).status, 202)
+      for (let write = 0; write < WRITES_A_LOOK; write++)
+        t.is((await leader.control.send('PUT', KEY, { value: ++value })).status, 202)
     // A central looks after its journal a minute after its start.
     await leader.member.kill()
     await cluster.restart(leader)
