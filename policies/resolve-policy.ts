@@ -3,7 +3,7 @@ import { digestOf } from '../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../actors/vocabulary/group-plan.ts'
 import { builtInPolicies } from './built-in.ts'
-import { type Machine, ownChartName } from './kit/policy-chart.ts'
+import { type PolicyMachine, ownChartName } from './kit/policy-chart.ts'
 import { chartNameOf, type PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 /** A declared policy: a name for a built-in one with options, or for a machine of the author's own. */
@@ -12,7 +12,7 @@ export interface DeclaredPolicy {
   /** `machine` where it brings its own. */
   readonly uses: string
   readonly with: Readonly<Record<string, CborValue>>
-  readonly machine?: Machine | undefined
+  readonly machine?: PolicyMachine | undefined
 }
 
 /** Other policies, which option `then` may name: as they were declared, or resolved already. */

@@ -1,19 +1,19 @@
 import type { Instruction } from '../vocabulary/instruction.ts'
 import { defineChart } from '../vocabulary/chart.ts'
-import { requestsOf } from '../vocabulary/addresses.ts'
+import { receiptsOf } from '../vocabulary/addresses.ts'
 
 /** Idempotency keys that are remembered of one caller: the newest half of them at least, and this many at most. */
-export const REQUESTS_PER_CALLER_MAX = 10_000
-const PER_GENERATION = REQUESTS_PER_CALLER_MAX / 2
+export const RECEIPTS_PER_CALLER_MAX = 10_000
+const PER_GENERATION = RECEIPTS_PER_CALLER_MAX / 2
 /** How long a key is remembered at least, in journal time, unless newer ones of the same caller need its place. */
-export const REQUEST_KEPT_MS = 24 * 60 * 60 * 1_000
+export const RECEIPT_KEPT_MS = 24 * 60 * 60 * 1_000
 
 export interface CallerContext {
-  /** Whose requests: `key/ID` of an API key. */
+  /** Whose receipts: `key/ID` of an API key. */
   readonly principal: string
-  /** Requests are remembered under this number; those of the one before are still there, older ones are not. */
+  /** Receipts are kept under this number; those of the one before are still there, older ones are not. */
   readonly generation: number
-  /** Requests of this generation so far. */
+  /** Receipts of this generation so far. */
   readonly remembered: number
 }
 
@@ -21,7 +21,7 @@ const turn = { target: 'asking', reenter: true, actions: ['turn', 'forgetOlder']
 
 /**
  * Makes room among the idempotency keys of one caller, the oldest first, so that a script that never rests locks out
- * nobody. Keys go by whole generations: that costs one look at them in thousands of requests, and no deadline each.
+ * nobody. Keys go by whole generations: that costs one look at them in thousands of calls, and no deadline each.
  */
 export const callerChart = defineChart<CallerContext>({
   kind: 'caller',
@@ -41,7 +41,7 @@ export const callerChart = defineChart<CallerContext>({
       silent: { type: 'final', entry: 'forgetAll' },
     },
   },
-  delays: { kept: () => REQUEST_KEPT_MS },
+  delays: { kept: () => RECEIPT_KEPT_MS },
   guards: {
     isFull: ({ remembered }) => remembered + 1 >= PER_GENERATION,
     isSilent: ({ remembered }) => remembered === 0,
@@ -51,8 +51,8 @@ export const callerChart = defineChart<CallerContext>({
     turn: ({ generation }) => ({ generation: generation + 1, remembered: 0 }),
   },
   instructions: {
-    forgetOlder: ({ principal, generation }) => forget(requestsOf(principal, generation - 2)),
-    forgetAll: ({ principal }) => forget(requestsOf(principal)),
+    forgetOlder: ({ principal, generation }) => forget(receiptsOf(principal, generation - 2)),
+    forgetAll: ({ principal }) => forget(receiptsOf(principal)),
   },
 })
 

@@ -2,9 +2,9 @@ import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addr
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import type { Outcome } from '../vocabulary/group-plan.ts'
+import type { GroupOutcome } from '../vocabulary/group-plan.ts'
 import { emit, type Instruction, tell } from '../vocabulary/instruction.ts'
-import { countedNodes, countedPrograms, type GroupContext, type GroupEvent } from './context.ts'
+import { recountNodes, recountProgramNodes, type GroupContext, type GroupEvent } from './context.ts'
 import { beginRollout, commitCandidate, dropCandidate, restoreContent } from './revisions.ts'
 
 /** Furthest that an agent's report may push a group's revision counter: what a restored backup can have missed. */
@@ -209,8 +209,8 @@ export const groupChart = defineChart<GroupContext>({
     }),
     countRetry: ({ retry }) => ({ retry: retry + 1 }),
     countNodes: (context, { before, after }: SubEvent) => ({
-      ...countedNodes(context, before, after),
-      ...countedPrograms(context, before, after),
+      ...recountNodes(context, before, after),
+      ...recountProgramNodes(context, before, after),
     }),
     raise: (context, event: SubEvent) => (isAhead(context, event) ? { lastRevision: highestAt(event) } : {}),
     noteShown: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
@@ -376,7 +376,7 @@ function undoRollout({ name, candidate, committed }: GroupContext, reason: strin
   return tell(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), { type: 'UNDO', reason })
 }
 
-function outcomeOf(reason: string): Outcome {
+function outcomeOf(reason: string): GroupOutcome {
   return reason === 'aborted' || reason === 'cancelled' ? 'aborted' : 'rolled-back'
 }
 

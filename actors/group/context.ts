@@ -1,5 +1,5 @@
-import type { Standing } from '../vocabulary/counts.ts'
-import type { Content, GroupPlan, Outcome } from '../vocabulary/group-plan.ts'
+import type { CountedNode } from '../vocabulary/counts.ts'
+import type { Content, GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 
 /**
@@ -16,7 +16,7 @@ export interface GroupRevision extends Content {
   readonly kind: RevisionKind
   readonly job: string
   readonly atMs: number
-  readonly outcome: Outcome
+  readonly outcome: GroupOutcome
   /** The revision whose content it puts back. */
   readonly restores?: Revision
   /** The record in which its rollout began, or a person asked for it; left out before fold version 7. */
@@ -89,7 +89,7 @@ export interface GroupContext {
   /** Jobs to be told when the restored content has settled. */
   readonly waiting: readonly {
     readonly job: string
-    readonly outcome: Outcome
+    readonly outcome: GroupOutcome
     readonly reason: string | null
   }[]
   /** The last content that a rollout tried, and at which record: later jobs that would try the same share its end. */
@@ -97,7 +97,7 @@ export interface GroupContext {
     readonly job: string
     readonly digest: string
     readonly seq: number
-    readonly outcome: Outcome
+    readonly outcome: GroupOutcome
   } | null
   /** Why the group is paused or degraded. */
   readonly reason: string | null
@@ -119,7 +119,7 @@ export type GroupEvent =
       /** Null: what was committed before. */
       readonly to: (Content & { readonly revision: Revision }) | null
       /** What the job hears when it is done. */
-      readonly outcome: Outcome
+      readonly outcome: GroupOutcome
     }
   | { readonly type: 'UNDO'; readonly reason: string }
   | { readonly type: 'RETRY' }
@@ -141,14 +141,14 @@ export type GroupEvent =
   | {
       readonly type: 'SUB_CHANGED'
       readonly node: string
-      readonly before: Standing | null
-      readonly after: Standing | null
+      readonly before: CountedNode | null
+      readonly after: CountedNode | null
     }
 
-type Side = Standing | null
+type Side = CountedNode | null
 
 /** How many nodes there are, and how many of them are offline, after one node came, went or changed. */
-export function countedNodes(
+export function recountNodes(
   { nodes, offline }: Pick<GroupContext, 'nodes' | 'offline'>,
   before: Side,
   after: Side,
@@ -163,7 +163,7 @@ export function countedNodes(
  * The same without nodes where no program reads the group, and how many have one that does. It begins with the first
  * agent that tells of programs: until then each node may have some.
  */
-export function countedPrograms(
+export function recountProgramNodes(
   { nodes, offline, programs }: GroupContext,
   before: Side,
   after: Side,
@@ -173,7 +173,7 @@ export function countedPrograms(
   const [was = null, is = null] = [before, after].map(one => (one?.programs === 'none' ? null : one))
   return {
     programs: {
-      ...countedNodes(counted, was, is),
+      ...recountNodes(counted, was, is),
       known: counted.known + Number(isKnown(is)) - Number(isKnown(was)),
     },
   }

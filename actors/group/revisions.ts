@@ -1,6 +1,6 @@
 import type { On } from '../vocabulary/chart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import type { Content, Outcome } from '../vocabulary/group-plan.ts'
+import type { Content, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Stamp } from '../vocabulary/instruction.ts'
 import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
 
@@ -59,7 +59,7 @@ export function dropCandidate(
   event: On<GroupEvent, 'ROLLOUT_UNDONE'>,
 ): Partial<GroupContext> {
   const undone = event.committed ? context.committed : context.candidate
-  const outcome: Outcome =
+  const outcome: GroupOutcome =
     event.reason === 'aborted' || event.reason === 'cancelled' ? 'aborted' : 'rolled-back'
   return {
     candidate: null,

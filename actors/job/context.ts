@@ -1,7 +1,7 @@
 import type { Address } from '../vocabulary/address.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import type { GroupPlan, Outcome } from '../vocabulary/group-plan.ts'
+import type { GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 
 /** From so many groups on a plan is wide: its record holds it packed, and its ended job keeps only their names. */
@@ -20,7 +20,7 @@ export interface JobPlan {
 export interface JobOutcome {
   readonly group: string
   readonly revision: Revision | null
-  readonly outcome: Outcome
+  readonly outcome: GroupOutcome
   readonly reason: string | null
 }
 
@@ -160,14 +160,14 @@ export interface JobInput extends Pick<
 }
 
 /** How many groups of a job stand where. */
-export interface Tally {
+export interface OutcomeTally {
   readonly pending: number
   /** Pending, and without a revision yet. */
   readonly unstarted: number
   readonly failed: number
 }
 
-interface Known extends Tally {
+interface Known extends OutcomeTally {
   /** Group → its place in the list. Lists that were made from one another share this. */
   readonly places: ReadonlyMap<string, number>
 }
@@ -178,7 +178,7 @@ interface Known extends Tally {
  */
 const known = new WeakMap<readonly JobOutcome[], Known>()
 
-export function tallyOf(outcomes: readonly JobOutcome[]): Tally {
+export function tallyOf(outcomes: readonly JobOutcome[]): OutcomeTally {
   return knownOf(outcomes)
 }
 

@@ -2,7 +2,7 @@ import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineChart, type StateConfig } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
-export interface PolicyContext {
+export interface DeclaredPolicyContext {
   readonly name: string
   /** The built-in policy whose chart decides. */
   readonly uses: string
@@ -18,15 +18,15 @@ export interface PolicyContext {
   readonly by: string
 }
 
-export type PolicyEvent =
-  | ({ readonly type: 'DECLARE' } & Omit<PolicyContext, 'atMs'>)
+export type DeclaredPolicyEvent =
+  | ({ readonly type: 'DECLARE' } & Omit<DeclaredPolicyContext, 'atMs'>)
   | { readonly type: 'DELETE' }
 
 /** A declared policy: a name for a built-in chart with its options. Rollouts under way keep what they began with. */
-export const policyChart = defineChart<PolicyContext>({
+export const policyChart = defineChart<DeclaredPolicyContext>({
   kind: 'policy',
   name: 'policy@1',
-  initialContext: (input, at) => ({ ...(input as unknown as PolicyContext), atMs: at.wallMs }),
+  initialContext: (input, at) => ({ ...(input as unknown as DeclaredPolicyContext), atMs: at.wallMs }),
   config: {
     initial: 'declared',
     states: {
@@ -44,7 +44,10 @@ export const policyChart = defineChart<PolicyContext>({
   updates: {
     replace: (
       _,
-      event: Pick<PolicyContext, 'uses' | 'with' | 'machine' | 'unverified' | 'bounded' | 'digest' | 'by'> & {
+      event: Pick<
+        DeclaredPolicyContext,
+        'uses' | 'with' | 'machine' | 'unverified' | 'bounded' | 'digest' | 'by'
+      > & {
         readonly at: { readonly wallMs: number }
       },
     ) => ({

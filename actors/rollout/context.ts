@@ -1,6 +1,6 @@
 import type { Chosen, Cohort, Offer } from '../vocabulary/cohort.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import type { Counts, Standing } from '../vocabulary/counts.ts'
+import type { Counts, CountedNode } from '../vocabulary/counts.ts'
 import type { ResolvedPolicy } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 
@@ -36,8 +36,8 @@ export type RolloutEvent =
   | {
       readonly type: 'SUB_CHANGED'
       readonly node: string
-      readonly before: Standing | null
-      readonly after: Standing | null
+      readonly before: CountedNode | null
+      readonly after: CountedNode | null
     }
   | ({ readonly type: 'OFFER' } & Offer)
   | ({ readonly type: 'CHOSEN' } & Chosen)

@@ -1,15 +1,15 @@
 import { groupAddress, nodeAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
-import { programsThere, type Standing } from '../vocabulary/counts.ts'
+import { programsThere, type CountedNode } from '../vocabulary/counts.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, tell } from '../vocabulary/instruction.ts'
 import type { GroupReport, ProgramReport } from '../vocabulary/report.ts'
 
-export interface SubscriptionContext extends Standing {
+export interface SubscriptionContext extends CountedNode {
   readonly group: string
   readonly node: string
   /** The standing that the group was last told, so that it hears of changes only. */
-  readonly told: Standing
+  readonly told: CountedNode
   readonly activation: number
   readonly fallback: GroupReport['fallback']
   readonly processes: number
@@ -29,7 +29,7 @@ export type SubscriptionEvent =
 
 type Report = On<SubscriptionEvent, 'REPORT'>
 
-const NOWHERE: Standing = { offline: false, active: null, digest: null, progress: null }
+const NOWHERE: CountedNode = { offline: false, active: null, digest: null, progress: null }
 
 /**
  * One node in one group: what its agent last reported. It turns reports and liveness into changes of standing, which
@@ -162,11 +162,11 @@ function report(phase: string) {
   }
 }
 
-function standingOf({ offline, active, digest, progress, programs }: Standing): Standing {
+function standingOf({ offline, active, digest, progress, programs }: CountedNode): CountedNode {
   return { offline, active, digest, progress, ...(programs === undefined ? {} : { programs }) }
 }
 
-function isSame(a: Standing, b: Standing): boolean {
+function isSame(a: CountedNode, b: CountedNode): boolean {
   return (
     a.offline === b.offline &&
     a.active === b.active &&
@@ -178,7 +178,7 @@ function isSame(a: Standing, b: Standing): boolean {
 }
 
 /** A standing as event data. */
-function plain({ offline, active, digest, progress, programs }: Standing) {
+function plain({ offline, active, digest, progress, programs }: CountedNode) {
   const said = { offline, active, digest, progress: progress === null ? null : { ...progress } }
   return programs === undefined ? said : { ...said, programs }
 }

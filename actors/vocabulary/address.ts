@@ -50,3 +50,15 @@ export function documentKind(kind: string): 'document' {
 export function documentAddress(kind: string, name: string): Address<'document'> {
   return addressNamed(documentKind(kind), name)
 }
+
+/** Two kinds are stored under other words than the glossary has for them. */
+const GLOSSARY_WORDS = new Map([
+  ['proposal', 'request'],
+  ['request', 'receipt'],
+])
+
+/** A kind, or the name of its chart, for people: `group@1` as it is, but `proposal@1 (request)`. */
+export function explainKind(name: string): string {
+  const word = GLOSSARY_WORDS.get(name.replace(/@\d+$/, ''))
+  return word === undefined ? name : `${name} (${word})`
+}

@@ -20,15 +20,17 @@ export const identityAddress = (keyHex: string): Address<'identity'> => addressO
 export const tokenAddress = (id: string): Address<'token'> => addressOf('token', id)
 export const keyAddress = (name: string): Address<'key'> => addressOf('key', name)
 export const personAddress = (name: string): Address<'person'> => addressOf('person', name)
-export const proposalAddress = (id: string): Address<'proposal'> => addressOf('proposal', id)
+/** A request that people approve is stored as a `proposal`. */
+export const requestAddress = (id: string): Address<'proposal'> => addressOf('proposal', id)
 export const lockAddress = (resource: string): Address<'lock'> => addressOf('lock', resource)
 export const callerAddress = (principal: string): Address<'caller'> => addressOf('caller', principal)
-export const requestAddress = (principal: string, generation: number, digest: string): Address<'request'> =>
+/** The receipt of an idempotency key is stored as a `request`. */
+export const receiptAddress = (principal: string, generation: number, digest: string): Address<'request'> =>
   addressOf('request', principal, generation, digest)
-/** Where requests were remembered before fold version 3. */
-export const timedRequestAddress = (digest: string): Address<'request'> => addressOf('request', digest)
-/** What the addresses of a caller's requests begin with: of all, or of one generation. */
-export const requestsOf = (principal: string, generation?: number): string =>
+/** Where receipts were kept before fold version 3. */
+export const timedReceiptAddress = (digest: string): Address<'request'> => addressOf('request', digest)
+/** What the addresses of a caller's receipts begin with: of all, or of one generation. */
+export const receiptsOf = (principal: string, generation?: number): string =>
   `${generation === undefined ? addressOf('request', principal) : addressOf('request', principal, generation)}/`
 /** `subject` is itself an address: `alert/flapping/node/n7`. */
 export const alertAddress = (kind: string, subject: string): Address<'alert'> =>

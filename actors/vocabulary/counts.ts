@@ -41,7 +41,7 @@ export const NO_COUNTS: Counts = {
 }
 
 /** What of a subscription counts. */
-export interface Standing {
+export interface CountedNode {
   readonly offline: boolean
   readonly active: Revision | null
   /** Of what is active; null when the agent said none. */
@@ -78,7 +78,7 @@ export interface Numbered {
  * How far a subscription has come with a revision; before it heard of it, or with another one, it is pending. While one
  * of its programs is missing it has not applied it.
  */
-export function phaseFor(standing: Standing, wanted: Numbered): ProgressPhase | 'pending' {
+export function phaseFor(standing: CountedNode, wanted: Numbered): ProgressPhase | 'pending' {
   const { active, digest, progress } = standing
   if (progress === null || progress.revision !== wanted.revision) return 'pending'
   const isNamesake = active === wanted.revision && digest !== null && digest !== wanted.digest
@@ -87,7 +87,7 @@ export function phaseFor(standing: Standing, wanted: Numbered): ProgressPhase | 
 }
 
 /** The agent has done its part, and a program has not: it is not there. */
-function isMissing({ progress, programs }: Standing): boolean {
+function isMissing({ progress, programs }: CountedNode): boolean {
   return programs === 'missing' && progress?.phase === 'applied'
 }
 
@@ -95,8 +95,8 @@ function isMissing({ progress, programs }: Standing): boolean {
 export function recount(
   counts: Counts,
   wanted: Numbered,
-  before: Standing | null,
-  after: Standing | null,
+  before: CountedNode | null,
+  after: CountedNode | null,
 ): Counts {
   const next = { ...counts }
   if (before !== null) add(next, wanted, before, -1)
@@ -108,8 +108,8 @@ export function recount(
 export function recountPrograms(
   counts: Counts,
   wanted: Numbered,
-  before: Standing | null,
-  after: Standing | null,
+  before: CountedNode | null,
+  after: CountedNode | null,
 ): Counts {
   const [was, is] = [before, after].map(one => (one?.programs === 'none' ? null : one))
   return recount(counts, wanted, was ?? null, is ?? null)
@@ -118,7 +118,7 @@ export function recountPrograms(
 function add(
   counts: { -readonly [name in keyof Counts]: number },
   wanted: Numbered,
-  of: Standing,
+  of: CountedNode,
   by: 1 | -1,
 ): void {
   counts.nodes += by

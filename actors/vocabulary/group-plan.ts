@@ -43,4 +43,4 @@ export interface GroupPlan extends Content {
   readonly policy: ResolvedPolicy
 }
 
-export type Outcome = 'pending' | 'committed' | 'rolled-back' | 'aborted' | 'unchanged' | 'failed'
+export type GroupOutcome = 'pending' | 'committed' | 'rolled-back' | 'aborted' | 'unchanged' | 'failed'

@@ -20,7 +20,7 @@ export interface Stamp {
 }
 
 /** A refusal that the sender of an input gets. */
-export interface Refusal {
+export interface InputRefusal {
   readonly code: ErrorCode
   readonly message: string
   readonly details?: Readonly<Record<string, CborValue>>
@@ -38,7 +38,7 @@ export type Instruction =
   /** Removes every actor below a prefix (`sub/payments/`) without telling them. */
   | { readonly do: 'stop-below'; readonly prefix: string }
   | { readonly do: 'reply'; readonly body: CborValue }
-  | { readonly do: 'refuse'; readonly refusal: Refusal }
+  | { readonly do: 'refuse'; readonly refusal: InputRefusal }
   | { readonly do: 'emit'; readonly event: string; readonly data: Readonly<Record<string, CborValue>> }
   | { readonly do: 'effect'; readonly key: string; readonly kind: string; readonly data: CborValue }
   | { readonly do: 'effect-done'; readonly key: string }

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { type Candidate, chooseNodes } from './choose-nodes.ts'
+import { type EligibleNode, chooseNodes } from './choose-nodes.ts'
 
 const fleet = fc
   .array(
@@ -12,7 +12,7 @@ const fleet = fc
     { maxLength: 12 },
   )
   .map(nodes =>
-    nodes.map(({ zone, offline, programs }, index): Candidate => ({
+    nodes.map(({ zone, offline, programs }, index): EligibleNode => ({
       name: `n${index}`,
       offline,
       counts: !offline,
@@ -25,7 +25,7 @@ test('each zone gets its count, of nodes that are there, with programs first, an
   const law = fc.property(fleet, fc.integer({ min: 1, max: 3 }), (nodes, count) => {
     const to = { perLabel: 'zone', count }
     const { members, controls } = chooseNodes(nodes, { to, control: to, salt: 's', members: [] })
-    const isChosen = ({ name }: Candidate) => members?.includes(name) === true
+    const isChosen = ({ name }: EligibleNode) => members?.includes(name) === true
     for (const zone of ['a', 'b', 'c', undefined]) {
       const own = nodes.filter(one => one.labels()['zone'] === zone)
       const live = own.filter(({ offline }) => !offline)
@@ -43,7 +43,7 @@ test('each zone gets its count, of nodes that are there, with programs first, an
 })
 
 test('a share is taken of each zone by itself, and rounded up', t => {
-  const nodes = ['a', 'a', 'a', 'a', 'b'].map((zone, index): Candidate => ({
+  const nodes = ['a', 'a', 'a', 'a', 'b'].map((zone, index): EligibleNode => ({
     name: `${zone}${index}`,
     offline: false,
     counts: true,

@@ -3,7 +3,7 @@ import type { Amount, Cohort, Reach } from '../../actors/vocabulary/cohort.ts'
 import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
 
 /** A node of a group, as far as it matters for the order of nodes. */
-export interface Candidate {
+export interface EligibleNode {
   readonly name: string
   /** Not offline, or offered the candidate before it went: it counts. */
   readonly counts: boolean
@@ -24,7 +24,7 @@ export interface Candidate {
  * `perLabel` the same is done for each value of the label; a node without the label is not chosen.
  */
 export function chooseNodes(
-  nodes: readonly Candidate[],
+  nodes: readonly EligibleNode[],
   { to, control, salt, members: before }: Pick<Cohort, 'to' | 'control' | 'salt' | 'members'>,
 ): Pick<Cohort, 'members' | 'controls' | 'wanted'> {
   if (before === null || to === '100%') return { members: null, controls: [], wanted: nodes.length }
@@ -44,26 +44,30 @@ export function chooseNodes(
 }
 
 /** Nodes in the order in which they are chosen, a line for each state of their programs. */
-type Lines = readonly (readonly Candidate[])[]
+type Lines = readonly (readonly EligibleNode[])[]
 
 /** The nodes that a reach takes its amount of: all, those with its labels, or those of each value of its label. */
 function dividedBy(to: Reach, lines: Lines): readonly Lines[] {
   if (typeof to !== 'object') return [lines]
   if (isWhere(to)) return [[lines.flat().filter(matching(to.where))]]
-  const byValue = new Map<string, Candidate[][]>()
+  const byValue = new Map<string, EligibleNode[][]>()
   for (const [index, line] of lines.entries())
     for (const node of line) {
       const labels = node.labels()
       const value = Object.hasOwn(labels, to.perLabel) ? labels[to.perLabel] : undefined
       if (value === undefined) continue
-      const own = byValue.get(value) ?? lines.map((): Candidate[] => [])
+      const own = byValue.get(value) ?? lines.map((): EligibleNode[] => [])
       own[index]?.push(node)
       byValue.set(value, own)
     }
   return [...byValue.values()]
 }
 
-function addedOf(line: readonly Candidate[], to: Reach, known: ReadonlySet<string>): readonly Candidate[] {
+function addedOf(
+  line: readonly EligibleNode[],
+  to: Reach,
+  known: ReadonlySet<string>,
+): readonly EligibleNode[] {
   const others = line.filter(({ name }) => !known.has(name))
   if (isWhere(to)) return others
   const there = line.filter(({ name, counts }) => counts && known.has(name)).length
@@ -90,20 +94,20 @@ function amountOf(to: Reach): Amount {
 }
 
 /** A share is rounded up: the smallest is one node. */
-function countOf({ length }: readonly Candidate[], amount: Amount): number {
+function countOf({ length }: readonly EligibleNode[], amount: Amount): number {
   const count = typeof amount === 'number' ? amount : Math.ceil((length * Number.parseInt(amount, 10)) / 100)
   return Math.min(length, count)
 }
 
 function matching(where: Readonly<Record<string, string>>) {
-  return (node: Candidate): boolean => {
+  return (node: EligibleNode): boolean => {
     const labels = node.labels()
     return Object.entries(where).every(([label, value]) => labels[label] === value)
   }
 }
 
 function orderOf(salt: string) {
-  return (nodes: readonly Candidate[]): Candidate[] =>
+  return (nodes: readonly EligibleNode[]): EligibleNode[] =>
     nodes
       .map(node => ({ node, place: digestOfBytes(Buffer.from(`${salt}/${node.name}`)) }))
       .sort((a, b) => (a.place < b.place ? -1 : 1))

@@ -90,7 +90,7 @@ function delaysIn({ after = {}, states = {} }: StateConfig): string[] {
 }
 
 /** A machine of an author's own, as a manifest has it: plain JSON, checked when it was declared. */
-export type Machine = StateConfig
+export type PolicyMachine = StateConfig
 
 const PREFIX = 'policy:own@'
 
@@ -98,7 +98,7 @@ const PREFIX = 'policy:own@'
  * The name of an author's chart is its machine. So a rollout ends on the very machine that it began with, whatever
  * becomes of the policy, and a journal needs nothing else to be folded again.
  */
-export function ownChartName(machine: Machine): string {
+export function ownChartName(machine: PolicyMachine): string {
   return `${PREFIX}${JSON.stringify(machine)}`
 }
 
@@ -108,6 +108,6 @@ export function ownChartNamed(name: string): AnyChart | undefined {
   return machine && chartOfMachine(name, withObserving(machine))
 }
 
-export function machineNamed(name: string): Machine | undefined {
-  return name.startsWith(PREFIX) ? (JSON.parse(name.slice(PREFIX.length)) as Machine) : undefined
+export function machineNamed(name: string): PolicyMachine | undefined {
+  return name.startsWith(PREFIX) ? (JSON.parse(name.slice(PREFIX.length)) as PolicyMachine) : undefined
 }

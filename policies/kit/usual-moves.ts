@@ -1,5 +1,5 @@
 import type { StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
-import type { Verdict } from '../vocabulary/context.ts'
+import type { ChecksVerdict } from '../vocabulary/context.ts'
 
 /** Transitions that policies share. */
 
@@ -19,7 +19,7 @@ export const tooManyFailed: TransitionConfig = {
   actions: { type: 'rollback', params: { reason: 'rejected' } },
 }
 
-export const verdict = (is: Verdict) => ({ type: 'verdict-is', params: { is } })
+export const verdict = (is: ChecksVerdict) => ({ type: 'verdict-is', params: { is } })
 
 export const checkFailed: TransitionConfig = {
   guard: verdict('failed'),

@@ -23,14 +23,14 @@ export interface PolicyContext {
   readonly offeredPrograms?: Counts
   /** How far the nodes had come at the last `listen`, as `stepsOf` counts; left out before the first. */
   readonly heard?: number | undefined
-  readonly verdict?: Verdict | null | undefined
+  readonly verdict?: ChecksVerdict | null | undefined
   /** What each check found, as people read it. */
   readonly findings?: readonly string[] | undefined
   readonly calendar?: CalendarAnswer | null | undefined
 }
 
 /** `unknown`: there was nothing to judge. That is not healthy. */
-export type Verdict = 'passed' | 'failed' | 'inconclusive' | 'unknown'
+export type ChecksVerdict = 'passed' | 'failed' | 'inconclusive' | 'unknown'
 
 export interface CalendarAnswer {
   readonly open: boolean
@@ -51,7 +51,7 @@ export interface Facts {
 /** What reaches a policy. Admins' controls carry `expectsReply`: a state that does not take one refuses it by name. */
 export type PolicyEvent =
   | Facts
-  | { readonly type: 'CHECKED'; readonly verdict: Verdict; readonly findings: readonly string[] }
+  | { readonly type: 'CHECKED'; readonly verdict: ChecksVerdict; readonly findings: readonly string[] }
   | ({ readonly type: 'CALENDAR' } & CalendarAnswer)
   | { readonly type: 'PAUSE' }
   | { readonly type: 'RESUME' }

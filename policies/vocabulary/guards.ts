@@ -1,7 +1,7 @@
 import { appliedOf, type Counts, denominatorOf, failedOf, held } from '../../actors/vocabulary/counts.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { NamedRef } from '../../actors/vocabulary/chart.ts'
-import type { PolicyContext, Verdict } from './context.ts'
+import type { PolicyContext, ChecksVerdict } from './context.ts'
 
 /** The guards a policy may name. All decide on the options and on what the policy was told last. */
 export const policyGuards = {
@@ -44,7 +44,8 @@ export const policyGuards = {
   /** Nodes have got further since the last `listen`. */
   'heard-news': ({ counts, heard }: PolicyContext) => heard !== undefined && stepsOf(counts) > heard,
   /** The last `check` came to this verdict. */
-  'verdict-is': ({ verdict }: PolicyContext, _: unknown, { is }: { readonly is: Verdict }) => verdict === is,
+  'verdict-is': ({ verdict }: PolicyContext, _: unknown, { is }: { readonly is: ChecksVerdict }) =>
+    verdict === is,
   /** The calendar was looked at, and a rollout may begin now. */
   'calendar-open': ({ calendar }: PolicyContext) => calendar?.open === true,
   'calendar-closed': ({ calendar }: PolicyContext) => calendar?.open === false,

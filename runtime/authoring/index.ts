@@ -9,7 +9,7 @@ import { checkJson } from '../manifest/check-entries.ts'
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { API_VERSION } from '../manifest/schemas.ts'
 import { validateDocument } from '../manifest/validate-document.ts'
-import { playScenarios, verifyDocuments } from '../prover/verify-documents.ts'
+import { playScenarios, proveDocuments } from '../prover/prove-documents.ts'
 
 export type { Action, EventName, Guard } from '../../policies/kit/typed-machine.ts'
 export type { PolicyVerdict, Scenario }
@@ -46,7 +46,7 @@ export function definePolicy<const Machine, Option extends string = never>({
 
 /** What `konor policy check` finds. A policy that is refuted is an answer, not an error. */
 export async function checkPolicy(policy: Policy): Promise<PolicyVerdict> {
-  const [found] = (await verifyDocuments([documentOf(policy)], goOn)).policies
+  const [found] = (await proveDocuments([documentOf(policy)], goOn)).policies
   if (found === undefined) throw new TypeError(`${policy.metadata.name} was not verified`)
   return found
 }

@@ -11,7 +11,7 @@ export interface Window {
 }
 
 /** When none may begin: from a day, or a minute of it, until the end of another. */
-export interface Freeze {
+export interface CalendarFreeze {
   readonly from: string
   readonly to: string
   readonly zone?: string
@@ -19,7 +19,7 @@ export interface Freeze {
 
 export interface Calendar {
   readonly windows?: readonly Window[]
-  readonly freezes?: readonly Freeze[]
+  readonly freezes?: readonly CalendarFreeze[]
   /** Least time between two rollouts: a duration. */
   readonly every?: string
 }

@@ -1,4 +1,4 @@
-import type { ProposalContext } from '../../actors/proposal/chart.ts'
+import type { RequestContext } from '../../actors/request/chart.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
@@ -125,7 +125,7 @@ export interface AuditFilter {
 
 export interface RequestFilter {
   readonly state?: string
-  readonly keep?: (request: ProposalContext) => boolean
+  readonly keep?: (request: RequestContext) => boolean
 }
 
 export interface ActorFilter {

@@ -3,7 +3,7 @@ import { type Cohort, isOffered } from '../../actors/vocabulary/cohort.ts'
 import type { Candidate } from '../../actors/vocabulary/desire.ts'
 
 /** A candidate as a group wants it of its nodes. */
-export interface Wanted {
+export interface WantedCandidate {
   readonly candidate: Candidate | null
   /** Those that may have it; undefined: everybody. */
   readonly cohort?: Cohort | undefined
@@ -12,7 +12,7 @@ export interface Wanted {
 }
 
 /** The candidate that a node heard last on its present link. */
-export interface Told {
+export interface SentCandidate {
   readonly candidate: Candidate
   /** It was held by then: the node had said that it has begun with it. */
   readonly whileHeld: boolean
@@ -20,9 +20,9 @@ export interface Told {
 
 /** What of a candidate is for one node. */
 export function candidateFor(
-  { candidate, cohort, isHeld }: Wanted,
+  { candidate, cohort, isHeld }: WantedCandidate,
   { node, active, progress }: Pick<SubscriptionContext, 'node' | 'active' | 'progress'>,
-  told: Told | null,
+  told: SentCandidate | null,
 ): Candidate | null {
   if (candidate === null) return null
   const { revision } = candidate

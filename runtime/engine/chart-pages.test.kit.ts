@@ -11,7 +11,11 @@ export const BEGIN =
 export const END = '<!-- end of what is generated -->'
 
 /** The folder of each kind whose name is not that of the folder. */
-const FOLDERS: Readonly<Record<string, string>> = { sub: 'subscription' }
+const FOLDERS: Readonly<Record<string, string>> = {
+  sub: 'subscription',
+  proposal: 'request',
+  request: 'receipt',
+}
 
 /** Page → what stands between its marks: the drawing and the table of each chart that it is about. */
 export function chartPages(): ReadonlyMap<string, string> {

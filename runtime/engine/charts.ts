@@ -13,8 +13,8 @@ import { nodeChart } from '../../actors/node/chart.ts'
 import { noticeChart } from '../../actors/notice/chart.ts'
 import { personChart } from '../../actors/person/chart.ts'
 import { policyChart } from '../../actors/policy/chart.ts'
-import { proposalChart } from '../../actors/proposal/chart.ts'
-import { requestChart, timedRequestChart } from '../../actors/request/chart.ts'
+import { requestChart } from '../../actors/request/chart.ts'
+import { receiptChart, timedReceiptChart } from '../../actors/receipt/chart.ts'
 import { rolloutChart } from '../../actors/rollout/chart.ts'
 import { subscriptionChart } from '../../actors/subscription/chart.ts'
 import { tokenChart } from '../../actors/token/chart.ts'
@@ -41,9 +41,9 @@ export const charts: readonly AnyChart[] = [
   noticeChart,
   personChart,
   policyChart,
-  proposalChart,
-  timedRequestChart,
   requestChart,
+  timedReceiptChart,
+  receiptChart,
   rolloutChart,
   subscriptionChart,
   tokenChart,

@@ -20,7 +20,7 @@ import { like } from './documents-to-changes.ts'
 import { BlobsNeeded, type Preparation } from './leader.ts'
 import { groupNamed, groupsLayering, isVersionRunning, pathsOf } from './lookups.ts'
 import { refuseTooFar, refuseTooWide } from './job-limits.ts'
-import { isTakenBack, runningGroups } from './standing-set.ts'
+import { isTakenBack, runningGroups } from './baseline.ts'
 
 /**
  * A job's plan, ready to be an input: what the state keeps of it, and the blobs that must be durable with it.
@@ -34,7 +34,7 @@ export interface CompiledJob {
 /**
  * What is to be compiled: documents that are not declared yet, paths whose head moved already, or a retry.
  */
-export interface Wish {
+export interface JobWish {
   readonly documents: readonly ManifestDocument[]
   readonly touched: readonly string[]
   readonly removed: readonly string[]
@@ -57,7 +57,7 @@ export interface Wish {
  * Compiles against the state as `preparation` sees it; asks for blobs that are not in memory by
  * `BlobsNeeded`.
  */
-export function compileJob(preparation: Preparation, wish: Wish): CompiledJob {
+export function compileJob(preparation: Preparation, wish: JobWish): CompiledJob {
   const { view } = preparation
   const paths = new Set([...wish.touched, ...wish.removed])
   for (const document of wish.documents) if (document.kind === 'ConfigSet') paths.add(document.path)

@@ -8,7 +8,7 @@ import type { Seals } from '../sealing/seals.ts'
 import type { AppendRequest, Journal } from '../journal/journal.ts'
 import { BlobCache, NeededBlobs } from './blobs.ts'
 import { DeadlineTimer, type Due, JournalClock } from './deadline-timer.ts'
-import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type Waiting } from './fold-ahead.ts'
+import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import type { Folded, LeaderOptions, Preparation, Prepared, Recorded, RunningLeader } from './leader.ts'
 
 /** Inputs that may wait to be folded: past it a sender is told to come back. */
@@ -27,7 +27,7 @@ class EmbeddedLeader implements RunningLeader {
   readonly #blobs = new BlobCache()
   readonly #deadlines: DeadlineTimer
   readonly #time: JournalClock
-  readonly #queue: Waiting[] = []
+  readonly #queue: WaitingInput[] = []
   readonly #listeners = new Set<(folded: Folded) => void>()
   #order: CommandOrder
   #running: Promise<void> | undefined
@@ -127,7 +127,7 @@ class EmbeddedLeader implements RunningLeader {
     await this.#running
   }
 
-  #enqueue(fact: boolean, prepare: Waiting['prepare'], roomMore = 0): Promise<Recorded> {
+  #enqueue(fact: boolean, prepare: WaitingInput['prepare'], roomMore = 0): Promise<Recorded> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped)
     if (this.#queue.length >= INPUTS_WAITING_MAX + roomMore) return Promise.reject(queueFull())
     return new Promise((resolve, reject) => {
@@ -152,7 +152,7 @@ class EmbeddedLeader implements RunningLeader {
     this.#running = undefined
   }
 
-  async #runBatch(batch: readonly Waiting[]): Promise<void> {
+  async #runBatch(batch: readonly WaitingInput[]): Promise<void> {
     const { faults } = this.#options
     faults.hit('engine.before-fold')
     const folding = this.#foldAhead()
@@ -179,7 +179,7 @@ class EmbeddedLeader implements RunningLeader {
   ): { readonly made?: Made; readonly missing: readonly Digest[] } {
     const made: Made[] = []
     const refused: unknown[] = []
-    const waiting: Waiting = {
+    const waiting: WaitingInput = {
       fact: false,
       needed,
       prepare(preparation) {
@@ -265,7 +265,7 @@ class EmbeddedLeader implements RunningLeader {
   }
 
   /** Reads what the first of the queue needs. What cannot be read harms that one alone. */
-  async #load(digests: readonly Digest[], first: Waiting | undefined): Promise<void> {
+  async #load(digests: readonly Digest[], first: WaitingInput | undefined): Promise<void> {
     if (first === undefined || digests.length === 0) return
     first.needed ??= new NeededBlobs(digest => this.getBlob(digest))
     try {

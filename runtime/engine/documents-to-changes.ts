@@ -20,7 +20,7 @@ import { notifyIn } from '../governance/notify.ts'
 import { type SealEntries, sealEntries, sealNotify } from '../governance/seal-entries.ts'
 import type { Preparation } from './leader.ts'
 import { type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
-import { standingVersions } from './standing-set.ts'
+import { liveVersions } from './baseline.ts'
 
 /** The declared head of a path with its content, or nothing when it was never declared. */
 export interface DeclaredSet {
@@ -206,7 +206,7 @@ export function sealedDocuments(
     if (document.kind !== 'ConfigSet') return document
     const { path, unseal } = document
     const before = declaredSet(preparation, path).entries
-    const standing = () => standingVersions(preparation, path)
+    const standing = () => liveVersions(preparation, path)
     const wish = {
       view,
       seals,

@@ -6,7 +6,7 @@ import type { Seals } from '../sealing/seals.ts'
 import type { EntryChange } from '../control/writes.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import type { Preparation } from './leader.ts'
-import { entriesAt, standingEntries, withEdit } from './standing-set.ts'
+import { entriesAt, baselineOf, withEdit } from './baseline.ts'
 
 /** A path of which somebody names keys, or a version, in place of a document. */
 export interface PathWish {
@@ -20,9 +20,7 @@ export function editedSet(preparation: Preparation, change: EntryChange): Config
   const { path, from, set, remove, seal = [], unseal = [] } = change
   const head = declaredSet(preparation, path)
   const before =
-    from === undefined
-      ? (standingEntries(preparation, path) ?? head.entries)
-      : entriesAt(preparation, path, from)
+    from === undefined ? (baselineOf(preparation, path) ?? head.entries) : entriesAt(preparation, path, from)
   const entries = withEdit(before, set, remove)
   refuseUnknown(path, entries, seal, 'give it a value')
   // Unsealing needs the value: otherwise an editor could read what only publishers may reveal.

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import { encodeState } from '../kernel/state-codec.ts'
-import { comingWith } from './standing-set.ts'
+import { jobBringingHead } from './baseline.ts'
 import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'
@@ -216,7 +216,7 @@ test('a group that is done is free for other changes, while its job goes on else
   t.is(engine.job(fix).state, 'succeeded')
   t.is(engine.job(wide).state, 'rolling.running')
   await engine.rollback('a', 1)
-  t.is(comingWith(engine.leader.view, '/shared', 'a'), undefined, 'what was taken back there is over')
+  t.is(jobBringingHead(engine.leader.view, '/shared', 'a'), undefined, 'what was taken back there is over')
   await engine.applied('b', 2, 'in-b')
   t.is(engine.job(wide).state, 'succeeded')
 })

@@ -23,7 +23,7 @@ const BATCH_BYTES_MAX = 32 * 1024 * 1024
 export const FACTS_PER_RECORD_MAX = 1_024
 
 /** An input that waits to be folded. */
-export interface Waiting {
+export interface WaitingInput {
   readonly fact: boolean
   /** What had to be read before it can be prepared. */
   needed?: NeededBlobs
@@ -32,7 +32,7 @@ export interface Waiting {
   reject(cause: unknown): void
 }
 
-type PreparedWaiting = Prepared & { readonly waiting: Waiting }
+type PreparedWaiting = Prepared & { readonly waiting: WaitingInput }
 
 /** A record that is folded, and not durable yet. */
 export interface PendingRecord {
@@ -40,9 +40,9 @@ export interface PendingRecord {
   readonly position: Position
   readonly outputs: readonly Output[]
   readonly changed: ReadonlySet<Address>
-  readonly replies: readonly { readonly waiting: Waiting; readonly reply: Reply }[]
+  readonly replies: readonly { readonly waiting: WaitingInput; readonly reply: Reply }[]
   /** What cannot be because of this record, or one before it: true as soon as they are durable, and not before. */
-  readonly refused: { readonly waiting: Waiting; readonly why: unknown }[]
+  readonly refused: { readonly waiting: WaitingInput; readonly why: unknown }[]
 }
 
 /** What the leader knows beside its options. */
@@ -55,7 +55,7 @@ interface Standing {
 
 /** What has to wait for a next append, and the blobs that its first input needs. */
 interface Left {
-  readonly rest: readonly Waiting[]
+  readonly rest: readonly WaitingInput[]
   readonly needed: readonly Digest[]
 }
 
@@ -74,7 +74,7 @@ export class FoldAhead {
   }
 
   /** Folds as much as can be prepared now, and fits; the first input that cannot ends it, so order is kept. */
-  fold(batch: readonly Waiting[]): Left {
+  fold(batch: readonly WaitingInput[]): Left {
     let factsMost = FACTS_PER_RECORD_MAX
     for (let next = 0; next < batch.length;) {
       if (this.load.bytes > BATCH_BYTES_MAX) return { rest: batch.slice(next), needed: [] }
@@ -98,7 +98,7 @@ export class FoldAhead {
     return { rest: [], needed: [] }
   }
 
-  #prepare(together: readonly Waiting[]): readonly PreparedWaiting[] | BlobsNeeded {
+  #prepare(together: readonly WaitingInput[]): readonly PreparedWaiting[] | BlobsNeeded {
     const prepared: PreparedWaiting[] = []
     for (const waiting of together) {
       try {
@@ -111,7 +111,7 @@ export class FoldAhead {
     return prepared
   }
 
-  #preparationOf({ needed }: Waiting): Preparation {
+  #preparationOf({ needed }: WaitingInput): Preparation {
     const { clock, seals } = this.#options
     return {
       view: this.draft,
@@ -130,7 +130,7 @@ export class FoldAhead {
     return this.pending.at(-1)?.position ?? this.#options.kernel.position
   }
 
-  #refuse(waiting: Waiting, why: unknown): void {
+  #refuse(waiting: WaitingInput, why: unknown): void {
     const last = this.pending.at(-1)
     if (last === undefined) waiting.reject(why)
     else last.refused.push({ waiting, why })
@@ -174,7 +174,7 @@ export class FoldAhead {
 }
 
 /** The next input, or the facts that stand together and may share a record. */
-function factsFrom(batch: readonly Waiting[], from: number, most: number): readonly Waiting[] {
+function factsFrom(batch: readonly WaitingInput[], from: number, most: number): readonly WaitingInput[] {
   let to = from + 1
   if (batch[from]?.fact === true) {
     while (to < batch.length && batch[to]?.fact === true && to - from < most) to++

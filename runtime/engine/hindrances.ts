@@ -1,18 +1,18 @@
 import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
-import { proposalAddress } from '../../actors/vocabulary/addresses.ts'
+import { requestAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { personOf } from '../governance/person.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { StepHindrances } from '../control/request-views.ts'
 import { gate } from './routes/gate.ts'
-import { lacksApprovals, whyNotPublishAs, whyNotStep } from './routes/proposals.ts'
+import { lacksApprovals, whyNotPublishAs, whyNotStep } from './routes/requests.ts'
 
 const STEPS = ['submit', 'approve', 'reject', 'withdraw'] as const
 
 /** What the fold would say now to somebody who takes a step of a request. */
 export function stepHindrances(view: StateView, principal: string, id: string): StepHindrances {
-  const record = view.get(proposalAddress(id))
+  const record = view.get(requestAddress(id))
   if (record === undefined) return {}
   const request = contextOf(record)
   const person = personOf(view, principal)

@@ -19,7 +19,7 @@ export function inputOf(caller: Caller, route: string, body: object): Input {
   }
 }
 
-/** A request's claim to be done once, without the key itself: that may be guessable. */
+/** A call's claim to be done once, without the key itself: that may be guessable. */
 export function idempotencyOf({ principal, idempotencyKey, requestDigest }: Caller): Idempotency | null {
   if (idempotencyKey === undefined) return null
   return { key: digestOf([principal, idempotencyKey]), digest: requestDigest ?? '' }

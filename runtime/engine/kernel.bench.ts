@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks'
 import { pathToFileURL } from 'node:url'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION } from '../../actors/vocabulary/fold-version.ts'
-import { type ChartRegistry, createChartRegistry, type Machine } from '../kernel/machine.ts'
+import { type ChartRegistry, createChartRegistry, type ChartMachine } from '../kernel/machine.ts'
 import type { Input } from '../kernel/input.ts'
 import { type FoldableRecord, Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
@@ -89,7 +89,7 @@ function replayAll(records: readonly FoldableRecord[]): void {
 function countTransitions(records: readonly FoldableRecord[]): number {
   let count = 0
   const registry = createChartRegistry(charts)
-  const counted = new Map<string, Machine>()
+  const counted = new Map<string, ChartMachine>()
   for (const name of registry.names) {
     const machine = registry.machineOf(name)
     counted.set(name, {

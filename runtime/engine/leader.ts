@@ -83,7 +83,7 @@ export interface SealingLeader extends Leader {
 }
 
 /** What reads answer from: a state, and where in the journal it stands. A leader's goes on, a replayed one does not. */
-export type Standing = Pick<Leader, 'view' | 'position'>
+export type PositionedState = Pick<Leader, 'view' | 'position'>
 
 /** Thrown inside `prepare` when blobs must be read first. */
 export class BlobsNeeded extends Error {

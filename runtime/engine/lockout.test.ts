@@ -1,6 +1,6 @@
 import test from 'ava'
-import { REQUESTS_PER_CALLER_MAX } from '../../actors/caller/chart.ts'
-import { proposalAddress } from '../../actors/vocabulary/addresses.ts'
+import { RECEIPTS_PER_CALLER_MAX } from '../../actors/caller/chart.ts'
+import { requestAddress } from '../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -10,12 +10,12 @@ import { idempotencyOf, inputOf } from './input-of.ts'
 import { plainJob } from './prepare-apply.ts'
 import { JOBS_OPEN_MAX } from './routes/declare.ts'
 import { rollbackRoute } from './routes/rollout.ts'
-import { PROPOSALS_OPEN_MAX } from './routes/proposals.ts'
+import { PROPOSALS_OPEN_MAX } from './routes/requests.ts'
 import { TOKENS_MAX } from './routes/tokens.ts'
 import type { Caller } from '../control/caller.ts'
 
 const OTHER: Caller = { principal: 'key/other', scopes: ['admin'] }
-const MANY = REQUESTS_PER_CALLER_MAX + 500
+const MANY = RECEIPTS_PER_CALLER_MAX + 500
 const HOUR_MS = 3_600_000
 
 /** A token that is asked for under an idempotency key; answers the token that the key stands for. */
@@ -46,7 +46,7 @@ test('a caller that never rests pushes out its own oldest keys, and locks out no
   t.is(await ask(engine, ADMIN, last, 'again'), last, 'the newest are remembered')
   t.is(await ask(engine, ADMIN, 'f0', 'anew'), 'anew', 'the oldest made room')
   t.is(await ask(engine, OTHER, 'mine', 'second'), 'first', 'those of others stay')
-  t.true(engine.leader.view.count('request') <= REQUESTS_PER_CALLER_MAX + 1)
+  t.true(engine.leader.view.count('request') <= RECEIPTS_PER_CALLER_MAX + 1)
   t.true(engine.leader.view.count('token') <= TOKENS_MAX + 1_000)
   await engine.stop()
 })
@@ -61,7 +61,7 @@ test('requests that nobody took up again make room for new ones', async t => {
   await t.throwsAsync(create('one-more'), { code: 'KONOR_ENGINE_QUEUE_FULL' })
   await engine.apply(declare('two'))
   t.deepEqual((await create('one-more')).body, { request: 'one-more' })
-  const states = ['r0', 'r1', 'one-more'].map(id => engine.stateOf(proposalAddress(id)))
+  const states = ['r0', 'r1', 'one-more'].map(id => engine.stateOf(requestAddress(id)))
   t.deepEqual(states, ['withdrawn', 'stale', 'draft'])
   await engine.stop()
 })

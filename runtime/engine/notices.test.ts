@@ -2,7 +2,7 @@ import test from 'ava'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { ADMIN, TestEngine } from './engine.test.kit.ts'
-import { NOTICES_WAITING_MAX } from './routes/proposals.ts'
+import { NOTICES_WAITING_MAX } from './routes/requests.ts'
 
 test('receivers that are away for long do not fill the outbox: what they miss is said', async t => {
   const engine = await TestEngine.start()

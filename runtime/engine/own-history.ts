@@ -6,7 +6,7 @@ import { compareOrder } from '../../actors/vocabulary/command-order.ts'
 import { type Claim, type HistoryMark, holdsMark, type WhyLooking } from '../../actors/vocabulary/history.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { groupNamed, groupsLayering } from './lookups.ts'
-import type { Standing } from './leader.ts'
+import type { PositionedState } from './leader.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { AgentHello } from '../links/protocol.ts'
@@ -29,13 +29,13 @@ export function whyLooking(view: StateView): string | undefined {
 }
 
 /** Where this history stands, as a field of what agents are told. */
-export function historyField({ view, position }: Standing): { readonly history?: HistoryMark } {
+export function historyField({ view, position }: PositionedState): { readonly history?: HistoryMark } {
   const claim = claimsOf(view).at(-1)
   return claim === undefined ? {} : { history: { timeline: position.timeline, claim, seq: position.seq } }
 }
 
 /** Whether this journal holds all that an agent has heard. Of an older agent only its epoch is known. */
-export function holdsAllOf({ view, position }: Standing, hello: AgentHello): boolean {
+export function holdsAllOf({ view, position }: PositionedState, hello: AgentHello): boolean {
   if (compareOrder(hello, position) > 0) return false
   if (hello.borrowed?.some(one => lacksRevision(view, one.group, one)) === true) return false
   return !hello.history || holdsMark(claimsOf(view), position.seq, hello.history)

@@ -7,7 +7,7 @@ import type { Blob } from '../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
 import { type CompiledJob, compileJob, headOf, policyNamed } from './compile-job.ts'
-import { groupsThatLeft, pathsHeld, standingEntries, standingVersions } from './standing-set.ts'
+import { groupsBehindHead, pathsHeld, baselineOf, liveVersions } from './baseline.ts'
 import type { Caller } from '../control/caller.ts'
 import type { ApplyOptions, EntryChange } from '../control/writes.ts'
 import {
@@ -76,7 +76,7 @@ export function prepareApply(
   const isEdit = wishes.some(({ edit }) => edit !== undefined)
   const adopted = adoptedGroups(preparation.view, declared, isEdit)
   // Repeated manifests must not bring a rejected version back, but a person who names a key again wants it tried.
-  const retry = [...new Set(wishes.flatMap(({ path }) => groupsThatLeft(preparation.view, path)))]
+  const retry = [...new Set(wishes.flatMap(({ path }) => groupsBehindHead(preparation.view, path)))]
   const { changes, blobs, unchanged } = newVersions(preparation, request, declared)
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
@@ -133,7 +133,7 @@ function newVersions(preparation: Preparation, request: JobRequest, declared: re
       const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
       const before = {
         head: head.deleted ? null : opened(head.entries),
-        live: () => standingVersions(preparation, path).map(opened),
+        live: () => liveVersions(preparation, path).map(opened),
       }
       refuseMisfits(preparation.view, { path, entries: opened(entries) }, before, declared)
     }
@@ -204,8 +204,7 @@ export function prepareEntries(preparation: Preparation, request: JobRequest, ch
     return prepareApply(preparation, request, [named])
   refuseMovedVersion(change, declaredSet(preparation, path))
   // Throws if the groups would be left with different baselines: better now than after their rollouts are undone.
-  if (request.options.supersede === true && from === undefined)
-    standingEntries(preparation, path, undefined, true)
+  if (request.options.supersede === true && from === undefined) baselineOf(preparation, path, undefined, true)
   // A rollback that names a version wants all of that version.
   const whole = isRollback === true && from !== undefined ? { broughtBack: { path, version: from } } : {}
   return prepareApply(

@@ -15,16 +15,16 @@ import {
   phaseFor,
   recount,
   recountPrograms,
-  type Standing,
+  type CountedNode,
 } from '../../actors/vocabulary/counts.ts'
 import { chooseNodes } from '../../policies/kit/choose-nodes.ts'
 import { groupNamed } from './lookups.ts'
 import type { StepExecutor } from './step-runner.ts'
-import { compileJob, type CompiledJob, sharedOutcomes, type Wish } from './compile-job.ts'
+import { compileJob, type CompiledJob, sharedOutcomes, type JobWish } from './compile-job.ts'
 import { changeOf, declaredSet } from './documents-to-changes.ts'
 import type { Preparation } from './leader.ts'
 import { packPlan } from './routes/declare-body.ts'
-import { standingEntries } from './standing-set.ts'
+import { baselineOf } from './baseline.ts'
 
 /**
  * Looks at the calendar of a policy. Rules of time zones differ from machine to machine and from year to year: they
@@ -116,7 +116,7 @@ const compileStep: StepExecutor = {
 }
 
 /** What a retry waited for may have brought all that was held: then nothing is left to do. */
-function retried(preparation: Preparation, wish: Wish, group: string): CompiledJob {
+function retried(preparation: Preparation, wish: JobWish, group: string): CompiledJob {
   try {
     return compileJob(preparation, { ...wish, retry: group })
   } catch (thrown) {
@@ -131,7 +131,7 @@ function retried(preparation: Preparation, wish: Wish, group: string): CompiledJ
  */
 function setsMadeAnew(preparation: Preparation, { edits = [], groups }: JobContext) {
   return edits.flatMap(({ path }) => {
-    const entries = standingEntries(preparation, path, groups)
+    const entries = baselineOf(preparation, path, groups)
     const head = declaredSet(preparation, path)
     if (entries === undefined) return []
     const changed = changeOf(path, head, entries, head.labels)
@@ -177,7 +177,7 @@ function chosenFor(view: StateView, group: string, revision: number): Chosen | u
  */
 export function chooseFor(
   rollout: RolloutContext,
-  nodes: readonly { readonly node: string; readonly told: Standing }[],
+  nodes: readonly { readonly node: string; readonly told: CountedNode }[],
   labelsOf: (node: string) => Readonly<Record<string, string>>,
 ): Chosen | undefined {
   if (rollout.cohort === undefined) return undefined

@@ -83,7 +83,7 @@ export function isFirstKey(view: StateView, name: string): boolean {
 }
 
 /** Somebody as a token tells of them. */
-export interface Told {
+export interface NameInToken {
   /** What the identity provider calls them now. */
   readonly name: string
   /**
@@ -102,7 +102,7 @@ export interface Recognised {
 }
 
 /** A name may pass to somebody else, and somebody may get another name: the subject of a token tells them apart. */
-export function recognise(view: StateView, told: Told): Recognised {
+export function recognise(view: StateView, told: NameInToken): Recognised {
   const name = nameFor(view, told)
   const own = view.get(personAddress(name))
   if (own !== undefined && !isIn(own, 'renamed')) return { name, record: own }
@@ -114,7 +114,7 @@ export function recognise(view: StateView, told: Told): Recognised {
 }
 
 /** The first of `ana`, `ana~2`, `ana~3` and so on that is theirs, or nobody's. */
-function nameFor(view: StateView, { name, subject }: Told): string {
+function nameFor(view: StateView, { name, subject }: NameInToken): string {
   let newest = name
   for (let count = 1; ; count++) {
     const candidate = count === 1 ? name : `${name}~${count}`

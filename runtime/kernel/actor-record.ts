@@ -2,7 +2,7 @@ import { type Address, hasKind } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ActorEvent } from '../../actors/vocabulary/instruction.ts'
 import type { ActorKind, Contexts } from './contexts.ts'
-import { type Machine, storedOf } from './machine.ts'
+import { type ChartMachine, storedOf } from './machine.ts'
 import type { Snapshot } from './step.ts'
 
 /** A journaled timer: `event` is due to the actor when journal time reaches `dueMs`. */
@@ -16,7 +16,7 @@ export interface Deadline {
 /** One actor as the kernel keeps it. Immutable: a step makes a new record. */
 export interface ActorRecord<Kind extends string = string> {
   readonly address: Address<Kind>
-  readonly machine: Machine
+  readonly machine: ChartMachine
   readonly snapshot: Snapshot
   /** Timer id → deadline. Ids are stable (`xstate.after.bake.…`), so a restart finds the same ones. */
   readonly deadlines: Readonly<Record<string, Deadline>>

@@ -11,9 +11,9 @@ import type { KeyringContext } from '../../actors/keyring/chart.ts'
 import type { LockContext } from '../../actors/lock/chart.ts'
 import type { NodeContext } from '../../actors/node/chart.ts'
 import type { PersonContext } from '../../actors/person/chart.ts'
-import type { PolicyContext } from '../../actors/policy/chart.ts'
-import type { ProposalContext } from '../../actors/proposal/chart.ts'
+import type { DeclaredPolicyContext } from '../../actors/policy/chart.ts'
 import type { RequestContext } from '../../actors/request/chart.ts'
+import type { ReceiptContext } from '../../actors/receipt/chart.ts'
 import type { RolloutContext } from '../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import type { TokenContext } from '../../actors/token/chart.ts'
@@ -36,10 +36,11 @@ export interface Contexts {
   readonly lock: LockContext
   readonly node: NodeContext
   readonly person: PersonContext
-  readonly policy: PolicyContext
+  readonly policy: DeclaredPolicyContext
   readonly 'policy-run': PolicyRunContext
-  readonly proposal: ProposalContext
-  readonly request: RequestContext
+  // Two kinds are stored under other words than the glossary has for them.
+  readonly proposal: RequestContext
+  readonly request: ReceiptContext
   readonly rollout: RolloutContext
   readonly sub: SubscriptionContext
   readonly token: TokenContext

@@ -5,9 +5,9 @@ import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/ins
 import { type ActorRecord, type Deadline, isDone, valueOf } from './actor-record.ts'
 import type { ChartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
-import type { Audit, Folded, Input, Output, Reply, Route } from './input.ts'
+import type { Audit, FoldResult, Input, Output, Reply, Route } from './input.ts'
 import type { Position, StateView } from './kernel-state.ts'
-import type { Step } from './step.ts'
+import type { ActorStep } from './step.ts'
 
 /** Effects that may wait in the outbox; since fold version 7 one for each actor, where that is more. */
 export const OUTBOX_MAX = 10_000
@@ -45,7 +45,7 @@ export function foldInput(
   input: Input,
   at: Stamp,
   position: Position,
-): Folded {
+): FoldResult {
   const draft = new Draft(below)
   const fold = new Fold(context, draft, at, position)
   try {
@@ -99,7 +99,7 @@ class Fold {
     this.#outboxMax = Math.max(OUTBOX_MAX, actors)
   }
 
-  run(input: Input): Folded {
+  run(input: Input): FoldResult {
     const route = this.#context.routes[input.route]
     if (route === undefined) throw new TypeError(`no route ${input.route}`)
     const routed = route(this.#draft, input, this.#at, this.#position)
@@ -115,7 +115,7 @@ class Fold {
     return this.#told(input, this.#reply ?? NOT_HANDLED)
   }
 
-  #told(input: Input, reply: Reply): Folded {
+  #told(input: Input, reply: Reply): FoldResult {
     return { reply, outputs: [...this.auditOf(input, reply), ...this.#outputs] }
   }
 
@@ -169,7 +169,7 @@ class Fold {
   #settle(
     address: Address,
     machine: ActorRecord['machine'],
-    step: Step,
+    step: ActorStep,
     before: ActorRecord['deadlines'],
   ): void {
     const record: ActorRecord = {
@@ -185,7 +185,7 @@ class Fold {
     this.#carryOut(address, step.instructions)
   }
 
-  #deadlinesAfter(before: ActorRecord['deadlines'], step: Step): ActorRecord['deadlines'] {
+  #deadlinesAfter(before: ActorRecord['deadlines'], step: ActorStep): ActorRecord['deadlines'] {
     if (step.timers.length === 0) return before
     const after: Record<string, Deadline> = { ...before }
     const { timeMs } = this.#at

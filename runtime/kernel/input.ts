@@ -1,6 +1,6 @@
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Instruction, Refusal, Stamp } from '../../actors/vocabulary/instruction.ts'
+import type { Instruction, InputRefusal, Stamp } from '../../actors/vocabulary/instruction.ts'
 import type { Position, StateView } from './kernel-state.ts'
 
 /**
@@ -22,7 +22,7 @@ export interface Input {
 
 /** What a route decides: to refuse (nothing changes), or the messages that carry the input out. */
 export type Routed =
-  | { readonly refuse: Refusal; readonly audit?: Audit }
+  | { readonly refuse: InputRefusal; readonly audit?: Audit }
   | {
       readonly instructions: readonly Instruction[]
       /** Carried out after those, unless the actor that answers has refused. */
@@ -50,9 +50,9 @@ export interface Output {
 
 export type Reply =
   | { readonly ok: true; readonly body: CborValue }
-  | { readonly ok: false; readonly refusal: Refusal }
+  | { readonly ok: false; readonly refusal: InputRefusal }
 
-export interface Folded {
+export interface FoldResult {
   readonly reply: Reply
   readonly outputs: readonly Output[]
 }

@@ -7,7 +7,7 @@ import { valueOf } from './actor-record.ts'
 import { createChartRegistry } from './machine.ts'
 import type { Draft } from './draft.ts'
 import { effectDoneRoute, timerDueRoute } from './fold.ts'
-import type { Folded, Input } from './input.ts'
+import type { FoldResult, Input } from './input.ts'
 import { Kernel } from './kernel.ts'
 import type { Position } from './kernel-state.ts'
 
@@ -125,24 +125,24 @@ export class TestKernel {
   }
 
   /** Folds one input as a record of its own and makes it state. */
-  fold(route: string, body: unknown): Folded {
+  fold(route: string, body: unknown): FoldResult {
     const draft = this.kernel.draft()
     const folded = this.foldOn(draft, route, body)
     this.kernel.commit(draft, this.next())
     return folded
   }
 
-  foldOn(draft: Draft, route: string, body: unknown): Folded {
+  foldOn(draft: Draft, route: string, body: unknown): FoldResult {
     const position = this.next()
     const input: Input = { route, by: 'test', scopes: [], body: body as CborValue }
     return this.kernel.fold(draft, input, { seq: position.seq, timeMs: this.timeMs, wallMs: 0 }, position)
   }
 
-  do(...instructions: readonly Instruction[]): Folded {
+  do(...instructions: readonly Instruction[]): FoldResult {
     return this.fold('do', instructions)
   }
 
-  send(address: string, type: string, data: object = {}): Folded {
+  send(address: string, type: string, data: object = {}): FoldResult {
     return this.do(tell(address as Address, { type, ...data }))
   }
 

@@ -4,7 +4,7 @@ import type { Stamp } from '../../actors/vocabulary/instruction.ts'
 import type { ChartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
 import { type FoldContext, foldInput, type SentMessage } from './fold.ts'
-import type { Folded, Input, Route } from './input.ts'
+import type { FoldResult, Input, Route } from './input.ts'
 import { KernelState, type Position } from './kernel-state.ts'
 import { decodeBatch, encodeOutputs } from './record-codec.ts'
 import { decodeState } from './state-codec.ts'
@@ -84,7 +84,7 @@ export class Kernel {
     at: Stamp,
     position: Position,
     onMessage?: (message: SentMessage) => void,
-  ): Folded {
+  ): FoldResult {
     const context = onMessage === undefined ? this.#context : { ...this.#context, onMessage }
     return foldInput(context, draft, input, at, position)
   }

@@ -3,7 +3,7 @@ import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { AnyChart, NamedRef } from '../../actors/vocabulary/chart.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/instruction.ts'
-import type { Snapshot, Step, TimerChange } from './step.ts'
+import type { Snapshot, ActorStep, TimerChange } from './step.ts'
 
 type StateNode = AnyStateMachine['root']
 export type Transition = ReturnType<AnyStateMachine['getTransitionData']>[number]
@@ -167,7 +167,7 @@ export function stepAgain(
   moves: KnownMoves,
   snapshot: Snapshot,
   event: ActorEvent,
-): Step | undefined {
+): ActorStep | undefined {
   const selected = machine.getTransitionData(snapshot as never, event as never)
   // One in each of several regions.
   if (selected.length > 1) return undefined
@@ -191,7 +191,7 @@ function makeMoves(
   first: Move,
   snapshot: Snapshot,
   event: ActorEvent,
-): Step | undefined {
+): ActorStep | undefined {
   const step = { instructions: [], timers: [] }
   let context = snapshot.context as never
   let made = 0
@@ -285,7 +285,7 @@ export function startAgain(
   chart: AnyChart,
   moves: KnownMoves,
   { input, at, self }: { readonly input: CborValue; readonly at: Stamp; readonly self: Address },
-): Step | undefined {
+): ActorStep | undefined {
   const { birth } = moves
   if (birth === undefined) return undefined
   try {

@@ -4,7 +4,7 @@ import * as fc from 'fast-check'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { type Chart, defineChart } from '../../actors/vocabulary/chart.ts'
 import { createMachineOf, storedOf } from './machine.ts'
-import type { Step } from './step.ts'
+import type { ActorStep } from './step.ts'
 
 /** Every day a tenth of the inputs; the long sweeps try them all. */
 const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
@@ -231,7 +231,7 @@ test('a step that was made before is what XState would make of it again', t => {
   const events = ['GO', 'AGAIN', 'STAY', 'REST', 'HOME', 'INTO', 'SAY', 'ANYWHERE', 'UNKNOWN', ...after]
   const short = createMachineOf(wanderer)
   const long = createMachineOf(wanderer, { shortcuts: false })
-  const plain = ({ snapshot, ...step }: Step) => ({ ...step, stored: storedOf(snapshot) })
+  const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: storedOf(snapshot) })
   const journey = fc.array(fc.constantFrom(...events, 'END'), { maxLength: 30 })
   fc.assert(
     fc.property(journey, fc.boolean(), (types, isStored) => {
@@ -289,7 +289,7 @@ test('an actor that moves on at its birth, and may end there, does so again as X
     },
   )
   const [short, long] = [createMachineOf(hasty), createMachineOf(hasty, { shortcuts: false })]
-  const plain = ({ snapshot, ...step }: Step) => ({ ...step, stored: storedOf(snapshot) })
+  const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: storedOf(snapshot) })
   for (const input of [2, 12, 3, 2, 12, 3, 14, 5, 4]) {
     const [one, other] = [short, long].map(machine => machine.start(input, at, self))
     if (one === undefined || other === undefined) return t.fail()

@@ -5,7 +5,7 @@ import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/ins
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { EVENTLESS_MAX, INSTRUCT, KnownMoves, type Microstep, startAgain, stepAgain } from './known-moves.ts'
-import type { Snapshot, Step, TimerChange } from './step.ts'
+import type { Snapshot, ActorStep, TimerChange } from './step.ts'
 
 /**
  * The module that knows XState, with `known-moves.ts`. A chart becomes an XState machine, used as
@@ -14,11 +14,11 @@ import type { Snapshot, Step, TimerChange } from './step.ts'
  * timers and rerun invokes (statelyai/xstate#5331, #4860). Pinned to 5.33; `machine.test.ts` tests the internal
  * signature relied on here.
  */
-export interface Machine {
+export interface ChartMachine {
   readonly chart: AnyChart
-  start(input: CborValue, at: Stamp, self: Address): Step
+  start(input: CborValue, at: Stamp, self: Address): ActorStep
   /** The snapshot after `event`, what the chart asked for, and whether any transition was taken. */
-  step(snapshot: Snapshot, event: ActorEvent, at: Stamp): Step
+  step(snapshot: Snapshot, event: ActorEvent, at: Stamp): ActorStep
   restore(stored: StoredSnapshot): Snapshot
 }
 
@@ -30,7 +30,7 @@ export interface StoredSnapshot {
 }
 
 /** `shortcuts` may be switched off to compare: results are the same. */
-export function createMachineOf(chart: AnyChart, { shortcuts = true } = {}): Machine {
+export function createMachineOf(chart: AnyChart, { shortcuts = true } = {}): ChartMachine {
   const machine = compile(chart)
   const moves = shortcuts ? new KnownMoves() : undefined
   return {
@@ -123,7 +123,7 @@ const scope = {
   },
 } as unknown as Scope
 
-function run(transition: (scope: Scope) => Snapshot): Step {
+function run(transition: (scope: Scope) => Snapshot): ActorStep {
   executed.length = 0
   microsteps = []
   const snapshot = transition(scope)
@@ -250,7 +250,7 @@ function mapValues<In, Out>(
 
 /** Charts by name (`job@1`): an actor finishes on the version it was born with, a new one starts on the newest. */
 export interface ChartRegistry {
-  machineOf(name: string): Machine
+  machineOf(name: string): ChartMachine
   /** What actors of a kind are born with under a version of the fold. */
   newestOf(kind: string, foldVersion: number): string
   readonly names: readonly string[]
@@ -267,8 +267,8 @@ export function createChartRegistry(
     readonly chartNamed?: (name: string) => AnyChart | undefined
   } = {},
 ): ChartRegistry {
-  const made = new Map<string, Machine>()
-  const machines = new Map<string, Machine>()
+  const made = new Map<string, ChartMachine>()
+  const machines = new Map<string, ChartMachine>()
   const versions = new Map<string, AnyChart[]>()
   for (const chart of charts) {
     if (machines.has(chart.name)) throw new TypeError(`two charts are called ${chart.name}`)
@@ -276,7 +276,7 @@ export function createChartRegistry(
     versions.set(chart.kind, [...(versions.get(chart.kind) ?? []), chart])
   }
   for (const all of versions.values()) all.sort((a, b) => versionOf(b.name) - versionOf(a.name))
-  const make = (name: string): Machine | undefined => {
+  const make = (name: string): ChartMachine | undefined => {
     const chart = options.chartNamed?.(name)
     if (chart === undefined) return undefined
     const [oldest] = made.size < MADE_MAX ? [] : made.keys()

@@ -8,7 +8,7 @@ export type TimerChange =
   | { readonly timer: 'start'; readonly id: string; readonly delayMs: number; readonly event: ActorEvent }
   | { readonly timer: 'cancel'; readonly id: string }
 
-export interface Step {
+export interface ActorStep {
   readonly snapshot: Snapshot
   readonly instructions: readonly Instruction[]
   readonly timers: readonly TimerChange[]

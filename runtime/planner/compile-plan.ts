@@ -22,7 +22,7 @@ import {
   observedIn,
   type PinVector,
 } from './observed.ts'
-import { type Compiled, finishPlan, type Move } from './planning.ts'
+import { type Compiled, finishPlan, type GroupMove } from './planning.ts'
 import { compareText } from './compare-text.ts'
 import type { HeldPin } from './plan.ts'
 
@@ -44,7 +44,7 @@ export function compilePlan(desired: Desired, observed: Observed, entriesOf: Ent
   const declared = declareGroups(desired, observed)
   const policies = policiesAfter(desired, observed)
   for (const [name, { policy }] of declared) policyRef(name, policy, policies)
-  const moves: Move[] = []
+  const moves: GroupMove[] = []
   const unchanged: string[] = []
   for (const name of concernedGroups(declared, observed, heads)) {
     const move = moveOf(name, declared.get(name), observedIn(observed, name), heads, policies)
@@ -78,7 +78,7 @@ function moveOf(
   observed: ObservedGroup | undefined,
   heads: DeclaredHeads,
   policies: ReadonlyMap<string, ResolvedPolicy>,
-): Move {
+): GroupMove {
   const committed = observed?.committed ?? null
   const advanced = advancePins({
     group,
@@ -94,7 +94,7 @@ function moveOf(
 }
 
 /** Whether the group already committed this vector. */
-function isSettled(move: Move): boolean {
+function isSettled(move: GroupMove): boolean {
   const committed = move.observed?.committed ?? null
   return committed !== null && committed.isAdopted !== true && sameVector(move, committed)
 }

@@ -47,7 +47,7 @@ export interface GroupExplanation {
 }
 
 /** One group whose vector moves, before its bundle is known. */
-export interface Move extends PinVector, Pick<PlannedGroup, 'group' | 'touched' | 'held'> {
+export interface GroupMove extends PinVector, Pick<PlannedGroup, 'group' | 'touched' | 'held'> {
   readonly observed: ObservedGroup | undefined
   readonly policy: ResolvedPolicy
 }
@@ -56,7 +56,7 @@ export interface Planning {
   readonly kind: PlanKind
   readonly heads: readonly PlannedHead[]
   readonly documents?: readonly JobDocument[]
-  readonly moves: readonly Move[]
+  readonly moves: readonly GroupMove[]
   readonly unchanged: readonly string[]
   readonly entriesOf: EntriesOf
 }
@@ -94,7 +94,7 @@ export function finishPlan(planning: Planning): Compiled {
   return { plan, bundles: [...byDigest.values()], explanations, groupPlans }
 }
 
-function planGroup(move: Move, bundle: Bundle, diff: readonly EntryDiff[]): PlannedGroup {
+function planGroup(move: GroupMove, bundle: Bundle, diff: readonly EntryDiff[]): PlannedGroup {
   const { group, observed, sets, pins, touched, held } = move
   const base = observed?.committed ?? null
   const count = (op: EntryDiff['op']): number =>
@@ -119,7 +119,7 @@ function planGroup(move: Move, bundle: Bundle, diff: readonly EntryDiff[]): Plan
 }
 
 function groupPlanOf(
-  { group, observed, sets, pins, policy }: Move,
+  { group, observed, sets, pins, policy }: GroupMove,
   { digest, sizeBytes }: Bundle,
 ): GroupPlan {
   return { group, base: observed?.committed?.revision ?? null, digest, sizeBytes, sets, pins, policy }

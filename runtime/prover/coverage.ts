@@ -1,6 +1,6 @@
 import type { AnyChart, NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
 import { edgesOf } from '../drawing/draw-chart.ts'
-import { createMachineOf, type Machine } from '../kernel/machine.ts'
+import { createMachineOf, type ChartMachine } from '../kernel/machine.ts'
 
 /** What the plays of a machine have left out. States are named by their paths. */
 export interface Gaps {
@@ -30,7 +30,7 @@ const CONSTANT_GUARDS = ['option-is', 'option-given']
 
 /** A policy's machine that decides as ever, and notes which states it enters and what each guard answers. */
 export class Coverage {
-  readonly machine: Machine
+  readonly machine: ChartMachine
   readonly #chart: AnyChart
   readonly #states = new Map<string, StateConfig>()
   readonly #entered = new Set<string>()

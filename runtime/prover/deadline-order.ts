@@ -4,7 +4,7 @@ import type { ActorEvent } from '../../actors/vocabulary/instruction.ts'
  * A deadline of a play. Nodes and people act at any time, so the play knows no time of day; but it knows enough of the
  * order of deadlines that none overtakes one that certainly comes first.
  */
-export interface Deadline {
+export interface PlayDeadline {
   readonly event: ActorEvent
   /** For scenarios, in which time passes. */
   readonly dueMs: number
@@ -34,14 +34,17 @@ export interface Timing {
 }
 
 /** The deadlines that run after a step, each with what is known of its place among them. */
-export function ordered(running: ReadonlyMap<string, Deadline>, timing: Timing): Record<string, Deadline> {
+export function ordered(
+  running: ReadonlyMap<string, PlayDeadline>,
+  timing: Timing,
+): Record<string, PlayDeadline> {
   const { begun, ended, came } = timing
   /** What is left of a deadline at this step, where that is known. */
-  const leftMs = (id: string, { delayMs, laterMs, carried }: Deadline): number | undefined => {
+  const leftMs = (id: string, { delayMs, laterMs, carried }: PlayDeadline): number | undefined => {
     if (begun.includes(id)) return delayMs
     return came === undefined || carried >= CARRIED_MAX ? undefined : laterMs[came]
   }
-  const placed = (id: string, one: Deadline): Deadline => {
+  const placed = (id: string, one: PlayDeadline): PlayDeadline => {
     const isNew = begun.includes(id)
     const laterMs = Object.fromEntries(Object.entries(one.laterMs).filter(([other]) => !ended.has(other)))
     const behind = one.behind.filter(other => !ended.has(other))

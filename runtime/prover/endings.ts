@@ -3,13 +3,13 @@ import { type Edge, type Reached, VERDICTS } from './explore.ts'
 import { delayOf, rolloutOf } from './play.ts'
 
 /** Where a promise about all moments together is broken, and the last lines of that story. */
-export type Finding = readonly [at: Reached, ...end: string[]]
+export type Counterexample = readonly [at: Reached, ...end: string[]]
 
 /**
  * The first moment from which, when no node says a word any more, neither an end nor a person's decision is reached.
  * Checks may give the same verdict for ever, so each verdict has to lead there by itself.
  */
-export function withoutEnd(all: readonly Reached[]): Finding | undefined {
+export function withoutEnd(all: readonly Reached[]): Counterexample | undefined {
   const resting = all.filter(isAtRest)
   const byItself = ({ move }: Edge): boolean => move.by === 'time' || move.by === 'answer'
   const stuck = firstWithoutWayTo(resting, all, byItself)
@@ -27,7 +27,7 @@ export function withoutEnd(all: readonly Reached[]): Finding | undefined {
 }
 
 /** The first step of a node that begins a deadline anew, and that nodes alone can bring about again. */
-export function putOff(all: readonly Reached[]): Finding | undefined {
+export function putOff(all: readonly Reached[]): Counterexample | undefined {
   for (const from of all)
     for (const { move, to, begun } of from.next) {
       const [deadline] = begun
@@ -52,7 +52,7 @@ function roundFrom(stuck: Reached): readonly string[] {
 }
 
 /** The first step by which somebody resumes a rollout that stays paused, with no way to ask again. */
-export function staysPaused(all: readonly Reached[]): Finding | undefined {
+export function staysPaused(all: readonly Reached[]): Counterexample | undefined {
   for (const from of all)
     for (const { move, to } of from.next) {
       const isPaused = rolloutOf(to.play).paused && to.play.ending === null

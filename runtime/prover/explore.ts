@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ActorEvent } from '../../actors/vocabulary/instruction.ts'
-import type { Verdict } from '../../policies/vocabulary/context.ts'
+import type { ChecksVerdict } from '../../policies/vocabulary/context.ts'
 import type { CastNode } from './casts.ts'
 import { delayOf, offerTo, type Play, type PlayNode, policyOf, rolloutOf, type Stage } from './play.ts'
 
@@ -18,7 +18,7 @@ export interface Reached {
 }
 
 export interface Edge {
-  readonly move: Move
+  readonly move: PlayMove
   readonly to: Reached
   /** Deadlines that began with it. */
   readonly begun: readonly string[]
@@ -79,7 +79,7 @@ export class Exploration {
 
   #step(
     from: Reached | undefined,
-    { words, isTrouble }: Pick<Move, 'words' | 'isTrouble'>,
+    { words, isTrouble }: Pick<PlayMove, 'words' | 'isTrouble'>,
     make: () => Play,
   ): Reached | undefined {
     try {
@@ -121,7 +121,7 @@ export function faultOf(thrown: unknown): string {
 }
 
 /** Something that may happen next, and what causes it. */
-export interface Move {
+export interface PlayMove {
   /** As a story tells it: `n1 applies it`. */
   readonly words: string
   readonly by: 'node' | 'time' | 'answer' | 'person'
@@ -130,16 +130,16 @@ export interface Move {
   /** Of a person. */
   readonly control?: string
   /** Of an answer to `check`. */
-  readonly verdict?: Verdict
+  readonly verdict?: ChecksVerdict
   make(play: Play): Play
 }
 
-export const VERDICTS: readonly Verdict[] = ['passed', 'failed', 'inconclusive', 'unknown']
+export const VERDICTS: readonly ChecksVerdict[] = ['passed', 'failed', 'inconclusive', 'unknown']
 const CONTROLS = { PAUSE: 'pauses', RESUME: 'resumes', PROMOTE: 'promotes' } as const
 const WAIT_MS = 60_000
 
 /** All that may happen in a moment. Aborting is tried apart: it must work everywhere. */
-function movesOf(stage: Stage, play: Play): readonly Move[] {
+function movesOf(stage: Stage, play: Play): readonly PlayMove[] {
   if (play.run.status === 'done') return []
   const due = Object.entries(play.deadlines).filter(([, { behind }]) => behind.length === 0)
   return [
@@ -154,11 +154,18 @@ function movesOf(stage: Stage, play: Play): readonly Move[] {
   ]
 }
 
-function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly Move[] {
+function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly PlayMove[] {
   const { node, told } = one
   const phase = told.progress?.phase
-  const move = (words: string, make: Move['make']): Move => ({ words: `${node} ${words}`, by: 'node', make })
-  const trouble = (words: string, make: Move['make']): Move => ({ ...move(words, make), isTrouble: true })
+  const move = (words: string, make: PlayMove['make']): PlayMove => ({
+    words: `${node} ${words}`,
+    by: 'node',
+    make,
+  })
+  const trouble = (words: string, make: PlayMove['make']): PlayMove => ({
+    ...move(words, make),
+    isTrouble: true,
+  })
   if (told.offline) return [trouble('comes back', now => stage.liveness(now, node, false))]
   const offer = offerTo(play, one)
   const troubles = [trouble('goes offline', now => stage.liveness(now, node, true))]
@@ -174,8 +181,8 @@ function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly Move[] {
   return [move('stages it', now => stage.report(now, node, 'staged')), refuses, ...troubles]
 }
 
-function answers(stage: Stage, question: 'check' | 'calendar'): readonly Move[] {
-  const tell = (words: string, event: ActorEvent): Move => ({
+function answers(stage: Stage, question: 'check' | 'calendar'): readonly PlayMove[] {
+  const tell = (words: string, event: ActorEvent): PlayMove => ({
     words,
     by: 'answer',
     make: now => stage.tell(now, event),
@@ -191,7 +198,7 @@ function answers(stage: Stage, question: 'check' | 'calendar'): readonly Move[] 
   ]
 }
 
-function personMoves(stage: Stage, play: Play): readonly Move[] {
+function personMoves(stage: Stage, play: Play): readonly PlayMove[] {
   return Object.entries(CONTROLS)
     .filter(([control]) => stage.takes(play, control))
     .map(([control, does]) => ({

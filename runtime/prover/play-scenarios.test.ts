@@ -2,7 +2,7 @@ import test from 'ava'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
 import { playScenario, type ScenarioResult } from './play-scenarios.ts'
-import { verifyPolicy } from './verify-policy.ts'
+import { provePolicy } from './prove-policy.ts'
 
 const ABORT = 'undone'
 const undone = { type: 'final', entry: { type: 'rollback', params: { reason: 'aborted' } } }
@@ -44,7 +44,7 @@ test('a machine that asks anew at each answer is refuted', t => {
     undone,
   }
   t.throws(() => played(states), { code: 'KONOR_POLICY_REFUTED' })
-  t.is(endOf(verifyPolicy(policyOf(states))).verdict, 'refuted')
+  t.is(endOf(provePolicy(policyOf(states))).verdict, 'refuted')
 })
 
 test('a machine offers to one node for each zone, and gives up when nothing is heard for ten minutes', t => {

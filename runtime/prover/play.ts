@@ -4,7 +4,7 @@ import { policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addres
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Counts, Standing } from '../../actors/vocabulary/counts.ts'
+import type { Counts, CountedNode } from '../../actors/vocabulary/counts.ts'
 import { FOLD_VERSION } from '../../actors/vocabulary/fold-version.ts'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/instruction.ts'
@@ -13,14 +13,14 @@ import type { PolicyContext } from '../../policies/vocabulary/context.ts'
 import { candidateFor } from '../engine/candidate-for.ts'
 import { chooseFor } from '../engine/pure-steps.ts'
 import { sharedMachines } from '../engine/charts.ts'
-import type { Machine } from '../kernel/machine.ts'
-import type { Snapshot, Step } from '../kernel/step.ts'
+import type { ChartMachine } from '../kernel/machine.ts'
+import type { Snapshot, ActorStep } from '../kernel/step.ts'
 import type { CastNode } from './casts.ts'
-import { type Deadline, ordered } from './deadline-order.ts'
+import { type PlayDeadline, ordered } from './deadline-order.ts'
 
 /** A node of the play: how far it is with the candidate. */
 export interface PlayNode extends CastNode {
-  readonly told: Standing
+  readonly told: CountedNode
   /** It may have run the candidate, whatever became of it. */
   readonly ran: boolean
 }
@@ -37,7 +37,7 @@ export interface Play {
   readonly run: Snapshot
   readonly nodes: readonly PlayNode[]
   /** Deadlines of the policy by their names. */
-  readonly deadlines: Readonly<Record<string, Deadline>>
+  readonly deadlines: Readonly<Record<string, PlayDeadline>>
   /** Time since it began. It matters only in plays that let time pass. */
   readonly nowMs: number
   readonly asked: readonly Question[]
@@ -56,7 +56,7 @@ const ROLLOUT = rolloutAddress(GROUP, REVISION)
 const RUN = policyRunAddress(GROUP, REVISION)
 /** Messages that one step may cause: a policy and its rollout need a few, and a runaway never ends. */
 const MESSAGES_MAX = 1_000
-const RUNNING_BEFORE: Standing = { offline: false, active: 1, digest: null, progress: null }
+const RUNNING_BEFORE: CountedNode = { offline: false, active: 1, digest: null, progress: null }
 
 /**
  * A rollout with a few nodes and one policy, played without journal and network: the very charts that decide in a
@@ -65,11 +65,11 @@ const RUNNING_BEFORE: Standing = { offline: false, active: 1, digest: null, prog
  */
 export class Stage {
   readonly #policy: ResolvedPolicy
-  readonly #rollout: Machine
-  readonly #run: Machine
+  readonly #rollout: ChartMachine
+  readonly #run: ChartMachine
 
   /** @param run stands in for the machine of the policy, to watch it. */
-  constructor(policy: ResolvedPolicy, run?: Machine) {
+  constructor(policy: ResolvedPolicy, run?: ChartMachine) {
     // The policies that follow are verified for themselves.
     const { then: _, ...alone } = policy
     this.#policy = alone
@@ -164,7 +164,7 @@ export class Stage {
     return new Draft(this.#rollout, this.#run, play.rollout, play.nodes, play)
   }
 
-  #change(play: Play, name: string, change: (told: Standing) => Standing): Play {
+  #change(play: Play, name: string, change: (told: CountedNode) => CountedNode): Play {
     const draft = this.#draftOf(play)
     const before = play.nodes.find(({ node }) => node === name)?.told
     if (before === undefined) return play
@@ -211,12 +211,12 @@ export function policyOf({ run }: Play): PolicyContext {
 
 /** One step from one moment to the next: every message that it causes is delivered. */
 class Draft {
-  readonly #rolloutMachine: Machine
-  readonly #runMachine: Machine
+  readonly #rolloutMachine: ChartMachine
+  readonly #runMachine: ChartMachine
   #rollout: Snapshot
   #run: Snapshot | undefined
   nodes: readonly PlayNode[]
-  readonly deadlines: Map<string, Deadline>
+  readonly deadlines: Map<string, PlayDeadline>
   nowMs: number
   readonly asked: Set<Question>
   #committedOn: Counts | null = null
@@ -226,8 +226,8 @@ class Draft {
   #ending: Ending | null
 
   constructor(
-    rolloutMachine: Machine,
-    runMachine: Machine,
+    rolloutMachine: ChartMachine,
+    runMachine: ChartMachine,
     rollout: Snapshot,
     nodes: readonly PlayNode[],
     before?: Play,
@@ -287,7 +287,7 @@ class Draft {
     return this.#settle(this.#runMachine.step(this.#run, event, AT))
   }
 
-  #settle(step: Step): readonly Instruction[] {
+  #settle(step: ActorStep): readonly Instruction[] {
     this.#run = step.snapshot
     for (const change of step.timers) {
       this.endDeadline(change.id)

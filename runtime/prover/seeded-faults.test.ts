@@ -6,7 +6,7 @@ import { ABORT } from '../../policies/kit/usual-moves.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
 import type { Verification } from '../control/verdict-views.ts'
 import { SeededRandom } from '../ports/seeded-random.ts'
-import { verifyPolicy } from './verify-policy.ts'
+import { provePolicy } from './prove-policy.ts'
 
 /** These tests can fail on the checker itself: each machine is proved as it is, and refuted with any one fault. */
 
@@ -15,7 +15,7 @@ type Options = Readonly<Record<string, CborValue>>
 function verified(machine: StateConfig, options: Options = {}, momentsMax?: number): Verification {
   const policy = resolvePolicy({ name: 'mine', uses: 'machine', with: options, machine })
   if (policy === undefined) throw new TypeError('a machine is a policy')
-  const steps = verifyPolicy(policy, { nodes: 3, ...(momentsMax === undefined ? {} : { momentsMax }) })
+  const steps = provePolicy(policy, { nodes: 3, ...(momentsMax === undefined ? {} : { momentsMax }) })
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value

@@ -16,7 +16,7 @@ import { recordsAhead } from './records-ahead.ts'
 export type ReplayedJournal = Pick<Journal, 'head' | 'read' | 'getCheckpoint'>
 
 /** An actor before and after one record: undefined where it was not there. */
-export interface Change {
+export interface ActorChange {
   readonly address: Address
   readonly before: ActorRecord | undefined
   readonly after: ActorRecord | undefined
@@ -25,7 +25,7 @@ export interface Change {
 /** One record that was folded. */
 export interface ReplayStep {
   readonly record: JournalRecord
-  readonly changes: readonly Change[]
+  readonly changes: readonly ActorChange[]
 }
 
 /** What a replay has verified so far: each record's link, its outputs, and the state hashes that the chain names. */

@@ -6,7 +6,7 @@ import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Input } from '../kernel/input.ts'
 import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
 import { actorDetailView, actorState, shownData } from './actor-view.ts'
-import type { Change, Replay, ReplayStep } from './replay.ts'
+import type { ActorChange, Replay, ReplayStep } from './replay.ts'
 
 /** An actor that went from one state to another; null: it was not there, or is gone. */
 export interface StateChange {
@@ -104,7 +104,7 @@ function aboutOf(body: Input['body']): string | undefined {
   return undefined
 }
 
-function stateChange({ address, before, after }: Change): StateChange {
+function stateChange({ address, before, after }: ActorChange): StateChange {
   return { address, from: stateOf(before), to: stateOf(after) }
 }
 
@@ -112,7 +112,7 @@ function stateOf(record: ActorRecord | undefined): string | null {
   return record === undefined ? null : actorState(record)
 }
 
-function beforeAndAfter({ before, after }: Change): NonNullable<StoryRecord['actor']> {
+function beforeAndAfter({ before, after }: ActorChange): NonNullable<StoryRecord['actor']> {
   return { before: detailOf(before), after: detailOf(after) }
 }
 

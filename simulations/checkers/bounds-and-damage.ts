@@ -1,4 +1,4 @@
-import { REQUESTS_PER_CALLER_MAX } from '../../actors/caller/chart.ts'
+import { RECEIPTS_PER_CALLER_MAX } from '../../actors/caller/chart.ts'
 import { JOBS_KEPT_MAX } from '../../actors/job/chart.ts'
 import { ROLLOUTS_KEPT_MAX } from '../../actors/rollout/chart.ts'
 import { JOBS_OPEN_MAX } from '../../runtime/engine/routes/declare.ts'
@@ -34,7 +34,7 @@ export function beyondBounds(view: StateView): Violation[] {
     ['JOBS_OPEN_MAX', open, JOBS_OPEN_MAX],
     ['JOBS_KEPT_MAX', view.ended('job').length, JOBS_KEPT_MAX],
     ['ROLLOUTS_KEPT_MAX', view.ended('rollout').length, ROLLOUTS_KEPT_MAX],
-    ['REQUESTS_PER_CALLER_MAX', view.count('request'), REQUESTS_PER_CALLER_MAX * callers],
+    ['RECEIPTS_PER_CALLER_MAX', view.count('request'), RECEIPTS_PER_CALLER_MAX * callers],
     ['TOKENS_MAX', view.count('token'), TOKENS_MAX],
   ]
   return bounds

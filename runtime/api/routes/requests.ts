@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { ProposalContext } from '../../../actors/proposal/chart.ts'
+import type { RequestContext } from '../../../actors/request/chart.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { proposalAddress } from '../../../actors/vocabulary/addresses.ts'
+import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateReads } from '../../control/reads.ts'
@@ -109,7 +109,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     async (request, reply) => {
       const { state, ...page } = request.query
       const reader = readerOf(context, request)
-      const keep = ({ id }: ProposalContext): boolean => !reader.isKept(proposalAddress(id))
+      const keep = ({ id }: RequestContext): boolean => !reader.isKept(requestAddress(id))
       const filter = { ...(state === undefined ? {} : { state }), keep }
       const reads = await readsAt(context, request, reply)
       const found = await reads.requests(pageRequest('requests', page), filter)
@@ -269,7 +269,7 @@ async function lookedAt(
 ): Promise<RequestView> {
   const found = await reads.request(id)
   const reader = readerOf(context, request)
-  if (reader.isKept(proposalAddress(id)))
+  if (reader.isKept(requestAddress(id)))
     throw new KonorError(
       'KONOR_ENGINE_DENIED',
       `request ${id} is for those who may edit what it changes, or publish a part of it`,

@@ -1,7 +1,7 @@
 import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Told } from '../../engine/candidate-for.ts'
+import type { SentCandidate } from '../../engine/candidate-for.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link } from '../../links/link.ts'
@@ -32,7 +32,7 @@ interface Current {
 /** One group of one receiver. */
 interface Standing {
   sent: Offer | undefined
-  told: Told | null
+  told: SentCandidate | null
   /** Whether the agent has said, on this link, where it stands, and the journal knows. */
   reported: boolean
 }

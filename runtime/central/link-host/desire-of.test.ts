@@ -4,10 +4,10 @@ import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Desire } from '../../../actors/vocabulary/desire.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import { ADMIN, declare, TestEngine } from '../../engine/engine.test.kit.ts'
-import type { Told } from '../../engine/candidate-for.ts'
+import type { SentCandidate } from '../../engine/candidate-for.ts'
 import { desireOf, groupsOf } from './desire-of.ts'
 
-function wanted(engine: TestEngine, node: string, told: Told | null = null): Desire {
+function wanted(engine: TestEngine, node: string, told: SentCandidate | null = null): Desire {
   return desireOf(engine.leader.view, engine.leader.position, 'web', node, told)
 }
 

@@ -1,5 +1,5 @@
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import {
@@ -17,7 +17,7 @@ import type { Generation } from '../../../actors/vocabulary/revision.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { POLICIES_IN_A_ROW_MAX } from '../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import { candidateFor, type Told } from '../../engine/candidate-for.ts'
+import { candidateFor, type SentCandidate } from '../../engine/candidate-for.ts'
 import { freezeOf } from '../../engine/lookups.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
@@ -70,7 +70,7 @@ export function desireOf(
   position: Position,
   group: string,
   node: string,
-  told: Told | null = null,
+  told: SentCandidate | null = null,
 ): Desire {
   const wish = groupWishOf(view, group)
   const share = shareOf(wish, view.get(subscriptionAddress(group, node)), told)
@@ -117,7 +117,11 @@ export function groupWishOf(view: StateView, group: string): GroupWish {
 }
 
 /** Narrows a wish to one node, by its subscription's record. */
-export function shareOf(wish: GroupWish, record: ActorRecord<'sub'> | undefined, told: Told | null): Share {
+export function shareOf(
+  wish: GroupWish,
+  record: ActorRecord<'sub'> | undefined,
+  told: SentCandidate | null,
+): Share {
   if (wish.isGone || record === undefined || isGone(record)) return REMOVED
   const subscription = contextOf(record)
   if (isIn(record, 'draining')) return drainingShare(wish, subscription)
@@ -176,8 +180,8 @@ function applyTimeoutOf(view: StateView, { policy }: GroupContext): number {
 }
 
 /** All options of a policy: one of this name, or one that another policy describes in its `then`. */
-function optionsOf(view: StateView, policy: CborValue): PolicyContext['with'] {
-  const described = policy as unknown as string | Pick<PolicyContext, 'uses' | 'with'>
+function optionsOf(view: StateView, policy: CborValue): DeclaredPolicyContext['with'] {
+  const described = policy as unknown as string | Pick<DeclaredPolicyContext, 'uses' | 'with'>
   if (typeof described !== 'string')
     return { ...builtInPolicies.get(described.uses)?.defaults, ...described.with }
   const record = view.get(policyAddress(described))

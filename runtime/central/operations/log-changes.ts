@@ -1,6 +1,6 @@
 import type { JobOutcome } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { groupAddress, jobAddress, proposalAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, jobAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { Output } from '../../kernel/input.ts'
@@ -106,7 +106,7 @@ function outcomeText(view: StateView, job: string, { group, revision, outcome }:
 }
 
 function titleOf(view: StateView, request: string | undefined): string | undefined {
-  const record = request === undefined ? undefined : view.get(proposalAddress(request))
+  const record = request === undefined ? undefined : view.get(requestAddress(request))
   return (record && contextOf(record).title) || undefined
 }
 

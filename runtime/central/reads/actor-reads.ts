@@ -2,7 +2,7 @@ import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Control } from '../../control/control.ts'
 import type { ActorFilter } from '../../control/reads.ts'
-import type { Standing } from '../../engine/leader.ts'
+import type { PositionedState } from '../../engine/leader.ts'
 import type { ActorAtView, ActorView, EventView, Page, PageRequest } from '../../control/views.ts'
 import { charts } from '../../engine/charts.ts'
 import type { Kind } from '../../kinds/kind.ts'
@@ -19,7 +19,7 @@ import { type FoundOutput, scanOutputs } from './scan-outputs.ts'
 
 /** What the actors know, now or at any record; and what the journal tells of them. */
 export function createActorReads(
-  leader: Standing,
+  leader: PositionedState,
   journal: Pick<Journal, 'read'>,
   past: PastStates,
 ): Pick<Control, 'actor' | 'actorEvents'> {

@@ -3,8 +3,8 @@ import { configSetAddress, restOf } from '../../../actors/vocabulary/address.ts'
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import type { Control } from '../../control/control.ts'
 import type { HistoryView, KeyView, Page, PageRequest, PathView, RunningView } from '../../control/views.ts'
-import type { Standing } from '../../engine/leader.ts'
-import { groupsThatLeft, runningGroups } from '../../engine/standing-set.ts'
+import type { PositionedState } from '../../engine/leader.ts'
+import { groupsBehindHead, runningGroups } from '../../engine/baseline.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { sameValue } from '../../planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
@@ -26,7 +26,11 @@ const CHANGES_PAGE_MAX = 20
 export type ConfigReads = Pick<Control, 'key' | 'path' | 'paths' | 'history' | 'changes'>
 
 /** Reads of what is declared: heads, versions and their entries. */
-export function createConfigReads(leader: Standing, blobs: DecodedBlobs, wallMs: () => number): ConfigReads {
+export function createConfigReads(
+  leader: PositionedState,
+  blobs: DecodedBlobs,
+  wallMs: () => number,
+): ConfigReads {
   return {
     async key(path, key, version) {
       const set = configSetAt(leader.view, path)
@@ -124,7 +128,7 @@ function runningBeside(
 
 /** For each group the head, when that runs there or is on its way; otherwise the version that the group stays with. */
 function editStarts(view: StateView, { path, head }: ConfigSetContext): RunningView[] {
-  const staying = new Set(groupsThatLeft(view, path))
+  const staying = new Set(groupsBehindHead(view, path))
   const found = new Map<number, string[]>()
   for (const { group, pin } of runningGroups(view, path)) {
     const version = staying.has(group) ? pin.version : head.version
@@ -160,7 +164,7 @@ function changeOf(
 }
 
 function pathsBelow(
-  leader: Standing,
+  leader: PositionedState,
   prefix: string,
   page: PageRequest,
   keep: (path: string) => boolean = () => true,
@@ -181,12 +185,12 @@ function pathsBelow(
   )
 }
 
-function itself({ view }: Standing, path: string): readonly ActorRecord<'configset'>[] {
+function itself({ view }: PositionedState, path: string): readonly ActorRecord<'configset'>[] {
   const record = view.get(configSetAddress(path))
   return record === undefined ? [] : [record]
 }
 
-function below({ view }: Standing, path: string): readonly ActorRecord<'configset'>[] {
+function below({ view }: PositionedState, path: string): readonly ActorRecord<'configset'>[] {
   return view.listBelow(`configset/${restOf(configSetAddress(path))}/`)
 }
 

@@ -2,7 +2,7 @@ import type { GroupContext } from '../../../actors/group/context.ts'
 import { groupAddress, nodeAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Cohort, isOffered } from '../../../actors/vocabulary/cohort.ts'
 import type { Control } from '../../control/control.ts'
-import type { Standing } from '../../engine/leader.ts'
+import type { PositionedState } from '../../engine/leader.ts'
 import type { GroupNodeView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -16,7 +16,7 @@ import type { TimeReference } from './rollout-view.ts'
 export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes'>
 
 /** Reads of groups. `now` pairs journal time with the wall, for deadlines. */
-export function createGroupReads(leader: Standing, now: () => TimeReference): GroupReads {
+export function createGroupReads(leader: PositionedState, now: () => TimeReference): GroupReads {
   return {
     group: name => groupView(leader.view, groupRecord(leader, name), now()),
     groups: page =>
@@ -53,7 +53,7 @@ export function createGroupReads(leader: Standing, now: () => TimeReference): Gr
 }
 
 /** `KONOR_ENGINE_NOT_FOUND` for a group that is not declared. */
-export function groupRecord({ view }: Standing, name: string): ActorRecord<'group'> {
+export function groupRecord({ view }: PositionedState, name: string): ActorRecord<'group'> {
   const record = view.get(groupAddress(name))
   if (record === undefined || isDone(record)) throw notFound('group', name)
   return record

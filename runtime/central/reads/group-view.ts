@@ -1,7 +1,7 @@
 import { ABSENT_AFTER_DEFAULT, type GroupContext, type GroupRevision } from '../../../actors/group/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import type { Revision } from '../../../actors/vocabulary/revision.ts'
-import { comingWith, pathsHeld } from '../../engine/standing-set.ts'
+import { jobBringingHead, pathsHeld } from '../../engine/baseline.ts'
 import type { GroupView, HeldView, RevisionView, WentBackView } from '../../control/views.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -113,7 +113,7 @@ function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
 /** Computed when read, so that it can never contradict the heads. */
 function heldSets(view: StateView, group: GroupContext): readonly HeldView[] {
   return pathsHeld(view, group).map(held => {
-    const job = comingWith(view, held.path, group.name)
+    const job = jobBringingHead(view, held.path, group.name)
     return job === undefined ? held : { ...held, job }
   })
 }

@@ -1,6 +1,6 @@
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../control/control.ts'
-import type { Standing } from '../../engine/leader.ts'
+import type { PositionedState } from '../../engine/leader.ts'
 import type { JobView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
@@ -12,7 +12,7 @@ import type { WaitingRoom } from './waiting-room.ts'
 export type JobReads = Pick<Control, 'job' | 'jobs' | 'jobPlan'>
 
 /** Reads of jobs: those under way and the ended ones that are still readable. */
-export function createJobReads(leader: Standing, blobs: DecodedBlobs): JobReads {
+export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): JobReads {
   const recordOf = (id: string): ActorRecord<'job'> => jobRecord(leader, id)
   const viewOf = (record: ActorRecord<'job'>): JobView =>
     jobView(leader.view, record, leader.position.timeline)
@@ -42,7 +42,7 @@ export function createJobReads(leader: Standing, blobs: DecodedBlobs): JobReads 
 
 /** `Control.waitForJob`. */
 export function waitForJob(
-  leader: Standing,
+  leader: PositionedState,
   room: WaitingRoom,
   id: string,
   timeoutMs: number,
@@ -56,14 +56,14 @@ export function waitForJob(
   })
 }
 
-function jobRecord({ view }: Standing, id: string): ActorRecord<'job'> {
+function jobRecord({ view }: PositionedState, id: string): ActorRecord<'job'> {
   const record = view.get(jobAddress(id))
   if (record === undefined) throw notFound('job', id, 'or it ended long ago and is in the audit only')
   return record
 }
 
 function isWanted(
-  view: Standing['view'],
+  view: PositionedState['view'],
   record: ActorRecord<'job'>,
   { state, group }: { readonly state?: string; readonly group?: string },
 ): boolean {

@@ -5,7 +5,7 @@ import { Seals } from '../../sealing/seals.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Instruction, Refusal } from '../../../actors/vocabulary/instruction.ts'
+import type { Instruction, InputRefusal } from '../../../actors/vocabulary/instruction.ts'
 import { charts } from '../../engine/charts.ts'
 import type { Folded, Leader, Preparation, Prepared, Recorded } from '../../engine/leader.ts'
 import { type Blob, type Journal, RECORD_ID_CHARS_MAX } from '../../journal/journal.ts'
@@ -23,7 +23,7 @@ import { VirtualClock } from '../../ports/virtual-clock.ts'
 export interface Doing {
   readonly instructions?: readonly Instruction[]
   readonly audit?: Audit
-  readonly refuse?: Refusal
+  readonly refuse?: InputRefusal
   readonly by?: string
   readonly trace?: string
   readonly blobs?: readonly Blob[]

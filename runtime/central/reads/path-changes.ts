@@ -1,6 +1,6 @@
 import type { ConfigSetContext, VersionEntry } from '../../../actors/configset/chart.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { Standing } from '../../engine/leader.ts'
+import type { PositionedState } from '../../engine/leader.ts'
 import type { EntryDiff, GroupOutcome, HistoryView } from '../../control/views.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
@@ -16,7 +16,7 @@ const CHANGES_TOLD_MAX = 100
 
 /** A version of a path with what it changed, key by key, and what became of its job. */
 export async function withChanges(
-  leader: Standing,
+  leader: PositionedState,
   blobs: DecodedBlobs,
   set: ConfigSetContext,
   version: HistoryView,
@@ -63,7 +63,7 @@ function withoutOrigin({ from: _from, ...change }: EntryDiff): EntryDiff {
 
 /** What became of a version, as long as its job is still readable. */
 function outcomeOf(
-  { view, position }: Standing,
+  { view, position }: PositionedState,
   { path, version, job }: HistoryView,
 ): HistoryView['outcome'] {
   const record = view.get(jobAddress(job))

@@ -1,5 +1,5 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Standing } from '../../engine/leader.ts'
+import type { PositionedState } from '../../engine/leader.ts'
 import type { RecordDetailView, RecordsView, RecordView } from '../../control/record-views.ts'
 import type { Journal, JournalRecord } from '../../journal/journal.ts'
 import { decodeInputs, decodeOutputs } from '../../kernel/record-codec.ts'
@@ -14,7 +14,7 @@ const EVENTS_TOLD_MAX = 10
 
 /** `Control.records`: as many before `around` as after it, or more on one side where the other ends. */
 export async function readRecords(
-  { position }: Pick<Standing, 'position'>,
+  { position }: Pick<PositionedState, 'position'>,
   journal: Pick<Journal, 'read'>,
   around: number | undefined,
   limit: number,

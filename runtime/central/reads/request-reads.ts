@@ -1,8 +1,8 @@
 import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
-import { proposalAddress } from '../../../actors/vocabulary/addresses.ts'
+import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../control/control.ts'
 import type { RequestContent } from '../../control/writes.ts'
-import type { Standing } from '../../engine/leader.ts'
+import type { PositionedState } from '../../engine/leader.ts'
 import type { RequestView } from '../../control/request-views.ts'
 import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
@@ -15,12 +15,12 @@ const LISTED_LENGTH_MAX = 1024 * 1024
 
 /** Requests to change configuration, the newest first: their ids rise with time. */
 export function createRequestReads(
-  { view }: Pick<Standing, 'view'>,
+  { view }: Pick<PositionedState, 'view'>,
   blobs: DecodedBlobs,
 ): Pick<Control, 'request' | 'requests'> {
   return {
     async request(id) {
-      const record = view.get(proposalAddress(id))
+      const record = view.get(requestAddress(id))
       if (record === undefined) throw notFound('request', id)
       return requestView(record, blobs)
     },

@@ -1,6 +1,6 @@
 import { nodeAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { StateReads } from '../../control/reads.ts'
-import type { Standing } from '../../engine/leader.ts'
+import type { PositionedState } from '../../engine/leader.ts'
 import type { DocumentView, PolicyView } from '../../control/views.ts'
 import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Kind } from '../../kinds/kind.ts'
@@ -9,7 +9,7 @@ import { documentKind } from '../../../actors/vocabulary/address.ts'
 import type { Control } from '../../control/control.ts'
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import { isoTime } from '../../ports/iso-time.ts'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
@@ -28,7 +28,7 @@ import { createRequestReads } from './request-reads.ts'
 import type { TimeReference } from './rollout-view.ts'
 
 export interface StateSources {
-  readonly standing: Standing
+  readonly standing: PositionedState
   readonly blobs: DecodedBlobs
   /** Pairs journal time with the wall, for deadlines. */
   now(): TimeReference
@@ -55,7 +55,10 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
 }
 
 /** A removed node can still be asked for by its name, for a while; lists show those that are there. */
-function nodeReads(standing: Standing, version: string | undefined): Pick<StateReads, 'node' | 'nodes'> {
+function nodeReads(
+  standing: PositionedState,
+  version: string | undefined,
+): Pick<StateReads, 'node' | 'nodes'> {
   return {
     node(name) {
       const record = standing.view.get(nodeAddress(name))
@@ -74,7 +77,7 @@ function nodeReads(standing: Standing, version: string | undefined): Pick<StateR
   }
 }
 
-function policyReads(standing: Standing): Pick<StateReads, 'policy' | 'policies'> {
+function policyReads(standing: PositionedState): Pick<StateReads, 'policy' | 'policies'> {
   const policy = (name: string): PolicyView => {
     const found = policyView(standing.view, name)
     if (found === undefined) throw notFound('policy', name)
@@ -87,7 +90,7 @@ function policyReads(standing: Standing): Pick<StateReads, 'policy' | 'policies'
 }
 
 /** Reads of plain documents, of any kind: a deleted one is not there. */
-function createDocumentReads(leader: Standing): Pick<Control, 'document' | 'documents'> {
+function createDocumentReads(leader: PositionedState): Pick<Control, 'document' | 'documents'> {
   return {
     document(kind, name) {
       const found = declaredDocument(leader.view, kind, name)
@@ -143,7 +146,7 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
 }
 
 /** As the next plan pins it; what was declared where a policy that it goes on with is gone. */
-function digestOf(view: StateView, name: string, declared: PolicyContext | undefined): Digest {
+function digestOf(view: StateView, name: string, declared: DeclaredPolicyContext | undefined): Digest {
   try {
     return policyNamed(view, name)?.digest ?? (declared?.digest as Digest)
   } catch {

@@ -14,7 +14,7 @@ import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
 import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
-import { verifyDocuments } from '../../prover/verify-documents.ts'
+import { proveDocuments } from '../../prover/prove-documents.ts'
 import type { ApplyOptions, ControlWrites, DryRunView } from '../../control/writes.ts'
 import type { Caller } from '../../control/caller.ts'
 import { hiddenFrom, kept } from '../../governance/reader.ts'
@@ -55,7 +55,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return warned(job, [...mistakes, ...broken, ...(await plainSecretsLeft(leader, sets))])
     },
-    checkPolicies: async sources => verifyDocuments(policiesAmong(await documentsOf(sources)), breathe),
+    checkPolicies: async sources => proveDocuments(policiesAmong(await documentsOf(sources)), breathe),
     async changeEntries(change, caller) {
       refuseUnfit(change.set)
       const { supersede = false, isRollback } = change

@@ -15,7 +15,7 @@ import { BlobsNeeded, type Preparation, type SealingLeader } from '../../engine/
 import { NeededBlobs } from '../../engine/blobs.ts'
 import type { PreparedApply } from '../../engine/prepare-apply.ts'
 import { ABSENT_AFTER_DEFAULT } from '../../../actors/group/context.ts'
-import type { PolicyContext } from '../../../actors/policy/chart.ts'
+import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
 import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
@@ -110,7 +110,7 @@ function groupSpec(
 }
 
 function policySpec(
-  policy: Partial<Pick<PolicyContext, 'uses' | 'with' | 'machine' | 'unverified'>> = {},
+  policy: Partial<Pick<DeclaredPolicyContext, 'uses' | 'with' | 'machine' | 'unverified'>> = {},
 ): Entries {
   const { uses, with: options, machine, unverified } = policy
   return saidOf({ uses: machine === undefined ? uses : undefined, with: options, machine, unverified })

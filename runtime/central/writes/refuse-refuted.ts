@@ -4,7 +4,7 @@ import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../manifest/manifest-document.ts'
-import { playScenarios, verifyDocuments } from '../../prover/verify-documents.ts'
+import { playScenarios, proveDocuments } from '../../prover/prove-documents.ts'
 
 /** A central that verifies a policy goes on with everything else. */
 export const breathe = (): Promise<void> => setImmediate()
@@ -23,7 +23,7 @@ export async function refuseRefuted(
 ): Promise<readonly ManifestDocument[]> {
   const policies = policiesAmong(documents).filter(({ unverified }) => unverified === undefined)
   const own = policies.filter(({ machine }) => machine !== undefined)
-  const { policies: verdicts } = await verifyDocuments(own, breathe)
+  const { policies: verdicts } = await proveDocuments(own, breathe)
   for (const { policy, promises } of verdicts) {
     const errors = promises.flatMap(({ name, counterExample }) =>
       counterExample === undefined

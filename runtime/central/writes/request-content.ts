@@ -1,6 +1,6 @@
-import type { DraftProblem, Wording } from '../../../actors/proposal/chart.ts'
+import type { DraftProblem, Wording } from '../../../actors/request/chart.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { groupAddress, proposalAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../control/caller.ts'
@@ -48,7 +48,7 @@ export function contentOf(preparation: Preparation, request: ActorRecord<'propos
 }
 
 export function requestNamed({ view }: Pick<Preparation, 'view'>, id: string): ActorRecord<'proposal'> {
-  const record = view.get(proposalAddress(id))
+  const record = view.get(requestAddress(id))
   if (record !== undefined) return record
   throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no request ${id}`, { details: { request: id } })
 }

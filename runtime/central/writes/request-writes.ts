@@ -1,5 +1,5 @@
-import type { DraftProblem } from '../../../actors/proposal/chart.ts'
-import { proposalAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { DraftProblem } from '../../../actors/request/chart.ts'
+import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../control/caller.ts'
 import { stepHindrances } from '../../engine/hindrances.ts'
@@ -8,7 +8,7 @@ import { inputOf } from '../../engine/input-of.ts'
 import { wishOf } from '../../engine/edited-set.ts'
 import { type JobRequest, prepareApply } from '../../engine/prepare-apply.ts'
 import type { DeclareBody } from '../../engine/routes/declare-body.ts'
-import { type ProposalBody, whyNotPublishAs } from '../../engine/routes/proposals.ts'
+import { type RequestStepBody, whyNotPublishAs } from '../../engine/routes/requests.ts'
 import type { RequestView } from '../../control/request-views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
@@ -33,7 +33,7 @@ type RequestWrites = Pick<
   'createRequest' | 'editRequest' | 'stepRequest' | 'publishRequest' | 'requestDiff'
 >
 
-type Proposed = ProposalBody & Pick<Prepared, 'blobs'>
+type Proposed = RequestStepBody & Pick<Prepared, 'blobs'>
 
 /** Changes that others have to agree to. Each step compiles the plan anew, in the record that takes it. */
 export function requestWrites(context: WritesContext): RequestWrites {
@@ -156,7 +156,7 @@ async function noteStale(context: WritesContext, caller: Caller, thrown: unknown
 
 /** The manifests of a request that is there; what does not fit it is said where it is prepared. */
 async function readStored(context: WritesContext, id: string): Promise<ReadSources> {
-  const found = context.leader.view.get(proposalAddress(id))
+  const found = context.leader.view.get(requestAddress(id))
   if (found === undefined) return readAhead(context, [])
   const { sources } = await withBlobs(context.leader, preparation => contentOf(preparation, found))
   return readAhead(context, sources)

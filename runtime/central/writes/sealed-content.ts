@@ -2,7 +2,7 @@ import type { RequestContent } from '../../control/writes.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
 import { withSealed } from '../../engine/edited-set.ts'
 import type { Preparation } from '../../engine/leader.ts'
-import { standingVersions } from '../../engine/standing-set.ts'
+import { liveVersions } from '../../engine/baseline.ts'
 import { type SealEntries, sealEntries } from '../../governance/seal-entries.ts'
 import type { SchemaSpec } from '../../governance/vocabulary.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
@@ -73,7 +73,7 @@ function sealAt(
 ): Entries {
   const { view, seals } = preparation
   const before = declaredSet(preparation, path).entries
-  const standing = () => standingVersions(preparation, path)
+  const standing = () => liveVersions(preparation, path)
   return sealEntries({ view, seals, path, before, standing, ...more }, entries)
 }
 

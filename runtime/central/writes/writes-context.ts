@@ -3,7 +3,7 @@ import type { Control } from '../../control/control.ts'
 import type { Preparation, Prepared, Recorded, SealingLeader } from '../../engine/leader.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import { type JobRequest } from '../../engine/prepare-apply.ts'
-import { type Idempotency, requestOf } from '../../engine/routes/idempotency.ts'
+import { type Idempotency, receiptOf } from '../../engine/routes/idempotency.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { JobView } from '../../control/views.ts'
@@ -87,7 +87,7 @@ function repeated(preparation: Preparation, { id, caller, action }: JobRequest):
 export function rememberedAs(view: StateView, caller: Caller): Idempotency | null {
   const idempotency = idempotencyOf(caller)
   if (idempotency === null || caller.formerDigest === undefined) return idempotency
-  const known = requestOf(view, caller.principal, idempotency.key)
+  const known = receiptOf(view, caller.principal, idempotency.key)
   if (known === undefined) return idempotency
   const isFormer = contextOf(known).digest === caller.formerDigest
   return isFormer ? { ...idempotency, digest: caller.formerDigest } : idempotency
@@ -95,7 +95,7 @@ export function rememberedAs(view: StateView, caller: Caller): Idempotency | nul
 
 export function isRepeated({ view }: Pick<Preparation, 'view'>, caller: Caller): boolean {
   const idempotency = idempotencyOf(caller)
-  return idempotency !== null && requestOf(view, caller.principal, idempotency.key) !== undefined
+  return idempotency !== null && receiptOf(view, caller.principal, idempotency.key) !== undefined
 }
 
 /** Submits an input that needs nothing of the state to be made. */

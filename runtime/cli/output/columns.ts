@@ -1,3 +1,4 @@
+import { explainKind } from '../../../actors/vocabulary/address.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 import type { AppView, CentralView, GossipMemberView } from '../../control/fleet-views.ts'
@@ -104,7 +105,7 @@ export const apiKeyColumns: readonly Column<ApiKeyView>[] = [
 export const actorColumns: readonly Column<ActorView | ActorDetailView>[] = [
   { title: 'ADDRESS', cell: actor => actor.address },
   { title: 'STATE', cell: actor => actor.state },
-  { title: 'MACHINE', cell: actor => actor.machine },
+  { title: 'MACHINE', cell: actor => explainKind(actor.machine) },
   { title: 'TIMERS', cell: ({ timers }) => (typeof timers === 'number' ? timers : timers.length) },
   { title: 'CHANGED', cell: actor => actor.changedSeq },
 ]

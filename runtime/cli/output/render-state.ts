@@ -1,4 +1,5 @@
 import { stringify } from 'yaml'
+import { explainKind } from '../../../actors/vocabulary/address.ts'
 import type { ActorDetailView } from '../../control/views.ts'
 import type { StateSummary } from '../../replay/state-summary.ts'
 import { unverifiedRecords } from '../../replay/replay.ts'
@@ -27,7 +28,7 @@ export function renderState(summary: StateSummary, isWide: boolean): string {
 /** One actor with all that it knows, for a person. */
 export function renderActor(actor: ActorDetailView): string {
   const { address, machine, state, ended, changedSeq, timers, context } = actor
-  const head = `${address} (${machine}) is ${state}${ended ? ', ended' : ''}, changed by record ${changedSeq}\n`
+  const head = `${address} (${explainKind(machine)}) is ${state}${ended ? ', ended' : ''}, changed by record ${changedSeq}\n`
   const known = `\nContext\n${stringify(context).replace(/^/gm, '  ').trimEnd()}\n`
   return head + section('Timers', timers, ACTOR_TIMERS, false) + known
 }
@@ -46,7 +47,7 @@ function cut(shown: readonly unknown[], count: number): string {
 }
 
 const ACTORS: readonly Column<StateSummary['actors'][number]>[] = [
-  { title: 'KIND', cell: row => row.kind },
+  { title: 'KIND', cell: row => explainKind(row.kind) },
   { title: 'STATE', cell: row => row.state },
   { title: 'COUNT', cell: row => row.count },
 ]

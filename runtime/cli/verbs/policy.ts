@@ -34,9 +34,9 @@ function declareCheck(policy: Command): void {
     .option('--nodes <count>', 'nodes that take part, 3 to 5 [4]')
     .action(async (file: string, options: { readonly nodes?: string }, command: Command) => {
       const session = await openSession(command)
-      const { verifyDocuments } = await import('../../prover/verify-documents.ts')
+      const { proveDocuments } = await import('../../prover/prove-documents.ts')
       const nodes = options.nodes === undefined ? {} : { nodes: nodesOf(options.nodes) }
-      const found = await verifyDocuments(await policiesOf(file), () => Promise.resolve(), nodes)
+      const found = await proveDocuments(await policiesOf(file), () => Promise.resolve(), nodes)
       await session.print({
         data: found,
         names: found.policies.map(one => `policy/${one.policy}`),
@@ -94,7 +94,7 @@ function declareTest(policy: Command): void {
     .argument('<file>', 'a manifest with policies that have `scenarios`')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
-      const { playScenarios } = await import('../../prover/verify-documents.ts')
+      const { playScenarios } = await import('../../prover/prove-documents.ts')
       const played = (await policiesOf(file)).map(async document =>
         (await playScenarios(document, async () => {})).map(result => ({ policy: document.name, ...result })),
       )

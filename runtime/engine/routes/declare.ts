@@ -19,7 +19,7 @@ import {
 } from './declare-body.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { refuseListedSet, refuseOnlyNamespace } from './in-use.ts'
-import { tellProposals, whyNotPublish } from './proposals.ts'
+import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
 
 /** Jobs that may be under way at once: past it an apply is told to come back. */
@@ -73,7 +73,7 @@ export const declareRoute: Route = (view, input, _, position) => {
         ? replace(view, body)
         : []),
       ...(body.supersede === true ? takeBack(view, body.job) : []),
-      ...tellProposals(view, body, input.by),
+      ...tellOpenRequests(view, body, input.by),
       ...acceptJob(view, body.job),
     ],
   }

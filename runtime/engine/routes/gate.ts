@@ -9,7 +9,7 @@ import {
   tokenAddress,
 } from '../../../actors/vocabulary/addresses.ts'
 import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
-import type { Refusal } from '../../../actors/vocabulary/instruction.ts'
+import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import {
@@ -42,13 +42,13 @@ export function gate(
   view: StateView,
   { route, by, body }: Input,
   foldVersion: number = FOLD_VERSION,
-): Refusal | undefined {
+): InputRefusal | undefined {
   if (view.count('namespace') === 0 || !isPerson(by)) return undefined
   const check = CHECKS[route]
   return check?.(view, personOf(view, by), body as never, foldVersion)
 }
 
-type Check = (view: StateView, person: Person, body: never, foldVersion: number) => Refusal | undefined
+type Check = (view: StateView, person: Person, body: never, foldVersion: number) => InputRefusal | undefined
 
 const CHECKS: Readonly<Record<string, Check>> = {
   declare: checkDeclared,
@@ -89,7 +89,7 @@ function checkDeclared(
   person: Person,
   body: DeclareBody,
   foldVersion: number,
-): Refusal | undefined {
+): InputRefusal | undefined {
   const { sets, groups, policies, documents = [], retry, request, action } = body
   const superseded =
     body.supersede === true && foldVersion >= SINCE.supersedeNeedsRights
@@ -130,7 +130,12 @@ function wasPublished(view: StateView, path: string, digest: string): boolean {
 }
 
 /** A person who gives rights has to be admin where they hold; those of a team hold in the whole cluster. */
-function checkDocument(view: StateView, person: Person, kind: string, name: string): Refusal | undefined {
+function checkDocument(
+  view: StateView,
+  person: Person,
+  kind: string,
+  name: string,
+): InputRefusal | undefined {
   if (kind === 'team') return operatorsOnly(view, person)
   // A Check judges the rollouts of every policy that names it, those under way too.
   if (kind === 'check') return operatorsOnly(view, person)
@@ -144,7 +149,7 @@ function checkRelayered(
   person: Person,
   group: DeclareBody['groups'][number],
   foldVersion: number,
-): Refusal | undefined {
+): InputRefusal | undefined {
   const record = view.get(groupAddress(group.name))
   const before = record === undefined || isDone(record) ? undefined : contextOf(record)
   // A pipeline that repeats its manifests changes nothing of the group.
@@ -173,7 +178,7 @@ function checkPolicy(
   view: StateView,
   person: Person,
   { name, digest }: DeclareBody['policies'][number],
-): Refusal | undefined {
+): InputRefusal | undefined {
   const record = view.get(policyAddress(name))
   const isSame = record !== undefined && !isDone(record) && contextOf(record).digest === digest
   if (isSame) return undefined
@@ -214,23 +219,23 @@ function checkNode(view: StateView, person: Person, { node }: { readonly node: s
   return firstOf(groups, group => checkGroup(view, person, group))
 }
 
-function checkEveryGroup(view: StateView, person: Person): Refusal | undefined {
+function checkEveryGroup(view: StateView, person: Person): InputRefusal | undefined {
   return firstOf(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
 }
 
 /** A person who steers what reaches the nodes of a group has to be publisher of all that it layers. */
-function checkGroup(view: StateView, person: Person, group: string): Refusal | undefined {
+function checkGroup(view: StateView, person: Person, group: string): InputRefusal | undefined {
   return checkPaths(view, person, setsOf(view, group))
 }
 
-function checkPaths(view: StateView, person: Person, paths: readonly string[]): Refusal | undefined {
+function checkPaths(view: StateView, person: Person, paths: readonly string[]): InputRefusal | undefined {
   return firstOf(paths, path => {
     const namespaces = namespacesOf(view, path)
     return namespaces.length === 0 ? undefined : lacks(namespaces, person, 'publisher', path)
   })
 }
 
-function checkGoingBack(view: StateView, group: string): Refusal | undefined {
+function checkGoingBack(view: StateView, group: string): InputRefusal | undefined {
   return firstOf(setsOf(view, group), path => {
     const namespaces = namespacesOf(view, path)
     return needsApprovalToGoBack(namespaces) ? needsRequest(namespaces, path) : undefined
@@ -242,7 +247,7 @@ function setsOf(view: StateView, group: string): readonly string[] {
   return record === undefined || isDone(record) ? [] : contextOf(record).sets
 }
 
-function operatorsOnly(_: StateView, { principal, isOperator }: Person): Refusal | undefined {
+function operatorsOnly(_: StateView, { principal, isOperator }: Person): InputRefusal | undefined {
   if (isOperator) return undefined
   return {
     code: 'KONOR_ENGINE_DENIED',
@@ -257,7 +262,7 @@ export function lacks(
   person: Person,
   needed: Role,
   path: string,
-): Refusal | undefined {
+): InputRefusal | undefined {
   const role = roleIn(namespaces, person)
   if (isAtLeast(role, needed)) return undefined
   const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
@@ -270,7 +275,7 @@ export function lacks(
   }
 }
 
-function needsRequest(namespaces: readonly Namespace[], path: string): Refusal | undefined {
+function needsRequest(namespaces: readonly Namespace[], path: string): InputRefusal | undefined {
   const approvals = approvalsIn(namespaces)
   if (approvals === 0) return undefined
   const of = approvals === 1 ? 'an approval' : `${approvals} approvals`
@@ -283,8 +288,8 @@ function needsRequest(namespaces: readonly Namespace[], path: string): Refusal |
 
 export function firstOf<Item>(
   items: readonly Item[],
-  check: (item: Item) => Refusal | undefined,
-): Refusal | undefined {
+  check: (item: Item) => InputRefusal | undefined,
+): InputRefusal | undefined {
   for (const item of items) {
     const refusal = check(item)
     if (refusal !== undefined) return refusal

@@ -1,5 +1,5 @@
-import type { RequestContext } from '../../../actors/request/chart.ts'
-import { callerAddress, requestAddress, timedRequestAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { ReceiptContext } from '../../../actors/receipt/chart.ts'
+import { callerAddress, receiptAddress, timedReceiptAddress } from '../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
@@ -10,52 +10,52 @@ import { refuse } from './refusals.ts'
 /** Before fold version 3 all callers together had so many keys, and past it everybody was refused. */
 const REQUESTS_MAX = 100_000
 
-/** A request's claim to be done once: `key` is the digest of principal and key, `digest` that of the request. */
+/** A call's claim to be done once: `key` is the digest of principal and key, `digest` that of the call. */
 export interface Idempotency {
   readonly key: string
   readonly digest: string
 }
 
-/** What is remembered under a key of this caller. */
-export function requestOf(
+/** The receipt for a key of this caller. */
+export function receiptOf(
   view: StateView,
   principal: string,
   key: string,
 ): ActorRecord<'request'> | undefined {
   const generation = generationOf(view, principal)
   return (
-    view.get(requestAddress(principal, generation, key)) ??
-    view.get(requestAddress(principal, generation - 1, key)) ??
-    view.get(timedRequestAddress(key))
+    view.get(receiptAddress(principal, generation, key)) ??
+    view.get(receiptAddress(principal, generation - 1, key)) ??
+    view.get(timedReceiptAddress(key))
   )
 }
 
-/** What the first request of this key was answered with, or a refusal, or undefined when it is the first. */
+/** What the first call with this key was answered with, or a refusal, or undefined when it is the first. */
 export function settledBefore(view: StateView, input: Input, { foldVersion }: Position): Routed | undefined {
   const idempotency = idempotencyIn(input)
   if (idempotency === null) return undefined
-  const record = requestOf(view, input.by, idempotency.key)
+  const record = receiptOf(view, input.by, idempotency.key)
   if (record === undefined) return foldVersion < SINCE.receiptsPerCaller ? fullForAll(view) : undefined
   const { digest, answer } = contextOf(record)
   if (digest === idempotency.digest) return { instructions: [], reply: { ...answer } }
   return refuse('KONOR_ENGINE_IDEMPOTENCY_REUSED', 'this idempotency key was used for another request')
 }
 
-/** Remembers what this request is answered with; its caller makes room for it. */
+/** Remembers what this call is answered with; its caller makes room for it. */
 export function remember(
   view: StateView,
   input: Input,
   { foldVersion }: Position,
-  answer: RequestContext['answer'],
+  answer: ReceiptContext['answer'],
 ): Instruction[] {
   const idempotency = idempotencyIn(input)
   if (idempotency === null) return []
   const { key, digest } = idempotency
-  if (foldVersion < SINCE.receiptsPerCaller) return [spawn(timedRequestAddress(key), { digest, answer })]
+  if (foldVersion < SINCE.receiptsPerCaller) return [spawn(timedReceiptAddress(key), { digest, answer })]
   const caller = callerAddress(input.by)
   return [
     ...(view.get(caller) === undefined ? [spawn(caller, { principal: input.by })] : []),
-    spawn(requestAddress(input.by, generationOf(view, input.by), key), { digest, answer }),
+    spawn(receiptAddress(input.by, generationOf(view, input.by), key), { digest, answer }),
     tell(caller, { type: 'REMEMBERED' }),
   ]
 }
@@ -65,7 +65,7 @@ function generationOf(view: StateView, principal: string): number {
   return record === undefined ? 1 : contextOf(record).generation
 }
 
-/** Inputs from before requests were remembered have no such member. */
+/** Inputs from before there were receipts have no such member. */
 function idempotencyIn({ body }: Input): Idempotency | null {
   return (body as { readonly idempotency?: Idempotency | null }).idempotency ?? null
 }

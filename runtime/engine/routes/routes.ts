@@ -2,7 +2,7 @@ import { type Address, configSetAddress, kindOf, restOf } from '../../../actors/
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { Input, Route } from '../../kernel/input.ts'
-import type { Refusal, Stamp } from '../../../actors/vocabulary/instruction.ts'
+import type { InputRefusal, Stamp } from '../../../actors/vocabulary/instruction.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { isLockedOut, personOf } from '../../governance/person.ts'
@@ -33,7 +33,7 @@ import {
 import { createKeyRoute, revokeKeyRoute, rotateFirstKeyRoute } from './keys.ts'
 import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
 import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
-import { proposalRoute } from './proposals.ts'
+import { requestRoute } from './requests.ts'
 import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
 import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
@@ -68,7 +68,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     hello: helloRoute,
     liveness: livenessRoute,
     meet: meetRoute,
-    propose: proposalRoute,
+    propose: requestRoute,
     redeem: redeemRoute,
     'remove-node': removeNodeRoute,
     report: reportRoute,
@@ -154,7 +154,7 @@ function authorise(
   input: Input,
   at: Stamp,
   { foldVersion }: Pick<Position, 'foldVersion'>,
-): Refusal | undefined {
+): InputRefusal | undefined {
   const needed = NEEDED[input.route] ?? 'system'
   const why = whyNotKey(view, input.by, at) ?? whyNotPerson(view, input.by)
   if (why !== undefined) {

@@ -1,6 +1,6 @@
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { checkMachine } from '../../../policies/kit/check-machine.ts'
-import type { Machine } from '../../../policies/kit/policy-chart.ts'
+import type { PolicyMachine } from '../../../policies/kit/policy-chart.ts'
 import { plainMachine } from '../../../policies/kit/plain-machine.ts'
 import type { PolicyDefinition, Scenario } from '../../../policies/vocabulary/policy-definition.ts'
 import type { PolicyView } from '../../control/views.ts'
@@ -183,7 +183,7 @@ function checkUse(
   return follows.length > 0 ? follows : checks.json(options, ['spec', ...within])
 }
 
-function checkOwn({ uses, with: options }: PolicyDocument, machine: Machine, checks: Checks) {
+function checkOwn({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
   if (uses !== 'machine') return [problemAt(['uses'], 'expected either `uses` or a `machine` of your own')]
   const wrong = checkMachine(machine, options).map(({ at, message, said = '', known = [] }) =>
     problemAt(['machine', ...at], `${message}${hintFor(said, known)}`),

@@ -8,7 +8,7 @@ import { policyGuards } from '../../../policies/vocabulary/guards.ts'
 import { guardsOf } from '../../engine/awaits-person.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
-import { playScenarios } from '../../prover/verify-documents.ts'
+import { playScenarios } from '../../prover/prove-documents.ts'
 import { policy } from './policy.ts'
 
 function read(text: string, file = 'mine.json'): PolicyDocument {

@@ -1,3 +1,4 @@
+import { explainKind } from '../../../../actors/vocabulary/address.ts'
 import type { ActorView } from '../../../control/views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
@@ -18,6 +19,8 @@ const KINDS = [
   'token',
   'key',
   'alert',
+  'proposal',
+  'request',
   'cluster',
 ]
 
@@ -36,7 +39,9 @@ export function ActorsPage() {
             onChange={event => go(withQuery(route, { kind: event.currentTarget.value }), { replace: true })}
           >
             {KINDS.map(one => (
-              <option key={one}>{one}</option>
+              <option key={one} value={one}>
+                {explainKind(one)}
+              </option>
             ))}
           </select>
         </label>
@@ -44,7 +49,7 @@ export function ActorsPage() {
       <Loaded of={actors}>
         {({ items, next }) => (
           <LongTable
-            caption={`Actors of kind ${kind}`}
+            caption={`Actors of kind ${explainKind(kind)}`}
             empty="None."
             keyOf={({ address }) => address}
             wordsOf={({ address, state }) => `${address} ${state}`}

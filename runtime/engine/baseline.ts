@@ -55,7 +55,7 @@ export function runningGroups(view: StateView, path: string, among?: readonly st
  * @param among only these groups are asked.
  * @param isSuperseding the change supersedes the jobs under way, so their edits do not count.
  */
-export function standingEntries(
+export function baselineOf(
   preparation: Preparation,
   path: string,
   among?: readonly string[],
@@ -82,7 +82,7 @@ export function standingEntries(
 }
 
 /** The entries of every version of a path that a group runs, or that is on its way to one. */
-export function standingVersions({ view, blob }: Preparation, path: string): readonly Entries[] {
+export function liveVersions({ view, blob }: Preparation, path: string): readonly Entries[] {
   const running = runningGroups(view, path)
   const coming = (setAt(view, path)?.versions ?? []).filter(
     ({ deleted, job }) =>
@@ -133,14 +133,14 @@ export function isTakenBack(view: StateView, path: string, newest: Pin): boolean
 }
 
 /** The job under way that may still bring a group the newest version of a path. */
-export function comingWith(view: StateView, path: string, group: string): string | undefined {
+export function jobBringingHead(view: StateView, path: string, group: string): string | undefined {
   const job = setAt(view, path)?.head.job
   const isComing = job !== undefined && jobNamed(view, job)?.groups.includes(group) === true
   return isComing && mayStillCome(view, job, group) ? job : undefined
 }
 
 /** Groups that run an older version of a path, and to which its newest one is not on its way. */
-export function groupsThatLeft(view: StateView, path: string): readonly string[] {
+export function groupsBehindHead(view: StateView, path: string): readonly string[] {
   const head = setAt(view, path)?.head
   if (head === undefined) return []
   return runningGroups(view, path)

@@ -4,12 +4,12 @@ import { builtInPolicies } from '../../policies/built-in.ts'
 import { checkMachine } from '../../policies/kit/check-machine.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
 import type { Verification } from '../control/verdict-views.ts'
-import { type PromiseName, verifyPolicy } from './verify-policy.ts'
+import { type PromiseName, provePolicy } from './prove-policy.ts'
 
 function verified(uses: string, options = {}, machine?: StateConfig): Verification {
   const policy = resolvePolicy({ name: 'mine', uses, with: options, ...(machine && { machine }) })
   if (policy === undefined) throw new TypeError(`there is no policy ${uses}`)
-  const steps = verifyPolicy(policy)
+  const steps = provePolicy(policy)
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { proposalAddress } from '../../actors/vocabulary/addresses.ts'
+import { requestAddress } from '../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { Caller } from '../control/caller.ts'
@@ -17,12 +17,12 @@ test('who submits a request for its author has written nothing of it, though its
   const spec = { approvals: 1, roles: { publisher: ['everyone'] } }
   const namespace = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/app' }, spec }
   await engine.apply(JSON.stringify(namespace))
-  const request = () => contextOf(engine.record(proposalAddress('r')))
+  const request = () => contextOf(engine.record(requestAddress('r')))
   await engine.submit(ADMIN, 'propose', { step: 'create', id: 'r', title: '', wording: wording('old key') })
   await engine.submit(BO, 'propose', { step: 'submit', id: 'r', wording: wording('new key') })
   t.deepEqual(request().authors, ['key/admin'])
   await engine.submit(BO, 'propose', { step: 'approve', id: 'r' })
-  t.is(engine.stateOf(proposalAddress('r')), 'approved')
+  t.is(engine.stateOf(requestAddress('r')), 'approved')
   await engine.submit(BO, 'propose', { step: 'edit', id: 'r', wording: wording('another value') })
   t.deepEqual(request().authors, ['key/admin', 'key/bo'])
   await engine.stop()
@@ -35,8 +35,8 @@ test('that a plan has moved is late news for a request that is stale already, or
     engine.submit(BO, 'propose', { step, id: 'r', ...more })
   const [first, second] = [wording('first'), wording('second')]
   await propose('create', { title: '', wording: first })
-  const state = () => engine.stateOf(proposalAddress('r'))
-  const reason = () => contextOf(engine.record(proposalAddress('r'))).reason
+  const state = () => engine.stateOf(requestAddress('r'))
+  const reason = () => contextOf(engine.record(requestAddress('r'))).reason
   await propose('submit', { wording: second })
   await propose('moved', { digest: first.plan, reason: 'of the first plan' })
   t.is(state(), 'approved')

@@ -2,20 +2,20 @@ import type { PoliciesVerdict, PolicyVerdict, PromiseVerdict } from '../control/
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
 import { playScenario, type ScenarioResult } from './play-scenarios.ts'
-import { verifyPolicy, type VerifyOptions } from './verify-policy.ts'
+import { provePolicy, type ProofOptions } from './prove-policy.ts'
 
 /** Lets others have their turn. */
 export type Breathe = () => Promise<void>
 
-/** Verifies policies as they stand in manifests. What follows them by `then` is verified for itself. */
-export async function verifyDocuments(
+/** Proves policies as they stand in manifests. What follows them by `then` is proved for itself. */
+export async function proveDocuments(
   documents: readonly PolicyDocument[],
   breathe: Breathe,
-  options: VerifyOptions = {},
+  options: ProofOptions = {},
 ): Promise<PoliciesVerdict> {
   const policies: PolicyVerdict[] = []
   for (const document of documents) {
-    const found = await breathing(verifyPolicy(policyOf(document), options), breathe)
+    const found = await breathing(provePolicy(policyOf(document), options), breathe)
     policies.push({ policy: document.name, ...found })
   }
   const found = policies.map(({ verdict }) => verdict)

@@ -10,7 +10,7 @@ import { putOff, staysPaused, withoutEnd } from './endings.ts'
 import { Exploration, faultOf, type Reached, storyOf } from './explore.ts'
 import { type Play, policyOf, rolloutOf, Stage } from './play.ts'
 
-export interface VerifyOptions {
+export interface ProofOptions {
   /** Nodes that take part, 3 to 5. A policy that names more labels gets a node for each. */
   readonly nodes?: number
   readonly momentsMax?: number
@@ -37,9 +37,9 @@ const NO_GAPS: Gaps = { orphans: [], unplayed: [], untried: [], remarks: [] }
  * Plays a policy through: every order in which a few nodes, deadlines, answers and people can follow one another, in
  * each of the groups of `castsFor`. It is proved only when all of that was played, and every state of it was reached.
  */
-export function* verifyPolicy(
+export function* provePolicy(
   policy: ResolvedPolicy,
-  { nodes = NODES, momentsMax = MOMENTS_MAX }: VerifyOptions = {},
+  { nodes = NODES, momentsMax = MOMENTS_MAX }: ProofOptions = {},
 ): Generator<void, Verification, void> {
   const { chart } = sharedMachines().machineOf(policy.chart)
   const coverage = new Coverage(chart)

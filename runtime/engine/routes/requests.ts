@@ -1,10 +1,10 @@
-import type { Approval, ProposalContext, Wording } from '../../../actors/proposal/chart.ts'
+import type { Approval, RequestContext, Wording } from '../../../actors/request/chart.ts'
 import { type Address, addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { groupAddress, proposalAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, type Refusal, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
+import { type Instruction, type InputRefusal, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -32,10 +32,10 @@ export const PROPOSALS_OPEN_MAX = 1_000
 export const NOTICES_WAITING_MAX = 1_000
 
 /** Of publishing, `declare` is the route; a moved plan makes a request stale. */
-export type ProposalStep = 'create' | 'edit' | 'submit' | 'approve' | 'reject' | 'withdraw' | 'moved'
+export type RecordedRequestStep = 'create' | 'edit' | 'submit' | 'approve' | 'reject' | 'withdraw' | 'moved'
 
-export interface ProposalBody {
-  readonly step: ProposalStep
+export interface RequestStepBody {
+  readonly step: RecordedRequestStep
   readonly id: string
   /** Of `create`, `edit` and `submit`: what is asked for now, prepared against the state of this record. */
   readonly wording?: Omit<Wording, 'needed'>
@@ -47,10 +47,10 @@ export interface ProposalBody {
   readonly digest?: Digest
 }
 
-export const proposalRoute: Route = (view, input, _, position) => {
-  const body = input.body as unknown as ProposalBody
+export const requestRoute: Route = (view, input, _, position) => {
+  const body = input.body as unknown as RequestStepBody
   const { step, id, wording, reason = null } = body
-  const address = proposalAddress(id)
+  const address = requestAddress(id)
   const detail = { ...(reason === null ? {} : { reason }), plan: wording?.plan ?? body.digest ?? null }
   const audit: Audit = { action: `request.${step}`, resource: address, detail }
   const settled = settledBefore(view, input, position)
@@ -136,12 +136,12 @@ function leftRequests(view: StateView): readonly Address[] {
     .map(({ address }) => address)
 }
 
-function contextAt(view: StateView, id: string): ProposalContext | undefined {
-  const record = view.get(proposalAddress(id))
+function contextAt(view: StateView, id: string): RequestContext | undefined {
+  const record = view.get(requestAddress(id))
   return record && contextOf(record)
 }
 
-function worded(view: StateView, wording: ProposalBody['wording']) {
+function worded(view: StateView, wording: RequestStepBody['wording']) {
   if (wording === undefined) return {}
   const needed = Math.max(
     0,
@@ -154,15 +154,15 @@ function worded(view: StateView, wording: ProposalBody['wording']) {
 function whyForAuthors(
   view: StateView,
   person: Person,
-  { id, authors }: Pick<ProposalContext, 'id' | 'authors'>,
-): Refusal | undefined {
+  { id, authors }: Pick<RequestContext, 'id' | 'authors'>,
+): InputRefusal | undefined {
   if (person.isOperator || namespacePaths(view).length === 0) return undefined
   if (authors.some(by => personOf(view, by).identity === person.identity)) return undefined
   const message = `request ${id} changes no path yet that a role could be needed for: until then it is for its authors`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { authors } }
 }
 
-const NEEDED: Readonly<Partial<Record<ProposalStep, Role>>> = {
+const NEEDED: Readonly<Partial<Record<RecordedRequestStep, Role>>> = {
   create: 'editor',
   edit: 'editor',
   submit: 'editor',
@@ -174,10 +174,10 @@ const NEEDED: Readonly<Partial<Record<ProposalStep, Role>>> = {
 export function whyNotStep(
   view: StateView,
   person: Person,
-  before: ProposalContext | undefined,
-  { step, id, wording }: ProposalBody,
+  before: RequestContext | undefined,
+  { step, id, wording }: RequestStepBody,
   foldVersion: number = FOLD_VERSION,
-): Refusal | undefined {
+): InputRefusal | undefined {
   const isAuthor = before?.authors.some(by => personOf(view, by).identity === person.identity) === true
   if (step === 'approve' && isAuthor) {
     const message = `${person.principal} wrote a part of request ${id}: somebody else has to approve it`
@@ -202,7 +202,7 @@ export function whyNotStep(
 /** The first path that has not enough approvals by people who publish it. */
 function missing(
   view: StateView,
-  { base, authors }: Pick<ProposalContext, 'base' | 'authors'>,
+  { base, authors }: Pick<RequestContext, 'base' | 'authors'>,
   approvals: readonly Pick<Approval, 'by'>[],
 ): { readonly path: string; readonly found: number; readonly needed: number } | undefined {
   const wrote = new Set(authors.map(by => personOf(view, by).identity))
@@ -227,7 +227,7 @@ export function whyNotPublish(
 ): Routed | undefined {
   if (body.request === undefined) return undefined
   const { id, force } = body.request
-  const record = view.get(proposalAddress(id))
+  const record = view.get(requestAddress(id))
   if (record === undefined) return notFound('request', id, audit)
   if (isDone(record) || (force === undefined && !isIn(record, 'approved'))) {
     const message = `request ${id} is ${String(valueOf(record))}: it is published when it is approved`
@@ -251,7 +251,7 @@ export function whyNotPublish(
 }
 
 /** Why a request that was approved once is not any more. */
-export function lacksApprovals(view: StateView, request: ProposalContext): Refusal | undefined {
+export function lacksApprovals(view: StateView, request: RequestContext): InputRefusal | undefined {
   const lacking = missing(view, request, request.approvals)
   if (lacking === undefined) return undefined
   const { path, found, needed } = lacking
@@ -266,10 +266,10 @@ export function lacksApprovals(view: StateView, request: ProposalContext): Refus
 export function whyNotPublishAs(
   view: StateView,
   person: Person,
-  request: Pick<ProposalContext, 'id' | 'authors' | 'base'>,
+  request: Pick<RequestContext, 'id' | 'authors' | 'base'>,
   needed: Role,
   foldVersion: number = FOLD_VERSION,
-): Refusal | undefined {
+): InputRefusal | undefined {
   const paths = requestPaths(view, request)
   if (paths.length === 0 && needed === 'admin' && foldVersion >= SINCE.pathlessRequestsForAuthors)
     return whyForAuthors(view, person, request)
@@ -280,13 +280,13 @@ export function whyNotPublishAs(
 }
 
 /** The request that a job publishes ends, and open ones that change the same things are stale. */
-export function tellProposals(view: StateView, body: DeclareBody, by: string): readonly Instruction[] {
+export function tellOpenRequests(view: StateView, body: DeclareBody, by: string): readonly Instruction[] {
   const { request, job, sets, groups, documents = [] } = body
   const published =
     request === undefined
       ? []
       : [
-          tell(proposalAddress(request.id), {
+          tell(requestAddress(request.id), {
             type: request.force === undefined ? 'PUBLISH' : 'FORCE',
             job: job.id,
             by,
