@@ -65,7 +65,7 @@ export interface Redeclared {
  * - `admitting`: it has all locks and a `plan` (a deletion needs none), and waits for the end of a freeze.
  * - `rolling`: at least one outcome is pending. A rollback comes here at once, with no lock and no plan.
  * - `succeeded`: every outcome is `committed` or `unchanged`.
- * - `cancelled`: it was cancelled or replaced while it waited. A job that is cancelled while it rolls ends by its outcomes.
+ * - `cancelled`: it was cancelled or replaced while it waited. Cancelled while it rolls, it ends by its outcomes.
  */
 export interface JobContext {
   readonly id: string

@@ -33,7 +33,7 @@ export const timedReceiptChart = defineChart<ReceiptContext>({
   delays: { kept: () => TIMED_RECEIPT_KEPT_MS },
 })
 
-/** A receipt, a remembered idempotency key: it settles what became of a call whose answer was lost. Its caller ends it. */
+/** A remembered idempotency key: it settles what became of a call whose answer was lost. Its caller ends it. */
 export const receiptChart = defineChart<ReceiptContext>({
   ...remembers,
   name: 'request@2',

@@ -4,7 +4,7 @@ import { encodeCanonical } from './canonical/encode-canonical.ts'
 import { KonorError } from './errors/konor-error.ts'
 import { isName } from './names.ts'
 
-/** What a subscription token carries: all that a fresh machine needs to join one group, and to recognise its central. */
+/** What a subscription token carries: all that a fresh machine needs to join one group, and to know its central. */
 export interface Token {
   /** `host:port` of central's link. */
   readonly address: string

@@ -16,8 +16,8 @@ import type { Preparation } from './leader.ts'
 import { groupNamed, groupsLayering } from './lookups.ts'
 
 /*
- * The baseline of a ConfigSet: the entries that an edit of single keys starts from. It is not always the head, the newest
- * declared version, since the head may hold a value that was taken back. With one group:
+ * The baseline of a ConfigSet: the entries that an edit of single keys starts from. It is not always the head, the
+ * newest declared version, since the head may hold a value that was taken back. With one group:
  *
  *   version  edit          its job                   the version holds   baseline afterwards
  *   1        a=1 b=1 c=1   committed                 a=1 b=1 c=1         a=1 b=1 c=1

@@ -100,7 +100,7 @@ export interface SilenceOptions {
 /**
  * Notices that nobody leads: nothing was heard of a leader for three leases and a jitter, drawn anew each time so that
  * contenders do not claim as one. Time in which this program stood still counts for nothing, and the end of the silence
- * only once the log has answered. It decides nothing: a central that claims too early is refused by the log, or deposes a
+ * only once the log has answered. It decides nothing: an early claim is refused by the log, or deposes a
  * leader that could have stayed.
  */
 export class Silence {

@@ -142,7 +142,7 @@ const TRAIL_STEP_CHANGES = 4_000
 const TRAIL_CHANGES_MAX = 64_000
 
 /**
- * Former states of a kernel, some way apart: a read of the past folds from the nearest of them, and not from a checkpoint
+ * Former states of a kernel, some way apart: a read of the past folds from the nearest, and not from a checkpoint
  * that may lie thousands of records before. States share what did not change between them.
  */
 export class Trail {
