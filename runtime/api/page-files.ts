@@ -9,7 +9,7 @@ import { brotliCompress, constants, gzip } from 'node:zlib'
 export type PageFiles = ReadonlyMap<string, PageFile>
 
 /** Where the build puts the inspector: beside the compiled programs. */
-const INSPECTOR_FOLDER = fileURLToPath(new URL('../../../inspector/', import.meta.url))
+const INSPECTOR_FOLDER = fileURLToPath(new URL('../../inspector/', import.meta.url))
 
 /**
  * Reads the inspector as it was built; nothing where it was not. All of it is read at the start, so that no request
