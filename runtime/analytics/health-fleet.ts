@@ -89,7 +89,10 @@ export class HealthFleet implements HeartbeatSink {
     return Math.max(gossipAtMs, linkAtMs)
   }
 
-  /** What was measured since the last call, by node; begins the next stretch and forgets whom `isThere` denies. */
+  /**
+   * What was measured since the last call, by node; begins the next stretch and forgets the nodes that `isThere`
+   * denies.
+   */
   takeStretch(isThere: (node: string) => boolean): NodeMeasures[] {
     const rows: NodeMeasures[] = []
     for (const [node, followed] of this.#nodes) {

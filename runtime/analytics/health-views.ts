@@ -3,27 +3,45 @@ import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
 import { isoTime } from '../ports/iso-time.ts'
 import type { HealthMeasures, HealthRow } from './health-store.ts'
 
-/** Stored measures in the units that readers get. */
+/** How many stored units make one unit of a view: the store keeps whole numbers. */
+const US_PER_MS = 1_000
+const PER_MILLE = 1_000
+const LAG_UNITS_PER_MS = 10
+const LOAD_UNITS_PER_LOAD = 100
+const BYTES_PER_KIB = 1_024
+
+/** What the store keeps of one measure over a stretch, in stored units. Undefined: not measured. */
+interface StoredRange {
+  readonly count: number | undefined
+  readonly sum: number | undefined
+  readonly max: number | undefined
+  readonly min?: number | undefined
+}
+
+/** Stored measures in the units that readers get. What was not measured is left out. */
 export function bucketView({ atMs, measures }: HealthRow): HealthBucketView {
   const { heard = 0, suspicions = 0, probes = 0, probesLost = 0, statistics = 0 } = measures
   const { rssMaxKib, memoryFreeMinKib, cpuSumPm } = measures
+  const { peer, central, loss, lag, load } = storedRanges(measures)
+  const roundTripMs = rangeView(peer, US_PER_MS)
+  const centralRoundTripMs = rangeView(central, US_PER_MS)
+  const lossShare = rangeView(loss, PER_MILLE)
+  const loopLagMs = rangeView(lag, LAG_UNITS_PER_MS)
+  const load1 = rangeView(load, LOAD_UNITS_PER_LOAD)
   return {
     at: isoTime(atMs),
     heard,
     suspicions,
     probes,
     probesLost,
-    ...named('roundTripMs', peerRange(measures)),
-    ...named(
-      'centralRoundTripMs',
-      range(measures.centralCount, measures.centralSumUs, measures.centralMaxUs, 1_000),
-    ),
-    ...named('loss', range(measures.lossCount, measures.lossSumPm, measures.lossMaxPm, 1_000)),
-    ...named('loopLagMs', range(statistics, measures.lagSum, measures.lagMax, 10)),
-    ...named('load1', range(statistics, measures.loadSum, measures.loadMax, 100)),
-    ...(statistics === 0 || cpuSumPm === undefined ? {} : { cpuShare: cpuSumPm / statistics / 1_000 }),
-    ...(rssMaxKib === undefined ? {} : { rssBytes: rssMaxKib * 1_024 }),
-    ...(memoryFreeMinKib === undefined ? {} : { memoryFreeBytes: memoryFreeMinKib * 1_024 }),
+    ...(roundTripMs && { roundTripMs }),
+    ...(centralRoundTripMs && { centralRoundTripMs }),
+    ...(lossShare && { loss: lossShare }),
+    ...(loopLagMs && { loopLagMs }),
+    ...(load1 && { load1 }),
+    ...(statistics === 0 || cpuSumPm === undefined ? {} : { cpuShare: cpuSumPm / statistics / PER_MILLE }),
+    ...(rssMaxKib === undefined ? {} : { rssBytes: rssMaxKib * BYTES_PER_KIB }),
+    ...(memoryFreeMinKib === undefined ? {} : { memoryFreeBytes: memoryFreeMinKib * BYTES_PER_KIB }),
   }
 }
 
@@ -45,25 +63,18 @@ export function alertView(record: ActorRecord<'alert'>): AlertView {
   }
 }
 
-function peerRange(measures: HealthMeasures): RangeView | undefined {
-  const found = range(measures.peerCount, measures.peerSumUs, measures.peerMaxUs, 1_000)
-  const { peerMinUs } = measures
-  return found === undefined || peerMinUs === undefined ? found : { ...found, min: peerMinUs / 1_000 }
+/** Lag and load have no count of their own: they come with each heartbeat that carries statistics. */
+function storedRanges(row: HealthMeasures) {
+  return {
+    peer: { count: row.peerCount, sum: row.peerSumUs, max: row.peerMaxUs, min: row.peerMinUs },
+    central: { count: row.centralCount, sum: row.centralSumUs, max: row.centralMaxUs },
+    loss: { count: row.lossCount, sum: row.lossSumPm, max: row.lossMaxPm },
+    lag: { count: row.statistics, sum: row.lagSum, max: row.lagMax },
+    load: { count: row.statistics, sum: row.loadSum, max: row.loadMax },
+  } satisfies Record<string, StoredRange>
 }
 
-function range(
-  count: number | undefined,
-  sum: number | undefined,
-  max: number | undefined,
-  scale: number,
-): RangeView | undefined {
+function rangeView({ count, sum, max, min }: StoredRange, scale: number): RangeView | undefined {
   if (count === undefined || count === 0 || sum === undefined || max === undefined) return undefined
-  return { mean: sum / count / scale, max: max / scale }
-}
-
-function named<Name extends string>(
-  name: Name,
-  value: RangeView | undefined,
-): Partial<Record<Name, RangeView>> {
-  return value === undefined ? {} : ({ [name]: value } as Record<Name, RangeView>)
+  return { mean: sum / count / scale, max: max / scale, ...(min === undefined ? {} : { min: min / scale }) }
 }

@@ -150,7 +150,7 @@ class RunningAnalytics implements Analytics {
   }
 
   /**
-   * Those whom their groups count. What was replaced is absent, and silent for good. Where nobody else is left the
+   * The nodes that their groups count. What was replaced is absent, and silent for good. Where nobody else is left the
    * absent are looked at: a group that is lost as a whole does not fall calm by itself.
    */
   #members(nowMs: number): ReadonlyMap<string, readonly GroupMember[]> {

@@ -21,7 +21,7 @@ import type { CentralAnalyticsOptions } from './open-analytics.ts'
 
 /** What a central is made of, and how it meets the world. */
 export interface ComposeOptions {
-  /** Open, and this central's alone to write; whoever opened it closes it, after everything in `closers`. */
+  /** Open, and this central's alone to write; the caller closes it, after everything in `closers`. */
   readonly journal: Journal
   readonly keys: ClusterKeys
   /** The keys that seal values; left out: one that follows from `keys`. */
@@ -39,7 +39,7 @@ export interface ComposeOptions {
   readonly random: Random
   readonly logger: Logger
   readonly faults: Faults
-  /** Makes this central a member of gossip; without it links alone say who lives. */
+  /** Makes this central a member of gossip; without it links alone say which nodes are alive. */
   readonly gossip?: GossipDoor
   /** What can be declared; left out: every kind that there is. */
   readonly kinds?: readonly Kind[]

@@ -14,9 +14,9 @@ import { followerControl } from './follower-control.ts'
 const STAND_BACK_LEASES = 10
 
 export interface ReplicaOptions extends Omit<ComposeOptions, 'journal' | 'onDeposed'> {
-  /** Open; whoever opened it closes it, after `close`. */
+  /** Open; the caller closes it, after `close`. */
   readonly journal: SharedJournal
-  /** How this central calls itself to those who ask another one. */
+  /** Its name, which followers give out as that of the leader. */
   readonly name: string
   /** The same at every central of a log; default `LEASE_MS`. */
   readonly leaseMs?: number
@@ -62,9 +62,9 @@ export interface Replica {
 
 /**
  * One of several centrals on one log, for as long as it lives: it follows; when nobody leads, it claims the next epoch
- * by an append at the very sequence that it has folded; the log takes one such claim, and refuses the others, who go on
- * following. A leader that is deposed closes all that it opened, forgets its state, folds the log again and follows.
- * One that hands over goes on from what it has folded: nobody has written after it yet.
+ * by an append at the very sequence that it has folded; the log takes one such claim, and refuses the others, which go
+ * on following. A leader that is deposed closes all that it opened, forgets its state, folds the log again and
+ * follows. One that hands over goes on from what it has folded: nobody has written after it yet.
  */
 export function composeReplica(options: ReplicaOptions): Replica {
   return new RunningReplica(options)

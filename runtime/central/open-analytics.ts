@@ -17,9 +17,9 @@ import type { HeartbeatSink } from '../analytics/health-fleet.ts'
 import { createAnalyticsReads } from './reads/analytics-reads.ts'
 
 export interface CentralAnalyticsOptions {
-  /** Closed by whoever opened it; default: one in memory. */
+  /** The caller closes it; default: one in memory. */
   readonly store?: HealthStore
-  /** Who is told of alerts, and the secrets that what they are told is signed with. */
+  /** The webhooks for alerts, and the secrets that sign deliveries. */
   readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
   /** Of what namespaces send. */
   readonly notices?: Pick<NoticeStepOptions, 'publicUrl' | 'hosts'>

@@ -45,7 +45,7 @@ export interface CentralOptions extends RestOptions, CheckSettings {
   readonly link: string
   /** `IP:PORT` of gossip, UDP and TCP. */
   readonly gossip: string
-  /** How long the history of health is kept, and who is told of alerts. */
+  /** How long the history of health is kept, and where alerts are sent. */
   readonly analytics?: AnalyticsSettings
   /** The keys that seal values; default: `values.keys` in the data directory. */
   readonly valueKeysFile?: string

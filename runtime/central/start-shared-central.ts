@@ -29,7 +29,7 @@ import { openSharedRing } from './keys/ring-file.ts'
 import { type OpenRest, openRest, openSessions, type RestParts } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
 import { answerWhenLost } from './several/answer-when-lost.ts'
-import { CentralsBoard, centralViews, leaderCheck, type Standing } from './several/centrals-board.ts'
+import { CentralsBoard, centralViews, leaderCheck, type CentralStatus } from './several/centrals-board.ts'
 import { HandOver } from './several/hand-over.ts'
 import { holdGossipPort } from './several/held-gossip-port.ts'
 import { LinkRelay } from './several/link-relay.ts'
@@ -61,7 +61,7 @@ export interface SharedCentralOptions extends CentralOptions {
 
 /**
  * Starts one of several centrals on one log. Its doors are open whatever its role is: reads and events come from what
- * it has folded, writes and agents are passed on to who leads. Resolves when the cluster is there and this central has
+ * it has folded, writes and agents are passed on to the leader. Resolves when the cluster is there and this central has
  * a role in it. Throws as `startCentral`, and `KONOR_JOURNAL_UNREACHABLE`, `…_DENIED`, `…_UNSAFE`.
  */
 export async function startSharedCentral(options: SharedCentralOptions): Promise<RunningCentral> {
@@ -142,7 +142,7 @@ class SharedCentral {
       service,
       secret: keys.tokenSecret,
       clock,
-      own: () => this.#standing(),
+      own: () => this.#status(),
     })
     this.#switching = new SwitchingControl({
       current: () => this.#replica?.control,
@@ -327,7 +327,7 @@ class SharedCentral {
     return this.#replica?.role === 'leads' && this.#handOver?.isUnderWay !== true
   }
 
-  #standing(): Standing | undefined {
+  #status(): CentralStatus | undefined {
     const position = this.#replica?.position
     if (position === undefined || this.#url === undefined || this.#relay === undefined) return undefined
     const unable = this.#log.unable ?? this.#replica?.unable
@@ -351,7 +351,7 @@ class SharedCentral {
     return [leaderCheck(this.#board), ...this.#log.checks(writes.ok), writes]
   }
 
-  /** What rehearsals begin from: only who leads is asked for one. */
+  /** What rehearsals begin from: only the leader is asked for one. */
   #view() {
     const state = (): NonNullable<Replica['view']> => {
       const view = this.#replica?.view

@@ -32,7 +32,7 @@ import { apiKeyDigest } from '../control/access-views.ts'
 export interface SharedLease {
   readonly journal: SharedJournal
   readonly leaseMs: number
-  /** How it calls itself to those who ask a follower. */
+  /** Its name, which followers give out as that of the leader. */
   readonly name: string
 }
 
@@ -82,7 +82,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   let isDeposed = false
   const hasLost = (): boolean => isDeposed
   const seals = new Seals(options.ring ?? derivedRing(options.keys.tokenSecret))
-  // The one who led before may have added a key, and what it replaced must seal nothing new.
+  // The leader before may have added a key, and what it replaced must seal nothing new.
   seals.ring.refresh()
   const leader = createLeader({
     kernel,

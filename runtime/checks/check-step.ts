@@ -10,7 +10,7 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import type { Clock } from '../ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
 import { type HeartbeatName, isHeartbeatName, readHeartbeats } from './heartbeat-evidence.ts'
-import { type ComparedSides, type Evidence, judgeChecks, type Judgement } from './judge-checks.ts'
+import { type ComparedSides, type CheckEvidence, judgeChecks, type Judgement } from './judge-checks.ts'
 import { type MeasuredStore, stretchAt } from './measured-store.ts'
 import { checksBehind } from './named-checks.ts'
 import type { AskProbe, ProbeAnswer } from './probes/probe.ts'
@@ -37,7 +37,7 @@ interface CheckEffect {
   readonly lastMs?: number
 }
 
-/** Who has the candidate, who is compared with it, and since when. */
+/** The nodes with the candidate, those that they are compared with, and since when. */
 interface Trial {
   readonly group: string
   readonly revision: Revision
@@ -51,7 +51,7 @@ interface Trial {
 /** Judges a candidate by the checks of its policy, from what was measured since its nodes may have it. */
 export function createCheckStep(options: CheckStepOptions): StepExecutor {
   return {
-    // It looks, and changes nothing: whoever takes over looks again.
+    // A check changes nothing, so the next leader can simply run it again.
     class: 'pure',
     async perform(effect) {
       const judgement = await judge(options, effect.data as unknown as CheckEffect)
@@ -106,7 +106,7 @@ async function evidenceFor(
   options: CheckStepOptions,
   checks: readonly Check[],
   trial: Trial,
-): Promise<Evidence> {
+): Promise<CheckEvidence> {
   const sources = checks.map(({ source }) => source)
   const metrics = sources.flatMap(source => ('metric' in source ? [source.metric] : []))
   const heartbeats = sources.flatMap(source => ('heartbeat' in source ? [source.heartbeat] : []))

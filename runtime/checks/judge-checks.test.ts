@@ -1,10 +1,10 @@
 import test from 'ava'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Check, checkOf } from './check.ts'
-import { type ComparedSides, type Evidence, judgeChecks } from './judge-checks.ts'
+import { type ComparedSides, type CheckEvidence, judgeChecks } from './judge-checks.ts'
 import { STRETCH_MS } from './measured-store.ts'
 
-const NOTHING: Evidence = { metrics: {}, heartbeats: {}, prometheus: {} }
+const NOTHING: CheckEvidence = { metrics: {}, heartbeats: {}, prometheus: {} }
 
 function sides(candidate: number, control: number, stretches = 6): ComparedSides {
   const of = (sum: number) =>

@@ -6,8 +6,8 @@ import type { PrometheusAnswer } from './prometheus/prometheus.ts'
 import { meanOf, type Stretch } from './measured-store.ts'
 
 /** What can come of checks, the worst first. `unknown`: there was nothing to judge by, which is not healthy. */
-export const VERDICTS = ['failed', 'unknown', 'inconclusive', 'passed'] as const
-export type Verdict = (typeof VERDICTS)[number]
+export const CHECK_VERDICTS = ['failed', 'unknown', 'inconclusive', 'passed'] as const
+export type CheckVerdict = (typeof CHECK_VERDICTS)[number]
 
 /** Findings of one verdict: they are journaled. */
 export const FINDINGS_MAX = 32
@@ -20,7 +20,7 @@ export interface ComparedSides {
 }
 
 /** All that checks are judged by, under the names that they use. What is missing was not measured. */
-export interface Evidence {
+export interface CheckEvidence {
   readonly metrics: Readonly<Record<string, ComparedSides>>
   readonly heartbeats: Readonly<Record<string, ComparedSides>>
   readonly prometheus: Readonly<Record<string, PrometheusAnswer>>
@@ -29,27 +29,29 @@ export interface Evidence {
 }
 
 export interface Judgement {
-  readonly verdict: Verdict
+  readonly verdict: CheckVerdict
   /** One plain sentence for each check, the worst first. */
   readonly findings: readonly string[]
 }
 
 interface Finding {
-  readonly verdict: Verdict
+  readonly verdict: CheckVerdict
   readonly text: string
 }
 
 /** Judges checks by what was measured; the worst verdict of all counts. No checks have passed. */
-export function judgeChecks(checks: readonly Check[], evidence: Evidence): Judgement {
+export function judgeChecks(checks: readonly Check[], evidence: CheckEvidence): Judgement {
   const found = checks.flatMap(check => findingsOf(check, evidence))
-  const sorted = found.toSorted((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict))
+  const sorted = found.toSorted(
+    (a, b) => CHECK_VERDICTS.indexOf(a.verdict) - CHECK_VERDICTS.indexOf(b.verdict),
+  )
   return {
     verdict: sorted[0]?.verdict ?? 'passed',
     findings: sorted.slice(0, FINDINGS_MAX).map(({ text }) => text),
   }
 }
 
-function findingsOf(check: Check, evidence: Evidence): Finding[] {
+function findingsOf(check: Check, evidence: CheckEvidence): Finding[] {
   const { source } = check
   if ('prometheus' in source) return judgeAnswer(check, source.prometheus, evidence.prometheus)
   if (isProbe(source)) return judgeProbe(check, probeName(source), evidence.probes)
@@ -80,7 +82,7 @@ function judgeAnswer(
 }
 
 /** A limit is held against the number that a probe gave, and only when the probe itself says that all is well. */
-function judgeProbe(check: Check, name: string, answers: Evidence['probes']): Finding[] {
+function judgeProbe(check: Check, name: string, answers: CheckEvidence['probes']): Finding[] {
   const answer = answers?.[name]
   if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not asked` }]
   const { verdict, how, value } = answer

@@ -10,7 +10,7 @@ export interface JournalPaths {
   readonly segments: string
 }
 
-/** Where a journal lies within a data directory. */
+/** Where the files of a journal are within a data directory. */
 export interface DataPaths extends JournalPaths {
   readonly directory: string
   /** What the last acknowledged append was; see `HeadWitness`. A backup has none: nobody appends to it. */

@@ -3,14 +3,15 @@ import type { Journal, JournalRecord } from './journal.ts'
 
 /**
  * A journal on a log that several centrals share. One of them leads and appends; the others fold what it appended, and
- * one of these claims the next epoch when the leader falls silent. Who leads is decided by the log alone: it
+ * one of these claims the next epoch when the leader falls silent. The log alone decides which one leads: it
  * refuses what a deposed leader appends (`KONOR_JOURNAL_CONFLICT`). Beats and silence only say when a claim is worth
  * trying.
  */
 export interface SharedJournal extends Journal {
   /**
    * Tells every record from `fromSeq` on, in order, gapless and verified, each once, until the returned function is
-   * called; and the beats of leaders, as they come, one's own as well: who hears neither is cut off from the log.
+   * called; and the beats of leaders, as they come, one's own as well: a central that hears neither is cut off from
+   * the log.
    */
   follow(fromSeq: number, follower: JournalFollower): () => void
   /**

@@ -36,17 +36,19 @@ export interface SqliteJournalOptions extends StoreOptions {
 }
 
 /**
- * The embedded journal: one SQLite file in `DIR/journal`, written by one process at a time. An append is one
- * commit of its write-ahead log and one sync, however many records it holds: group commit is the caller's,
- * who passes together what came together. See the README beside this file for the guarantees and for what
- * each damage gives.
+ * The embedded journal: one SQLite file in `DIR/journal`, written by one process at a time. An append is one commit of
+ * its write-ahead log and one sync, however many records it holds: the caller makes the batches. See the README beside
+ * this file for the guarantees and for what each damage gives.
  */
 export class SqliteJournal implements CopiedJournal {
   /** For the journal's own modules (compaction, verification, backup) only. */
   readonly store: SqliteStore
   readonly #faults: Faults
   readonly #writer: RecordWriter
-  #unsettled = false
+  /**
+   * A commit failed in a way that may have left it on the disk: `store.head` is not to be trusted until that is known.
+   */
+  #isCommitInDoubt = false
   #isOfOurFormat = false
 
   private constructor(store: SqliteStore, faults: Faults) {
@@ -101,11 +103,11 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   head(): Promise<JournalHead> {
-    return this.#settled(async () => this.store.head)
+    return this.#inTurn(async () => this.store.head)
   }
 
   append(request: AppendRequest): Promise<JournalHead> {
-    return this.#settled(async () => {
+    return this.#inTurn(async () => {
       const { store } = this
       if (store.witness === undefined)
         throw invalid('a journal that was opened for inspection takes no records')
@@ -116,8 +118,8 @@ export class SqliteJournal implements CopiedJournal {
       try {
         await appendRecords(store.connection, this.#writer, store.head, records, request.blobs)
       } catch (thrown) {
-        const error = await nameFull(store, thrown)
-        this.#unsettled = isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS')
+        const error = await asFullDisk(store, thrown)
+        this.#isCommitInDoubt = isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS')
         throw error
       }
       const last = records.at(-1)
@@ -128,7 +130,7 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   beginTimeline(timeline: number): Promise<void> {
-    return this.#settled(async () => {
+    return this.#inTurn(async () => {
       const { store } = this
       await this.#upgrade()
       const meta = { ...store.meta, timeline }
@@ -152,7 +154,7 @@ export class SqliteJournal implements CopiedJournal {
 
   async beginAtAnchor(checkpoint: Checkpoint, first: JournalRecord): Promise<void> {
     const stored = await storedCheckpoint(checkpoint)
-    return this.#settled(async () => {
+    return this.#inTurn(async () => {
       const { store } = this
       await this.#upgrade()
       const meta = { ...store.meta, anchor: { seq: checkpoint.seq, hash: first.prevHash } }
@@ -168,7 +170,7 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   keepBlobs(digests: readonly Digest[], namedSeq: number): Promise<readonly Digest[]> {
-    return this.#settled(async () => {
+    return this.#inTurn(async () => {
       await this.#upgrade()
       const { connection } = this.store
       return await connection.transaction(() => markBlobs(connection, digests, namedSeq))
@@ -182,15 +184,15 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   find(recordId: string): Promise<number | undefined> {
-    return this.#settled(() => findRecord(this.store.connection, recordId))
+    return this.#inTurn(() => findRecord(this.store.connection, recordId))
   }
 
   getBlob(digest: Digest): Promise<Uint8Array | undefined> {
-    return this.#settled(() => readBlob(this.store.connection, digest))
+    return this.#inTurn(() => readBlob(this.store.connection, digest))
   }
 
   getCheckpoint(atSeq?: number): Promise<Checkpoint | undefined> {
-    return this.#settled(async () => {
+    return this.#inTurn(async () => {
       const { connection, head, logger, meta } = this.store
       const limit = atSeq ?? head.seq
       const found = await readCheckpoint(connection, limit, seq => {
@@ -206,7 +208,7 @@ export class SqliteJournal implements CopiedJournal {
     const head = await this.head()
     checkCheckpoint(head, checkpoint)
     const stored = await storedCheckpoint(checkpoint)
-    return this.#settled(async () => {
+    return this.#inTurn(async () => {
       await this.#upgrade()
       return insertCheckpoint(this.store.connection, stored, this.store.meta.anchor.seq)
     })
@@ -225,18 +227,19 @@ export class SqliteJournal implements CopiedJournal {
     try {
       await upgradeDatabase(this.store.connection)
     } catch (error) {
-      this.#unsettled = isKonorError(error, 'KONOR_JOURNAL_IO')
+      this.#isCommitInDoubt = isKonorError(error, 'KONOR_JOURNAL_IO')
       throw error
     }
     this.#isOfOurFormat = true
   }
 
+  /** Moves the head to a record that is durable, and notes it in the witness file. */
   #advance({ seq, hash, timeline, epoch, timeMs }: JournalRecord): void {
     this.store.head = { seq, hash, timeline, epoch, timeMs }
     try {
       this.store.witness?.note({ seq, hash })
     } catch (cause) {
-      // The record is durable, but a later loss of it could not be told: its writer must not take it as
+      // The record is durable, but without the witness a later loss of it would go unnoticed. So it is not
       // acknowledged.
       throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'the head file cannot be written; check the disk', {
         cause,
@@ -244,30 +247,30 @@ export class SqliteJournal implements CopiedJournal {
     }
   }
 
-  /** A turn with the connection, after the outcome of a failed commit before it has become certain. */
-  #settled<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs `work` alone on the connection. If the last commit is in doubt, it first finds out where the journal ends. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const { store } = this
     return store.turns.take(async () => {
-      if (this.#unsettled) {
-        // This writes to the database file even while another process reads it.
+      if (this.#isCommitInDoubt) {
+        // Settling writes to the database file, so a backup that is reading it now has to hear that it moved.
         if (store.still !== undefined) store.still.wasStill = false
         await settleWriteAheadLog(store.connection)
         store.head = await readHead(store.connection, store.meta)
-        this.#unsettled = false
+        this.#isCommitInDoubt = false
       }
       return work()
     })
   }
 }
 
-/** Bytes that fit onto every disk on which a failed write was not for want of room. */
+/** Size of the test write: a disk that takes this much is not full. */
 const ROOM_BYTES = 64 * 1024
 
 /**
- * A quota that is used up makes SQLite fail as on a broken disk. Then, as on a full one, no commit is whole: the
- * page that seals it is written last.
+ * Turns `KONOR_JOURNAL_AMBIGUOUS` into `KONOR_JOURNAL_FULL` when the disk has no room. SQLite reports a quota that is
+ * used up as it reports a broken disk; but without room the commit is not in doubt, since its last page is missing.
  */
-async function nameFull({ paths }: SqliteStore, error: unknown): Promise<unknown> {
+async function asFullDisk({ paths }: SqliteStore, error: unknown): Promise<unknown> {
   if (!isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS')) return error
   const isFull = await hasRoom(dirname(paths.database), ROOM_BYTES).then(
     room => !room,

@@ -36,7 +36,7 @@ export function canonicalForm(map: CanonicalMap): CanonicalForm {
   return form
 }
 
-/** Takes the form of a map from who made it already. */
+/** Keeps the form of a map that was encoded elsewhere, so that it is not encoded again. */
 export function rememberForm(map: CanonicalMap, form: CanonicalForm): void {
   forms.set(map, form)
 }

@@ -18,7 +18,7 @@ const KNOWN = new RegExp(
       String.raw`SG\.[\w-]{16}|do[opr]_v1_\w{6}|hv[bs]\.\w{6}|shp(?:at|ca|pa|ss)_\w{6}|gl(?:sa|c)_\w{20}`,
       String.raw`konor_[\w-]{30}|AGE-SECRET-KEY-1\w{6}`,
     ].join('|')})`,
-    // A hash of a password: whoever has it can try passwords.
+    // A hash of a password is a secret, too: passwords can be tried against it.
     String.raw`^\$(?:2[aby]|argon2id?|[156]|apr1)\$`,
   ].join('|'),
 )

@@ -9,7 +9,7 @@ export type ReadValue = null | boolean | number | string | ReadValue[] | { [key:
 /** Where a value stands, and what there is to say of it. */
 export type OnFinding = (offset: number, finding: Problem) => void
 
-/** Who hears of what cannot be taken, and of what is taken though other readers take it for something else. */
+/** Callbacks for what is refused, and for what is taken though other YAML readers take it for something else. */
 export interface Findings {
   readonly onProblem: OnFinding
   readonly onAside: OnFinding

@@ -21,7 +21,7 @@ export interface RehearsalOutcome {
   readonly end: RehearsalEnd
   /** Why it did not commit, as the policy says it; null when it did. */
   readonly reason: string | null
-  /** Whom it waited for or who refused, for people; null when nobody stood out. */
+  /** The nodes that it waited for or that refused, as text; null when none stood out. */
   readonly because: string | null
   /** From the change until every group of it had committed; null when that never was. */
   readonly commitMs: number | null

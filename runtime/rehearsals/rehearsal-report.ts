@@ -96,7 +96,7 @@ export interface BoundedNames {
   readonly count: number
 }
 
-/** What a rehearsal is about: what the change moves, and who stays away from it. */
+/** What a rehearsal is about: what the change moves, and which nodes are away. */
 export interface RehearsedScene {
   /** Groups whose content or rules change. */
   readonly groups: BoundedNames

@@ -57,7 +57,7 @@ export interface GroupShape {
 
 export interface NodeShape {
   readonly name: string
-  /** As the journal knows it: nobody else than the journal decides who counts. */
+  /** As the journal knows it: the journal alone decides which nodes count. */
   readonly liveness: 'alive' | 'suspect' | 'offline' | 'left'
   /** Group → processes that it reported. */
   readonly groups: Readonly<Record<string, number>>
@@ -67,7 +67,7 @@ export interface NodeShape {
   readonly labels?: Readonly<Record<string, string>>
 }
 
-/** A cluster without any of its values: what is there, how it is layered and who lives. */
+/** A cluster without any of its values: what is there, how it is layered and which nodes are alive. */
 export interface RehearsalTopology {
   readonly policies: readonly PolicyShape[]
   readonly groups: readonly GroupShape[]

@@ -41,7 +41,7 @@ const NOT_THERE = '--reject and --slow cannot strike there'
 /** Groups that one note names; the rest is counted. */
 const GROUPS_NAMED_MAX = 10
 
-/** What of a specification says who is struck, and how. */
+/** The part of a specification that says what is struck, and how. */
 type Struck = Pick<RehearsalSpec, 'topology' | 'rejectShare' | 'slowP99Ms'>
 
 /**

@@ -18,7 +18,9 @@ export interface DeliveryAnswer {
 /** Sends it. Throws when nothing was answered. */
 export type PostDelivery = (post: DeliveryPost) => Promise<DeliveryAnswer>
 
-/** Over HTTP. A redirect is an answer like any other: following one would let a receiver choose whom we talk to. */
+/**
+ * Over HTTP. A redirect is an answer like any other: following one would let a receiver choose where central connects.
+ */
 export const postOverHttp: PostDelivery = async ({ url, headers, body, signal }) => {
   const response = await fetch(url, { method: 'POST', redirect: 'manual', headers, body, signal })
   await response.body?.cancel()
@@ -32,7 +34,7 @@ const SIGNATURE_HEADER = 'konor-signature'
 export const DELIVERY_HEADER = 'konor-delivery'
 
 /**
- * What proves to a receiver who speaks, when, and that the body is whole: the three headers of Standard Webhooks
+ * Proof of the sender, the time and the body: the three headers of Standard Webhooks
  * (standardwebhooks.com), for which there are libraries, and `konor-signature: t=SECONDS,v1=HEX`, HMAC-SHA256 over
  * `SECONDS.BODY` with the first secret. The time is that of the attempt, so that a receiver can refuse what is old.
  * Every secret signs the standard way: while one takes the place of another, receivers may know either.

@@ -7,7 +7,7 @@ import type { Logger } from '../ports/logger.ts'
 import { mendLost } from '../sealing/key-ring.ts'
 import type { Seals } from '../sealing/seals.ts'
 import { noticeBody } from './notice-body.ts'
-import { createPostingStep, type Letter, type PostingOptions, type WebhookStep } from './posting-step.ts'
+import { createPostingStep, type Delivery, type PostingOptions, type WebhookStep } from './posting-step.ts'
 import { openAddress, sealings } from '../sealing/sealed-address.ts'
 import { webhookUrl } from './webhook.ts'
 
@@ -64,7 +64,7 @@ export function createNoticeStep(options: NoticeStepOptions): WebhookStep {
   }
 }
 
-function letterFor(options: NoticeStepOptions, { data }: Effect, deliveryId: string): Letter {
+function letterFor(options: NoticeStepOptions, { data }: Effect, deliveryId: string): Delivery {
   const { view, seals, cluster, publicUrl, hosts } = options
   const notice = data as unknown as Notice
   const { namespace, target } = notice

@@ -17,14 +17,14 @@ const DELIVERY_BACKOFF = { minMs: 500, maxMs: 300_000 }
 export const DELIVERIES_AT_ONCE_MAX = 4
 
 /** One delivery, ready to be sent: the same bytes whenever it is asked for. */
-export interface Letter {
+export interface Delivery {
   readonly webhook: Webhook
   readonly body: string
 }
 
 export interface PostingOptions {
-  /** What an effect says, and to whom. Throws `KONOR_ANALYTICS_WEBHOOK_GONE` where nobody wants it any more. */
-  letterFor(effect: Effect, deliveryId: string): Letter
+  /** The body and the webhook of an effect. Throws `KONOR_ANALYTICS_WEBHOOK_GONE` where nobody wants it any more. */
+  letterFor(effect: Effect, deliveryId: string): Delivery
   /** Each of them signs. Asked at each attempt, since a reload may bring others. */
   readonly secrets: () => readonly string[]
   readonly clock: Clock

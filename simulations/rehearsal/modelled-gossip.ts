@@ -1,4 +1,4 @@
-import type { Sighting } from '../../runtime/central/membership/link-membership.ts'
+import type { MemberOfNode } from '../../runtime/central/membership/link-membership.ts'
 import { confirmationsAmong, type GossipConfig, suspicionMinMs } from '../../runtime/gossip/core/config.ts'
 import { Suspicion } from '../../runtime/gossip/core/suspicion.ts'
 import type { CancelTimer } from '../../runtime/ports/clock.ts'
@@ -10,7 +10,7 @@ export interface ModelledGossipOptions {
   readonly config: GossipConfig
   /** The nodes and central. */
   readonly members: number
-  readonly onSighted: (node: string, sighting: Sighting) => void
+  readonly onSighted: (node: string, sighting: MemberOfNode) => void
 }
 
 /**
@@ -64,7 +64,7 @@ export class ModelledGossip {
     return suspicion.timeoutMs
   }
 
-  #say(node: string, status: Sighting['status']): void {
+  #say(node: string, status: MemberOfNode['status']): void {
     this.#options.onSighted(node, { status, epoch: 1 })
   }
 }

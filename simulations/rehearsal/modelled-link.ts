@@ -1,6 +1,6 @@
 import { decodeCentralMessage } from '../../runtime/links/link-codec.ts'
 import type { Link } from '../../runtime/links/link.ts'
-import type { Receiver } from '../../runtime/central/link-host/desire-feed.ts'
+import type { DesireReceiver } from '../../runtime/central/link-host/desire-feed.ts'
 import type { Watched } from '../../runtime/central/link-host/liveness-monitor.ts'
 import type { ModelledNode } from './modelled-node.ts'
 
@@ -20,8 +20,8 @@ export interface ModelledLinkOptions {
  * A link between a node and central, both ends in one: what is sent arrives after a while and in order; while
  * the network is cut it waits, as TCP makes it wait, until one side gives the link up.
  */
-export class ModelledLink implements Receiver, Watched {
-  readonly groups: Receiver['groups'] = new Map()
+export class ModelledLink implements DesireReceiver, Watched {
+  readonly groups: DesireReceiver['groups'] = new Map()
   readonly link: Link
   readonly #options: ModelledLinkOptions
   readonly #underWay: (() => void)[] = []

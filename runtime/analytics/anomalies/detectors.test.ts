@@ -5,7 +5,7 @@ import { detectFlapping, FLAPPING, startFlapping } from './flapping.ts'
 import { detectRising, resumeRising, RISING, RISING_START, type RisingState } from './rising-round-trip.ts'
 import { detectSilent, SILENT, startSilent, type GroupSilence } from './silent-group.ts'
 import { detectSkew, SKEW, startSkew } from './skewed-versions.ts'
-import type { Detected, Verdict } from './verdict.ts'
+import type { Detected, AnomalyChange } from './verdict.ts'
 
 /** What a detector said over a trace, as `raise@INDEX`. */
 function told<State, Item>(
@@ -23,7 +23,8 @@ function told<State, Item>(
   return { said, state }
 }
 
-const kinds = (said: readonly string[]): Verdict[] => said.map(one => one.split('@')[0] as Verdict)
+const kinds = (said: readonly string[]): AnomalyChange[] =>
+  said.map(one => one.split('@')[0] as AnomalyChange)
 
 const MINUTE = 60_000
 /** Each entry: minutes since the start, and whether liveness changed then. */

@@ -13,7 +13,7 @@ export interface SilentConfig {
 /** Half of a group, or all of it, not heard for a minute, in two looks. */
 export const SILENT: SilentConfig = { silentAfterMs: 60_000, shareMin: 0.5, shareCalm: 0.25, looks: 2 }
 
-/** A group as it is looked at: those who should be heard (nobody who left, or was removed), and those who were not. */
+/** A group as it is looked at: the nodes that should be heard (none that left or was removed), and the silent ones. */
 export interface GroupSilence {
   readonly members: number
   readonly silent: number

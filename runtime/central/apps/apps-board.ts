@@ -129,7 +129,10 @@ function errorOf(code: string, message: string): KonorError {
   )
 }
 
-/** The part of `Control` that is about applications. A follower has none: it asks the leader, whom agents tell. */
+/**
+ * The part of `Control` that is about applications. A follower has none: agents report to the leader, so it asks
+ * there.
+ */
 export function appsControl(
   board: AppsBoard,
   context: Pick<WritesContext, 'leader'>,

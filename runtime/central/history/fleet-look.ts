@@ -30,10 +30,10 @@ interface Newest extends Signed {
  */
 export class FleetLook implements HistoryGate {
   readonly closed: KonorError
-  /** Nodes that have told what they run. */
-  readonly told = new Set<string>()
-  /** Nodes whose agents are too old to tell. */
-  readonly untold = new Set<string>()
+  /** Nodes that have said what they run. */
+  readonly heard = new Set<string>()
+  /** Nodes whose agents are too old to say it. */
+  readonly tooOld = new Set<string>()
   readonly strangers = new Set<string>()
   readonly unknownGroups = new Set<string>()
   readonly #newest = new Map<string, Newest>()
@@ -49,12 +49,12 @@ export class FleetLook implements HistoryGate {
 
   async admit({ name, history }: AgentHello, node: string | undefined): Promise<AfterSurvey> {
     if (node === undefined && this.strangers.size < UNKNOWN_KEPT_MAX) this.strangers.add(name)
-    if (node !== undefined && history === undefined) this.untold.add(node)
+    if (node !== undefined && history === undefined) this.tooOld.add(node)
     if (node === undefined || history === undefined) throw this.closed
     return async surveyed => {
       for (const run of surveyed.runs) await this.#note(node, run, surveyed)
-      this.untold.delete(node)
-      this.told.add(node)
+      this.tooOld.delete(node)
+      this.heard.add(node)
       throw this.closed
     }
   }
@@ -127,9 +127,9 @@ export async function fleetDiff(
 function heardBy({ view }: Pick<Leader, 'view'>, look: FleetLook): NonNullable<FleetDiffView['look']> {
   const nodes = view.list('node').flatMap(record => (isDone(record) ? [] : contextOf(record).name))
   return {
-    told: look.told.size,
-    unheard: nodes.filter(node => !look.told.has(node) && !look.untold.has(node)).sort(),
-    tooOld: [...look.untold].sort(),
+    told: look.heard.size,
+    unheard: nodes.filter(node => !look.heard.has(node) && !look.tooOld.has(node)).sort(),
+    tooOld: [...look.tooOld].sort(),
     unknownNodes: [...look.strangers].sort(),
     unknownGroups: [...look.unknownGroups].sort(),
   }

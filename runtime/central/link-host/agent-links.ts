@@ -29,14 +29,14 @@ import { createCommittedProofs, DesireFeed } from './desire-feed.ts'
 import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
 import { type ObservedTime, observedTimeFor } from './observed-time.ts'
 import { RedeemGate } from './redeem-gate.ts'
-import { Session } from './session.ts'
+import { AgentSession } from './session.ts'
 import type { SessionHost } from './session-host.ts'
 
 /** Agents that were welcomed together shall not all speak together: each gets a heartbeat up to so much shorter. */
 const HEARTBEAT_JITTER_FRACTION = 0.1
 
 /** All links of one host: which are open, which speak for a node, and the one timer that looks at them. */
-class AgentLinks implements SessionHost<Session> {
+class AgentLinks implements SessionHost<AgentSession> {
   readonly leader: Leader
   readonly clusterId: string
   readonly gate: HistoryGate
@@ -55,14 +55,14 @@ class AgentLinks implements SessionHost<Session> {
   readonly counters = { refused: 0, reports: 0 }
   readonly #options: LinkHostOptions
   /** Every open link, the oldest first, with its place in the order of opening. */
-  readonly #sessions = new Map<Session, number>()
+  readonly #sessions = new Map<AgentSession, number>()
   /** Links whose agent has not said `hello` yet. */
-  readonly #greeting = new Set<Session>()
-  readonly #welcomed = new Map<string, Session>()
+  readonly #greeting = new Set<AgentSession>()
+  readonly #welcomed = new Map<string, AgentSession>()
   /** What each agent said of its start. */
-  readonly #runs = new WeakMap<Session, string>()
+  readonly #runs = new WeakMap<AgentSession, string>()
   /** Which centrals each agent was told of. */
-  readonly #toldCentrals = new WeakMap<Session, string>()
+  readonly #toldCentrals = new WeakMap<AgentSession, string>()
   readonly #heartbeatMs: number
   #opened = 0
   #liveness: LivenessMonitor | undefined
@@ -161,8 +161,8 @@ class AgentLinks implements SessionHost<Session> {
     return new Map([...this.#welcomed].map(([node, session]) => [node, session.keyStage]))
   }
 
-  opened(link: Link): Session {
-    const session = new Session(link, this)
+  opened(link: Link): AgentSession {
+    const session = new AgentSession(link, this)
     this.#sessions.set(session, ++this.#opened)
     this.#greeting.add(session)
     void link.closed.then(() => this.#closed(session))
@@ -174,7 +174,7 @@ class AgentLinks implements SessionHost<Session> {
     return Math.ceil(this.#heartbeatMs * (1 - jitter))
   }
 
-  async isTaken(node: string, session: Session, run: string | undefined): Promise<boolean> {
+  async isTaken(node: string, session: AgentSession, run: string | undefined): Promise<boolean> {
     if (run !== undefined) this.#runs.set(session, run)
     const older = this.#welcomed.get(node)
     // An agent that comes back after a lost link need not wait.
@@ -193,14 +193,14 @@ class AgentLinks implements SessionHost<Session> {
   }
 
   /** Of an older agent only the host is known, and behind a relay or a swarm many have the same one. */
-  #isSameAgent(one: Session, other: Session): boolean {
+  #isSameAgent(one: AgentSession, other: AgentSession): boolean {
     const [run, otherRun] = [this.#runs.get(one), this.#runs.get(other)]
     const isOther = run !== undefined && otherRun !== undefined && run !== otherRun
     // A machine that was cloned with its memory says the same from another host.
     return !isOther && one.remoteHost === other.remoteHost
   }
 
-  admit(session: Session, node: string): boolean {
+  admit(session: AgentSession, node: string): boolean {
     const older = this.#welcomed.get(node)
     if (older !== undefined && this.#openedAs(older) > this.#openedAs(session)) {
       session.refuse('KONOR_LINK_REPLACED', 'a newer link of this node is up')
@@ -217,11 +217,11 @@ class AgentLinks implements SessionHost<Session> {
     return true
   }
 
-  left(session: Session): void {
+  left(session: AgentSession): void {
     if (this.#forget(session)) this.#liveness?.left(session.node)
   }
 
-  #closed(session: Session): void {
+  #closed(session: AgentSession): void {
     session.end()
     this.#sessions.delete(session)
     this.#greeting.delete(session)
@@ -229,14 +229,14 @@ class AgentLinks implements SessionHost<Session> {
   }
 
   /** False when the session did not speak for its node any more. */
-  #forget(session: Session): boolean {
+  #forget(session: AgentSession): boolean {
     this.feed.remove(session)
     if (this.#stopped || this.#welcomed.get(session.node) !== session) return false
     this.#welcomed.delete(session.node)
     return true
   }
 
-  #openedAs(session: Session): number {
+  #openedAs(session: AgentSession): number {
     return this.#sessions.get(session) ?? 0
   }
 
@@ -317,7 +317,7 @@ export interface LinkHost {
 
 /**
  * Opens central to agents: listens, joins and welcomes them, keeps them told what is desired, records what they report,
- * serves their blobs, and journals who lives. Throws `KONOR_LINK_LISTEN` when the address cannot be bound.
+ * serves their blobs, and journals the liveness of nodes. Throws `KONOR_LINK_LISTEN` when the address cannot be bound.
  */
 export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost> {
   const links = new AgentLinks(options)

@@ -44,7 +44,7 @@ export class ChunkGate {
     }
   }
 
-  /** Hands the slot on to who waits longest, or gives it back. */
+  /** Hands the slot on to the fetch that has waited longest, or gives it back. */
   #release(): void {
     const next = this.#waiting.shift()
     if (next === undefined) this.#underWay--

@@ -30,7 +30,7 @@ interface Current {
 }
 
 /** One group of one receiver. */
-interface Standing {
+interface GroupOnLink {
   sent: Offer | undefined
   told: SentCandidate | null
   /** Whether the agent has said, on this link, where it stands, and the journal knows. */
@@ -38,10 +38,10 @@ interface Standing {
 }
 
 /** A link that desires go to, with the little that is remembered of it. */
-export interface Receiver {
+export interface DesireReceiver {
   readonly link: Link
   readonly node: string
-  readonly groups: Map<string, Standing>
+  readonly groups: Map<string, GroupOnLink>
 }
 
 export interface DesireFeedOptions {
@@ -61,12 +61,12 @@ export class DesireFeed {
   readonly #proofs: CommittedProofs
   readonly #faults: Faults
   readonly #logger: Logger
-  readonly #nodes = new Map<string, Receiver>()
-  readonly #members = new Map<string, Set<Receiver>>()
+  readonly #nodes = new Map<string, DesireReceiver>()
+  readonly #members = new Map<string, Set<DesireReceiver>>()
   readonly #current = new Map<string, Current>()
   readonly #dirtyGroups = new Set<string>()
   readonly #dirtySubscriptions = new Set<Address>()
-  readonly #unsent = new Map<Receiver, Set<string>>()
+  readonly #unsent = new Map<DesireReceiver, Set<string>>()
   #timeline: number
   #flushing = false
   /** Desires sent since the start. */
@@ -81,30 +81,30 @@ export class DesireFeed {
   }
 
   /** Sends a welcomed node all its desires, and from then on every change of them. */
-  add(receiver: Receiver): void {
+  add(receiver: DesireReceiver): void {
     this.#nodes.set(receiver.node, receiver)
     for (const group of groupsOf(this.#leader.view, receiver.node)) this.#refresh(receiver, group)
   }
 
-  remove(receiver: Receiver): void {
+  remove(receiver: DesireReceiver): void {
     if (this.#nodes.get(receiver.node) === receiver) this.#nodes.delete(receiver.node)
     for (const group of receiver.groups.keys()) this.#leave(receiver, group)
     this.#unsent.delete(receiver)
   }
 
   /** The agent's report of these groups is recorded: what was held back until it spoke may go out. */
-  reported(receiver: Receiver, groups: Iterable<string>): void {
+  reported(receiver: DesireReceiver, groups: Iterable<string>): void {
     if (this.#nodes.get(receiver.node) !== receiver) return
     for (const group of groups) {
-      const standing = receiver.groups.get(group)
-      if (standing === undefined || standing.reported) continue
-      standing.reported = true
+      const onLink = receiver.groups.get(group)
+      if (onLink === undefined || onLink.reported) continue
+      onLink.reported = true
       this.#refresh(receiver, group)
     }
   }
 
   /** Whether a desire that this link heard names the blob. */
-  names({ groups }: Receiver, digest: Digest): boolean {
+  names({ groups }: DesireReceiver, digest: Digest): boolean {
     for (const { sent } of groups.values()) {
       const { committed, candidate } = sent?.share ?? {}
       if (committed?.digest === digest || candidate?.digest === digest) return true
@@ -175,14 +175,14 @@ export class DesireFeed {
     }
   }
 
-  #refresh(receiver: Receiver, group: string): void {
+  #refresh(receiver: DesireReceiver, group: string): void {
     const { view } = this.#leader
     const current = this.#current.get(group) ?? this.#renew(group)
     const record = view.get(subscriptionAddress(group, receiver.node))
-    const standing = receiver.groups.get(group)
-    const share = shareOf(current.wish, record, standing?.told ?? null)
-    if (standing === undefined && share.removed) return
-    const known = standing ?? this.#join(receiver, group)
+    const onLink = receiver.groups.get(group)
+    const share = shareOf(current.wish, record, onLink?.told ?? null)
+    if (onLink === undefined && share.removed) return
+    const known = onLink ?? this.#join(receiver, group)
     // A held rollout keeps its candidate from nodes that have not begun. A report tells whether this one has.
     if (current.wish.isHeld && !known.reported && !share.removed) return
     const offer = this.#offerOf(current, share)
@@ -194,7 +194,7 @@ export class DesireFeed {
     if (share.removed) this.#leave(receiver, group)
   }
 
-  #send(receiver: Receiver, group: string, { bytes }: Offer): boolean {
+  #send(receiver: DesireReceiver, group: string, { bytes }: Offer): boolean {
     try {
       this.#faults.hit('central.before-desire')
       if (receiver.link.send(bytes.slice())) {
@@ -245,15 +245,15 @@ export class DesireFeed {
     return { proof: this.#proofs.of(group, order, committed) }
   }
 
-  #join(receiver: Receiver, group: string): Standing {
-    const standing: Standing = { sent: undefined, told: null, reported: false }
-    receiver.groups.set(group, standing)
+  #join(receiver: DesireReceiver, group: string): GroupOnLink {
+    const onLink: GroupOnLink = { sent: undefined, told: null, reported: false }
+    receiver.groups.set(group, onLink)
     const members = this.#members.get(group) ?? new Set()
     this.#members.set(group, members.add(receiver))
-    return standing
+    return onLink
   }
 
-  #leave(receiver: Receiver, group: string): void {
+  #leave(receiver: DesireReceiver, group: string): void {
     receiver.groups.delete(group)
     const members = this.#members.get(group)
     members?.delete(receiver)

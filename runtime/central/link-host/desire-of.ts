@@ -39,7 +39,7 @@ export interface GroupWish {
   readonly applyTimeoutMs: number
   /** Programs that each node should run. */
   readonly processes?: readonly string[] | undefined
-  /** Who may have the candidate; undefined: everybody. */
+  /** The nodes that may have the candidate; undefined: all. */
   readonly cohort?: Cohort | undefined
   /** Paused or frozen: a node that did not stage the candidate yet does not begin with it. */
   readonly isHeld: boolean

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { declare, TestEngine } from '../../engine/engine.test.kit.ts'
-import type { Sighting } from '../membership/link-membership.ts'
+import type { MemberOfNode } from '../membership/link-membership.ts'
 import { rest, type TestAgent, TestHost } from './link-host.test.kit.ts'
 
 const BOUND_MS = 18_000
@@ -9,7 +9,7 @@ const BOUND_MS = 18_000
 class SpokenGossip {
   keyStage = 7
   readonly returning = new Set<string>()
-  #watch: (node: string, sighting: Sighting | undefined) => void = () => {}
+  #watch: (node: string, sighting: MemberOfNode | undefined) => void = () => {}
   #moved: () => void = () => {}
 
   invitation() {
@@ -30,7 +30,7 @@ class SpokenGossip {
     return new Uint8Array(32).fill(group.length)
   }
 
-  watch(listener: (node: string, sighting: Sighting | undefined) => void) {
+  watch(listener: (node: string, sighting: MemberOfNode | undefined) => void) {
     this.#watch = listener
     return () => {}
   }
@@ -44,7 +44,7 @@ class SpokenGossip {
     return () => {}
   }
 
-  says(node: string, status: Sighting['status'] | undefined, epoch = 1): void {
+  says(node: string, status: MemberOfNode['status'] | undefined, epoch = 1): void {
     this.#watch(node, status === undefined ? undefined : { status, epoch })
   }
 

@@ -18,7 +18,7 @@ export function redeemInput({ token, secret, name }: Redeem, key: string): Input
   return nodeInput('redeem', name, { token, secretDigest, key, name })
 }
 
-/** An agent's hello as an input; `node` is whom its key speaks for. */
+/** An agent's hello as an input; `node` is the node that its key belongs to. */
 export function helloInput(hello: AgentHello, key: string, node: string): Input {
   const { name, labels, platform, version, timeline, epoch } = hello
   return nodeInput('hello', node, { key, name, labels, platform, version, timeline, epoch })

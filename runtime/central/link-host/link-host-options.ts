@@ -27,7 +27,7 @@ export interface LinkHostOptions {
   readonly random: Random
   readonly logger: Logger
   readonly faults: Faults
-  /** Gossip, where central takes part in it; without it links alone say who lives. */
+  /** Gossip, where central takes part in it; without it links alone say which nodes are alive. */
   readonly membership?: LinkMembership
   readonly sink?: HeartbeatSink
   /** Where agents find the centrals of this cluster, with commas between; undefined: where they found this one. */

@@ -4,8 +4,8 @@ import type { Leader } from '../../engine/leader.ts'
 import { contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
-import { judgeLiveness, type Verdict } from '../membership/judge-liveness.ts'
-import type { Sighting } from '../membership/link-membership.ts'
+import { judgeLiveness, type LivenessVerdict } from '../membership/judge-liveness.ts'
+import type { MemberOfNode } from '../membership/link-membership.ts'
 import { AbsenceWatch } from './absence-watch.ts'
 import { type LivenessChange, livenessInput } from './inputs.ts'
 import { LINK_ANSWER_MS, LIVENESS_MESSAGES_MAX, LIVENESS_RECORD_INTERVAL_MS } from './link-host-options.ts'
@@ -26,7 +26,7 @@ export interface Watched {
 }
 
 /**
- * Makes the journal know who lives, from what gossip and links tell: `judgeLiveness` decides. Level-triggered: the
+ * Records the liveness of nodes, from what gossip and links tell: `judgeLiveness` decides. Level-triggered: the
  * latest state of each node, at most one record a second, and nothing for a node that the journal knows as it is.
  */
 export interface LivenessMonitor {
@@ -37,7 +37,7 @@ export interface LivenessMonitor {
   /** The node said that it leaves. */
   left(node: string): void
   /** What gossip holds of the node from now on; undefined: nothing any more. */
-  sighted(node: string, sighting: Sighting | undefined): void
+  sighted(node: string, sighting: MemberOfNode | undefined): void
   /** To be called when records changed the actor of a node: one that counts as alive and has no link is waited for. */
   noted(node: string): void
   /** Looks at all links. Called from a timer whose lateness `ObservedTime` was told. */
@@ -131,7 +131,7 @@ class Liveness implements LivenessMonitor {
     this.#publishSoon()
   }
 
-  sighted(node: string, sighting: Sighting | undefined): void {
+  sighted(node: string, sighting: MemberOfNode | undefined): void {
     const { time, linkOf } = this.#options
     const isDoubted = this.#of(node).sighted(sighting, time.nowMs())
     this.#open.add(node)
@@ -270,7 +270,7 @@ class Liveness implements LivenessMonitor {
     return this.#journaled(node) !== undefined && this.#judge(node, this.#options.time.nowMs()).to === to
   }
 
-  #judge(node: string, nowMs: number): Verdict {
+  #judge(node: string, nowMs: number): LivenessVerdict {
     const { linkOf, isReturning, suspectAfterMs: silenceMs, offlineAfterMs, logger } = this.#options
     const evidence = this.#of(node).seen(linkOf(node), isReturning(node))
     const verdict = judgeLiveness(evidence, { offlineAfterMs, answerMs: LINK_ANSWER_MS, silenceMs }, nowMs)

@@ -7,7 +7,7 @@ import type { Input } from '../../kernel/input.ts'
 import { KernelState } from '../../kernel/kernel-state.ts'
 import { silentLogger } from '../../ports/logger.ts'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
-import type { Sighting } from '../membership/link-membership.ts'
+import type { MemberOfNode } from '../membership/link-membership.ts'
 import type { LivenessChange } from './inputs.ts'
 import { createLivenessMonitor, type Watched } from './liveness-monitor.ts'
 import { ObservedTime } from './observed-time.ts'
@@ -41,7 +41,7 @@ const step = fc.record({
   ticks: fc.nat(24),
 })
 
-/** One central that makes out who lives, of links and gossip that say whatever they like. */
+/** One central that judges liveness from links and gossip that say whatever they like. */
 class Judging {
   readonly #clock = new VirtualClock()
   readonly #state = new KernelState()
@@ -146,7 +146,7 @@ class Judging {
     this.sight(agent, 'left')
   }
 
-  sight({ name, epoch, isMember }: Agent, status: Sighting['status']): void {
+  sight({ name, epoch, isMember }: Agent, status: MemberOfNode['status']): void {
     if (isMember) this.#monitor.sighted(name, { status, epoch })
   }
 

@@ -1,5 +1,5 @@
-import type { Evidence, GossipEvidence } from '../membership/judge-liveness.ts'
-import type { Sighting } from '../membership/link-membership.ts'
+import type { LivenessEvidence, GossipEvidence } from '../membership/judge-liveness.ts'
+import type { MemberOfNode } from '../membership/link-membership.ts'
 
 /** What has been seen of one node, for the judge. Times are observed time. */
 export class NodeEvidence {
@@ -42,7 +42,7 @@ export class NodeEvidence {
   }
 
   /** What gossip holds of it now. True when gossip begins to doubt it. */
-  sighted(sighting: Sighting | undefined, nowMs: number): boolean {
+  sighted(sighting: MemberOfNode | undefined, nowMs: number): boolean {
     const before = this.#gossip
     const isDoubt = sighting !== undefined && sighting.status !== 'alive'
     const wasDoubt = before !== undefined && before.status !== 'alive' && before.epoch === sighting?.epoch
@@ -59,7 +59,7 @@ export class NodeEvidence {
   seen(
     link: { readonly heardAtMs: number; readonly isHeld: boolean } | undefined,
     isReturning: boolean,
-  ): Evidence {
+  ): LivenessEvidence {
     // What is said on a link that we do not read from is not heard by our own doing.
     const heardAtMs = link?.isHeld === true ? Infinity : (link?.heardAtMs ?? this.#heardAtMs)
     const gossip = this.#gossip

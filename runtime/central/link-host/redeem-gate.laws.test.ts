@@ -10,7 +10,7 @@ import {
 import { RedeemGate } from './redeem-gate.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 150
-/** An append answers all who wait for it. */
+/** An append answers every redemption that waits for it. */
 const APPEND_MS = 500
 
 /** So many come from an address in one moment; one in `wrongIn` comes to nothing. */

@@ -19,7 +19,7 @@ import {
 import { contextOf } from '../../kernel/actor-record.ts'
 import { claimsOf, historyField } from '../../engine/own-history.ts'
 import { groupsOf } from './desire-of.ts'
-import type { Receiver } from './desire-feed.ts'
+import type { DesireReceiver } from './desire-feed.ts'
 import { checkHello, type SessionHost, welcomeOf } from './session-host.ts'
 import { helloInput, redeemInput, reportInput } from './inputs.ts'
 import {
@@ -37,10 +37,10 @@ import { valueKeysFor, whySealed } from './sealed-bundles.ts'
  * One link of one agent, from its opening to its end: redemptions, `hello`, and from `welcome` on reports in and
  * desires out. Everything that it waits for holds up this link only. It is made for thousands: no timers of its own.
  */
-export class Session implements LinkHandler, Receiver, Watched {
+export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   readonly link: Link
-  readonly groups: Receiver['groups'] = new Map()
-  readonly #host: SessionHost<Session>
+  readonly groups: DesireReceiver['groups'] = new Map()
+  readonly #host: SessionHost<AgentSession>
   /** Empty until `hello` was admitted. */
   node = ''
   heardAtMs: number
@@ -61,7 +61,7 @@ export class Session implements LinkHandler, Receiver, Watched {
   #fetches = 0
   #reportDone: (() => void) | undefined
 
-  constructor(link: Link, host: SessionHost<Session>) {
+  constructor(link: Link, host: SessionHost<AgentSession>) {
     this.link = link
     this.#host = host
     this.heardAtMs = host.time.nowMs()

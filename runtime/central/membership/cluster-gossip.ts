@@ -20,10 +20,10 @@ import {
   keyStageOf,
   stageNumber,
 } from './gossip-keys.ts'
-import type { LinkMembership, Sighting } from './link-membership.ts'
+import type { LinkMembership, MemberOfNode } from './link-membership.ts'
 
 /** Living members that an invitation names beside central: enough that one of them is still there. */
-const SEEDS_TOLD_MAX = 4
+const INVITATION_SEEDS_MAX = 4
 
 export interface ClusterGossipOptions {
   readonly leader: Leader
@@ -42,7 +42,7 @@ export interface GossipCounts {
   refutations: number
 }
 
-type Listener = (node: string, sighting: Sighting | undefined) => void
+type Listener = (node: string, sighting: MemberOfNode | undefined) => void
 
 /** Gossip in terms of the cluster: members become nodes, the journaled stage becomes keys, events become sightings. */
 export class ClusterGossip implements LinkMembership {
@@ -50,7 +50,7 @@ export class ClusterGossip implements LinkMembership {
   readonly roster: MemberRoster
   readonly counts: GossipCounts = { probesReached: 0, probesFailed: 0, refutations: 0 }
   readonly #options: ClusterGossipOptions
-  readonly #sightings = new Map<MemberId, Sighting>()
+  readonly #sightings = new Map<MemberId, MemberOfNode>()
   readonly #roundTrips = new Map<MemberId, number>()
   readonly #listeners = new Set<Listener>()
   readonly #moved = new Set<() => void>()
@@ -148,8 +148,8 @@ export class ClusterGossip implements LinkMembership {
     for (const record of host.member.records()) {
       if (!isLive(record) || record.id === host.member.self.id || record.address === '') continue
       const place =
-        seen++ < SEEDS_TOLD_MAX ? alive.length : Math.floor(this.#options.random.fraction() * seen)
-      if (place < SEEDS_TOLD_MAX) alive[place] = record.address
+        seen++ < INVITATION_SEEDS_MAX ? alive.length : Math.floor(this.#options.random.fraction() * seen)
+      if (place < INVITATION_SEEDS_MAX) alive[place] = record.address
     }
     return alive
   }
@@ -228,7 +228,7 @@ export class ClusterGossip implements LinkMembership {
       this.#sightings.set(id, { status, epoch })
   }
 
-  #sight(id: MemberId, sighting: Sighting | undefined): void {
+  #sight(id: MemberId, sighting: MemberOfNode | undefined): void {
     if (sighting === undefined) this.#sightings.delete(id)
     else this.#sightings.set(id, sighting)
     const node = this.roster.nodeOf(id)
@@ -236,7 +236,7 @@ export class ClusterGossip implements LinkMembership {
     if (node !== undefined) this.#tell(node, sighting)
   }
 
-  #tell(node: string, sighting: Sighting | undefined): void {
+  #tell(node: string, sighting: MemberOfNode | undefined): void {
     for (const listener of this.#listeners) listener(node, sighting)
   }
 
@@ -274,7 +274,7 @@ export function countsAsLive(record: ActorRecord | undefined): boolean {
   return liveness === 'alive' || liveness === 'suspect'
 }
 
-/** Which member of gossip speaks for which node: whoever holds the key that the journal knows of it. */
+/** Which member of gossip speaks for which node: the member with the key that the journal knows of it. */
 class MemberRoster {
   readonly #view: () => StateView
   readonly #byNode = new Map<string, Entry>()

@@ -33,8 +33,8 @@ export function gossipDetectionBoundMs(config: GossipConfig, members: number): n
 }
 
 /**
- * How long a new leader accuses nobody and fires no deadline: whoever crashed unseen, or could not be heard, had the
- * time to be noticed, on gossip or by its silence on the link.
+ * How long a new leader accuses nobody and fires no deadline: a node that crashed unseen, or could not be heard, had
+ * the time to be noticed, on gossip or by its silence on the link.
  */
 export function detectionBoundMs(
   view: StateView,

@@ -14,14 +14,14 @@ export interface GossipAddresses {
 }
 
 /** What the machine says; given by tests. */
-export interface Machine {
+export interface HostNetwork {
   /** The address of a name, IPv4 alone for family 4; rejects when it has none. */
   resolve(name: string, family: 0 | 4): Promise<string>
   /** Where other machines may reach this one. */
   addresses(): readonly string[]
 }
 
-const thisMachine: Machine = {
+const thisMachine: HostNetwork = {
   resolve: async (name, family) => (await lookup(name, { family })).address,
   addresses: () => ownAddresses(ownNetwork()),
 }
@@ -33,7 +33,7 @@ const thisMachine: Machine = {
 export async function gossipAddresses(
   bind: string,
   advertised: string | undefined,
-  machine: Machine = thisMachine,
+  machine: HostNetwork = thisMachine,
 ): Promise<GossipAddresses> {
   const place = parseGossipAddress(bind)
   const { port } = place
@@ -54,7 +54,7 @@ export async function gossipAddresses(
 }
 
 /** @param family 4 where only IPv4 is bound; 0 for either. */
-async function addressOf(name: string, family: 0 | 4, machine: Machine): Promise<string> {
+async function addressOf(name: string, family: 0 | 4, machine: HostNetwork): Promise<string> {
   if (isIP(name) !== 0) return name
   const address = await machine.resolve(name, family).catch((cause: unknown) => {
     throw new KonorError(
@@ -72,7 +72,7 @@ async function addressOf(name: string, family: 0 | 4, machine: Machine): Promise
  * Debian writes the name of a machine into its own `/etc/hosts` as 127.0.1.1, where other machines would reach
  * themselves. A machine without any other address keeps it: all its agents run there.
  */
-function outwardAddress(loopback: string, family: 0 | 4, machine: Machine): string {
+function outwardAddress(loopback: string, family: 0 | 4, machine: HostNetwork): string {
   return machine.addresses().find(own => family === 0 || isIP(own) === 4) ?? loopback
 }
 

@@ -1,6 +1,11 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { type Evidence, type GossipEvidence, judgeLiveness, type LinkEvidence } from './judge-liveness.ts'
+import {
+  type LivenessEvidence,
+  type GossipEvidence,
+  judgeLiveness,
+  type LinkEvidence,
+} from './judge-liveness.ts'
 
 /** Every day a tenth of the inputs; the long sweeps try them all. */
 const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
@@ -35,9 +40,12 @@ const gossip: fc.Arbitrary<GossipEvidence> = fc.record({
   doubtedAtMs: moment,
 })
 
-const evidence: fc.Arbitrary<Evidence> = fc.record({ link, gossip: fc.option(gossip, { nil: undefined }) })
+const evidence: fc.Arbitrary<LivenessEvidence> = fc.record({
+  link,
+  gossip: fc.option(gossip, { nil: undefined }),
+})
 
-const judge = (one: Evidence, nowMs = NOW_MS) => judgeLiveness(one, OPTIONS, nowMs)
+const judge = (one: LivenessEvidence, nowMs = NOW_MS) => judgeLiveness(one, OPTIONS, nowMs)
 const isUp = ({ welcomedAtMs, missingSinceMs }: LinkEvidence) =>
   welcomedAtMs !== undefined && missingSinceMs === undefined
 

@@ -1,5 +1,5 @@
 import type { LivenessState } from '../../../actors/node/chart.ts'
-import type { Sighting } from './link-membership.ts'
+import type { MemberOfNode } from './link-membership.ts'
 
 /** What the links say of a node. All times are of one clock that stands still while this process does. */
 export interface LinkEvidence {
@@ -14,12 +14,12 @@ export interface LinkEvidence {
 }
 
 /** What gossip says of a node. It knows nothing of an older agent, or of one that UDP does not reach. */
-export interface GossipEvidence extends Sighting {
+export interface GossipEvidence extends MemberOfNode {
   /** When gossip began to doubt it, or heard that it had left. */
   readonly doubtedAtMs: number
 }
 
-export interface Evidence {
+export interface LivenessEvidence {
   readonly link: LinkEvidence
   readonly gossip: GossipEvidence | undefined
 }
@@ -33,7 +33,7 @@ export interface JudgeOptions {
   readonly silenceMs: number
 }
 
-export interface Verdict {
+export interface LivenessVerdict {
   readonly to: LivenessState
   /** Gossip has buried a node that speaks on its link. */
   readonly isDisputed: boolean
@@ -42,10 +42,14 @@ export interface Verdict {
 }
 
 /**
- * Who lives, of all that is known about a node now. Gossip proposes; a link on which the node was heard since objects;
- * where gossip knows nothing the link decides alone. Pure: the same evidence gives the same verdict.
+ * A node's liveness, from all that is known of it now. Gossip proposes; a link on which the node was heard since
+ * objects; where gossip knows nothing the link decides alone. Pure: the same evidence gives the same verdict.
  */
-export function judgeLiveness(evidence: Evidence, options: JudgeOptions, nowMs: number): Verdict {
+export function judgeLiveness(
+  evidence: LivenessEvidence,
+  options: JudgeOptions,
+  nowMs: number,
+): LivenessVerdict {
   const { link, gossip } = evidence
   if (link.farewell !== undefined && !isLaterLife(gossip, link.farewell.epoch)) return settled('left')
   if (gossip === undefined) return judgeLink(link, options, nowMs)
@@ -65,7 +69,7 @@ function judgeLink(
   { missingSinceMs }: LinkEvidence,
   { offlineAfterMs }: JudgeOptions,
   nowMs: number,
-): Verdict {
+): LivenessVerdict {
   if (missingSinceMs === undefined) return settled('alive')
   return nowMs - missingSinceMs >= offlineAfterMs ? settled('offline') : pending('suspect')
 }
@@ -104,10 +108,10 @@ function isLaterLife(gossip: GossipEvidence | undefined, farewellEpoch: number |
   return farewellEpoch === undefined || gossip.epoch > farewellEpoch
 }
 
-function settled(to: LivenessState): Verdict {
+function settled(to: LivenessState): LivenessVerdict {
   return { to, isDisputed: false, isPending: false }
 }
 
-function pending(to: LivenessState): Verdict {
+function pending(to: LivenessState): LivenessVerdict {
   return { to, isDisputed: false, isPending: true }
 }

@@ -119,7 +119,7 @@ class Turning {
     const holder = this.#holders[who] as Holder
     if (what === 'cut') return this.#cut(holder)
     if (what === 'replace') return this.lead()
-    // One rotation at a time: another one is refused. Who is removed is owed a new key.
+    // One rotation at a time: another one is refused. The removal of a node calls for a new key.
     if (what === 'rotate') return this.#rotation.rotate(ADMIN).catch(() => {})
     await this.#engine.submit(ADMIN, 'remove-node', { node: 'gone', rotate: true }).catch(() => {})
   }

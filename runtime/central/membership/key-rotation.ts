@@ -120,7 +120,7 @@ export class KeyRotation {
   }
 
   /** Every node that gossip, a link or the journal counts as living; right after a restart only the journal does. */
-  *#holders(stage: KeyStage): Generator<Holder> {
+  *#holders(stage: KeyStage): Generator<KeyHolder> {
     const { leader, gossip, linked, clock } = this.#options
     const waitedMs = clock.monotonicMs() - this.#sinceMs
     const links = linked()
@@ -153,7 +153,7 @@ export class KeyRotation {
 const OWED_STEP = 0.5
 
 /** What is known of one living or linked node about the keys of a phase. */
-export interface Holder {
+export interface KeyHolder {
   readonly node: string
   /** What its packets say; undefined: nothing yet. */
   readonly gossip: boolean | undefined
@@ -165,7 +165,7 @@ export interface Holder {
  * Names of those that do not hold the keys yet, sorted. Packets are the better witness: they were sealed with the keys
  * that the member really holds. A member that was not heard since the phase began is believed on its link.
  */
-export function missingOf(holders: Iterable<Holder>): string[] {
+export function missingOf(holders: Iterable<KeyHolder>): string[] {
   const missing: string[] = []
   for (const { node, gossip, link } of holders) if (!(gossip ?? link)) missing.push(node)
   return missing.toSorted()

@@ -2,7 +2,7 @@ import type { MemberStatus } from '../../gossip/core/member-record.ts'
 import type { GossipInvitation } from '../../links/protocol.ts'
 
 /** What gossip holds about the member that speaks for a node. */
-export interface Sighting {
+export interface MemberOfNode {
   readonly status: Exclude<MemberStatus, 'candidate'>
   /** Boot number of the member: a later one is another life. */
   readonly epoch: number
@@ -23,7 +23,7 @@ export interface LinkMembership {
    * Tells what gossip holds of each node, now and whenever it changes; undefined when it knows nothing of it any more.
    * Answers how to stop.
    */
-  watch(listener: (node: string, sighting: Sighting | undefined) => void): () => void
+  watch(listener: (node: string, sighting: MemberOfNode | undefined) => void): () => void
   /** Whether gossip hears the node again that it has called dead: a return that is told late, as it came and went. */
   isReturning(node: string): boolean
   /** Called after the invitation has changed for everybody. */

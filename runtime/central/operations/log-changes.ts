@@ -12,7 +12,7 @@ import { undoneRevision } from '../reads/job-view.ts'
 export const NAMES_MAX = 8
 
 /** These have lines of their own, with more in them. */
-const TOLD_ELSEWHERE = /^(alert\.|token\.redeem$|keyring\.advance$|cluster\.bootstrap$)/
+const LOGGED_ELSEWHERE = /^(alert\.|token\.redeem$|keyring\.advance$|cluster\.bootstrap$)/
 
 /** What is taken from an entry of the audit. Its other details stay there: a line must never hold a value. */
 interface Asked {
@@ -43,7 +43,7 @@ export function logChanges(leader: Pick<Leader, 'view' | 'onFolded'>, logger: Lo
       const asked = data as unknown as Asked
       const { job } = asked.detail
       if (job !== undefined && accepted.has(job)) open.set(job, asked)
-      else if (!TOLD_ELSEWHERE.test(asked.action)) logAsked(asked, logger)
+      else if (!LOGGED_ELSEWHERE.test(asked.action)) logAsked(asked, logger)
     }
     for (const { data } of outputs.filter(isOf('job.ended'))) {
       const { job, state } = data as { readonly job: string; readonly state: string }

@@ -186,7 +186,7 @@ function* untilAborted(events: readonly EventView[], signal: AbortSignal): Gener
 const STREAM_EVENTS_MAX = 10_000
 
 /** What became of waiting for live events. */
-export type Taken =
+export type InboxResult =
   | { readonly batches: readonly (readonly EventView[])[] }
   /** Records from `seq` on did not come this way: they are in the journal. */
   | { readonly missing: number }
@@ -213,7 +213,7 @@ class EventInbox {
   }
 
   /** Waits for the next events. Rejects with `KONOR_ENGINE_SLOW_CONSUMER` once more waited than may wait. */
-  async take(): Promise<Taken> {
+  async take(): Promise<InboxResult> {
     while (!this.#signal.aborted) {
       if (this.#overflown) throw slow(this.#eventsMax)
       if (this.#batches.length > 0) return { batches: this.#drain() }

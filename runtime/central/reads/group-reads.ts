@@ -59,7 +59,7 @@ export function groupRecord({ view }: PositionedState, name: string): ActorRecor
   return record
 }
 
-/** Whom the rollout under way has reached, where it does not go to all at once. */
+/** The nodes that the rollout under way has reached, where it does not go to all at once. */
 function cohortOf(view: StateView, { name, candidate }: GroupContext): Cohort | undefined {
   const record = candidate === null ? undefined : view.get(rolloutAddress(name, candidate.revision))
   return record === undefined ? undefined : contextOf(record).cohort

@@ -46,7 +46,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
 /** Refusals that the reason of a group names. */
 const REFUSALS_NAMED_MAX = 3
 
-/** Why a group is degraded was noted at its first refusal: here it is said who refuses now, and why. */
+/** Why a group is degraded was noted at its first refusal: this names the nodes that refuse now, and why. */
 function reasonOf(view: StateView, { name, tracked }: GroupContext, reason: string): string {
   const noted = /^\d+ nodes? rejected (.*)$/s.exec(reason)?.[1]
   if (tracked === null || noted === undefined) return reason

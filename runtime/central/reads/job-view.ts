@@ -99,14 +99,14 @@ export function groupsOfJob(job: JobContext): ReadonlySet<string> {
   return new Set([...job.groups, ...plannedGroups(job), ...job.outcomes.map(({ group }) => group)])
 }
 
-/** Who said no to a revision that went through all the same, or died of it, and why: the first few. */
+/** The first few nodes that rejected a revision that was committed all the same, or died of it, and why. */
 function refusalsOf(view: StateView, group: string, revision: number | null): string | undefined {
   if (revision === null) return undefined
   const refusals = contextAt(view, rolloutAddress(group, revision))?.refusals ?? []
   return refusals.length === 0 ? undefined : refusals.join('; ')
 }
 
-/** In a queue, what it waits for: the lock and who holds it. */
+/** In a queue, what it waits for: the lock and the job that holds it. */
 function queueText(view: StateView, record: ActorRecord, job: JobContext): string | undefined {
   const resource = job.locks[job.held]
   if (stateText(record) !== 'locking' || resource === undefined) return undefined

@@ -19,7 +19,7 @@ import type { WhoView } from '../../control/request-views.ts'
 import { rolesOf } from '../../governance/reader.ts'
 import { pageOf } from './page-of.ts'
 
-/** API keys: who one speaks for, and which there are. Never a key itself. */
+/** API keys: the principal of each, and which there are. Never a key itself. */
 export function createKeyReads(
   { view }: Pick<Leader, 'view'>,
   clock: Clock,
@@ -42,8 +42,8 @@ function principalOf(view: StateView, holder: Holder, wallMs: number): Admitted 
 }
 
 /**
- * Who the API key of a digest speaks for, or undefined. Digests are compared in constant time and all of them, so that
- * the answer's duration tells nothing of them.
+ * The principal of the API key with this digest, or undefined. Digests are compared in constant time and all of them,
+ * so that the answer's duration tells nothing of them.
  */
 function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): Admitted | undefined {
   const given = Buffer.from(keyDigest, 'hex')

@@ -3,7 +3,7 @@ import { type ActorRecord, valueOf } from '../../kernel/actor-record.ts'
 import type { Liveness } from '../../control/views.ts'
 
 /**
- * What a reader gets who asks for something that is not there; `why` tells what became of it, where that is
+ * The error for something that is not there; `why` tells what became of it, where that is
  * known.
  */
 export function notFound(what: string, name: string, why?: string): KonorError {

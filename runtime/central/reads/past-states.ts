@@ -43,7 +43,7 @@ export class PastStates {
 
   /**
    * The state after record `seq`: only to be read. Throws as `ReplayRoom.stateAt`; `KONOR_REPLAY_STOPPED` when the
-   * signals of all who ask for it have aborted.
+   * signals of all its readers have aborted.
    */
   async at(seq: number, signal?: AbortSignal): Promise<Replay> {
     const kept = this.#kept.get(seq)

@@ -12,7 +12,7 @@ import type { DecodedBlobs } from './decoded-blobs.ts'
 import { jobView } from './job-view.ts'
 
 /** Keys of one version that are told with their values; the others are counted. */
-const CHANGES_TOLD_MAX = 100
+const CHANGES_LISTED_MAX = 100
 
 /** A version of a path with what it changed, key by key, and what became of its job. */
 export async function withChanges(
@@ -29,7 +29,7 @@ export async function withChanges(
   if (after === undefined || (before === undefined && version.version > 1)) return view
   const [old, fresh] = await Promise.all([entriesOf(blobs, before), entriesOf(blobs, after)])
   const changes = diffEntries(layered(set.path, old), layered(set.path, fresh))
-  const told = changes.slice(0, CHANGES_TOLD_MAX).map(withoutOrigin)
+  const told = changes.slice(0, CHANGES_LISTED_MAX).map(withoutOrigin)
   return { ...view, changes: await withSeals(blobs, after, told), changed: changes.length }
 }
 

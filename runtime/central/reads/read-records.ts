@@ -10,7 +10,7 @@ import { notFound } from './look-up.ts'
 import type { PastStates } from './past-states.ts'
 
 /** Events of one record that are named; the others are counted. */
-const EVENTS_TOLD_MAX = 10
+const EVENTS_LISTED_MAX = 10
 
 /** `Control.records`: as many before `around` as after it, or more on one side where the other ends. */
 export async function readRecords(
@@ -49,14 +49,14 @@ function recordView({ seq, wallMs, outputs }: JournalRecord): RecordView {
   return {
     seq,
     at: isoTime(wallMs),
-    events: events.slice(0, EVENTS_TOLD_MAX).map(({ type, address }) => ({ type, address })),
-    ...(events.length > EVENTS_TOLD_MAX ? { more: events.length - EVENTS_TOLD_MAX } : {}),
+    events: events.slice(0, EVENTS_LISTED_MAX).map(({ type, address }) => ({ type, address })),
+    ...(events.length > EVENTS_LISTED_MAX ? { more: events.length - EVENTS_LISTED_MAX } : {}),
     ...(audit === undefined ? {} : { by: String(audit['actor']), action: String(audit['action']) }),
   }
 }
 
-/** Messages that are told: a rollout to thousands of nodes causes thousands. */
-const MESSAGES_TOLD_MAX = 500
+/** Messages that are listed: a rollout to thousands of nodes causes thousands. */
+const MESSAGES_LISTED_MAX = 500
 
 /** `Control.record`: messages are in no journal, so the record is folded once more, on the state before it. */
 export async function readRecord(
@@ -70,11 +70,11 @@ export async function readRecord(
     const messages: SentMessage[] = []
     // The first record has no state before it.
     if (seq > 1) before.kernel.refold(record, message => void messages.push(message))
-    const more = messages.length - MESSAGES_TOLD_MAX
+    const more = messages.length - MESSAGES_LISTED_MAX
     return {
       ...recordView(record),
       inputs: decodeInputs(record.payload).map(({ route, by }) => ({ route, by })),
-      messages: messages.slice(0, MESSAGES_TOLD_MAX),
+      messages: messages.slice(0, MESSAGES_LISTED_MAX),
       ...(more > 0 ? { moreMessages: more } : {}),
     }
   }

@@ -64,7 +64,7 @@ function policiesOf(view: StateView, groups: readonly { readonly policy: string 
   return shapes
 }
 
-/** The nodes that the groups count: neither who drains nor who is absent. */
+/** The nodes that the groups count: none that drains or is absent. */
 function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeShape[] {
   const processes = new Map<string, Record<string, number>>()
   const missing = new Map<string, readonly string[]>()

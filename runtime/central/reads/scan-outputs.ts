@@ -20,7 +20,7 @@ export interface FoundOutput {
 }
 
 /** Which outputs are wanted; a record that `record` turns down is not decoded. */
-export interface Wanted {
+export interface OutputFilter {
   record?(record: { readonly wallMs: number; readonly outputs: Uint8Array }): boolean
   output(output: Output): boolean
 }
@@ -32,7 +32,7 @@ export interface Wanted {
 export async function scanOutputs(
   { leader, journal }: { readonly leader: Pick<Leader, 'position'>; readonly journal: Pick<Journal, 'read'> },
   { limit, cursor, atSeq = Infinity }: HistoryRequest,
-  wanted: Wanted,
+  wanted: OutputFilter,
 ): Promise<Page<FoundOutput>> {
   const { position } = leader
   // Everything strictly older than this is still to be looked at.
@@ -72,7 +72,7 @@ interface OutputWindow {
 /** What a window is read for: outputs older than `before`, at most `count` of them, the newest ones. */
 interface Search {
   readonly before: OutputId
-  readonly wanted: Wanted
+  readonly wanted: OutputFilter
   readonly count: number
 }
 

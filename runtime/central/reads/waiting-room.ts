@@ -80,7 +80,7 @@ function full(waitersMax: number): KonorError {
 
 /**
  * Resolves when the record of `index` is folded here. `KONOR_ENGINE_TIMEOUT` when it is not in time. An index
- * of another timeline is `KONOR_ENGINE_INVALID`: a restore lies between, and no waiting makes the two
+ * of another timeline is `KONOR_ENGINE_INVALID`: there was a restore in between, and no waiting makes the two
  * comparable.
  */
 export async function waitForIndex(

@@ -13,8 +13,8 @@ export interface LostLog {
 }
 
 /**
- * A leader as people write to it: who waits for a record when the log is lost is answered, and does not wait for the
- * journal, which tries for a minute. Their input may still become a record, so the answer says that nobody knows
+ * Wraps the leader for people's writes: when the log is lost, a waiting write is answered and does not wait for the
+ * journal, which tries for a minute. Its input may still become a record, so the answer says that nobody knows
  * (`KONOR_ENGINE_UNDECIDED`), and that the same idempotency key finds out.
  */
 export function answerWhenLost(leader: SealingLeader, { isLost, clock }: LostLog): SealingLeader {

@@ -14,7 +14,7 @@ const ADDRESSES_MAX = 8
 const SUCCESSOR_MS = 5_000
 
 /** What a central tells the others of itself. */
-export interface Standing {
+export interface CentralStatus {
   readonly name: string
   readonly role: 'leading' | 'following'
   readonly epoch: number
@@ -36,20 +36,22 @@ export interface Standing {
 
 export interface BoardOptions {
   readonly service: Pick<LogService, 'tell' | 'listen'>
-  /** Of the cluster: whoever does not know it is not believed. API keys are passed on to who stands here. */
+  /**
+   * The cluster's secret. Messages without it are ignored, since API keys are passed on to the centrals listed here.
+   */
   readonly secret: Uint8Array
   readonly clock: Clock
   /** Where this central stands now; undefined while it has no role. */
-  own(): Standing | undefined
+  own(): CentralStatus | undefined
 }
 
 interface Heard {
-  readonly standing: Standing
+  readonly status: CentralStatus
   readonly atMs: number
 }
 
 /**
- * The centrals of one log, as each of them says every second. It decides nothing: who leads is in the log. It says
+ * The centrals of one log, as each of them says every second. It decides nothing: the log names the leader. It says
  * where writes are passed on to, and what `konor centrals` shows.
  */
 export class CentralsBoard {
@@ -70,18 +72,18 @@ export class CentralsBoard {
   }
 
   /** Those that were heard of lately, by name. */
-  list(): readonly Standing[] {
+  list(): readonly CentralStatus[] {
     const { clock, own } = this.#options
     const sinceMs = clock.monotonicMs() - FORGOTTEN_AFTER_MS
     for (const [name, { atMs }] of this.#heard) if (atMs < sinceMs) this.#heard.delete(name)
     const self = own()
-    const others = [...this.#heard.values()].map(({ standing }) => standing)
+    const others = [...this.#heard.values()].map(({ status }) => status)
     const all = self === undefined ? others : [self, ...others.filter(({ name }) => name !== self.name)]
     return all.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Who leads as far as anybody says so; of two, the one of the later epoch. */
-  leader(): Standing | undefined {
+  /** The central that says it leads; of two, the one with the later epoch. */
+  leader(): CentralStatus | undefined {
     return this.list()
       .filter(({ role }) => role === 'leading')
       .toSorted((a, b) => b.epoch - a.epoch)[0]
@@ -90,9 +92,9 @@ export class CentralsBoard {
   /** The central that the leader of `epoch` has just named to lead after it. */
   successorAfter(epoch: number): string | undefined {
     const naming = this.#naming
-    if (naming?.standing.epoch !== epoch) return undefined
+    if (naming?.status.epoch !== epoch) return undefined
     return this.#options.clock.monotonicMs() - naming.atMs < SUCCESSOR_MS
-      ? naming.standing.successor
+      ? naming.status.successor
       : undefined
   }
 
@@ -100,7 +102,7 @@ export class CentralsBoard {
    * Where a central passes its agents on to. Not to itself: right after it has led, it is what was heard
    * last of a leader.
    */
-  leaderLinkFor({ name, link }: Pick<Standing, 'name' | 'link'>): string | undefined {
+  leaderLinkFor({ name, link }: Pick<CentralStatus, 'name' | 'link'>): string | undefined {
     const leader = this.leader()
     if (leader === undefined || leader.name === name) return undefined
     // A name that this central shares with it may lead back here, and so in a circle.
@@ -120,10 +122,10 @@ export class CentralsBoard {
 
   /** Says now where this central stands: a new leader is found at once. */
   tell(): void {
-    const standing = this.#options.own()
-    if (standing === undefined) return
+    const status = this.#options.own()
+    if (status === undefined) return
     // A word may be lost; the next one follows.
-    this.#options.service.tell(this.#words.encode({ ...standing })).catch(() => {})
+    this.#options.service.tell(this.#words.encode({ ...status })).catch(() => {})
   }
 
   stop(): void {
@@ -137,13 +139,13 @@ export class CentralsBoard {
   }
 
   #hear(word: Uint8Array): void {
-    const standing = this.#words.decode(word) as Standing | undefined
-    if (standing === undefined) return
-    const heard = { standing, atMs: this.#options.clock.monotonicMs() }
-    this.#heard.set(standing.name, heard)
-    if (standing.successor !== undefined) this.#naming = heard
-    if (this.#links.size < ADDRESSES_MAX) this.#links.add(standing.link)
-    if (this.#urls.size < ADDRESSES_MAX) this.#urls.add(standing.url)
+    const status = this.#words.decode(word) as CentralStatus | undefined
+    if (status === undefined) return
+    const heard = { status, atMs: this.#options.clock.monotonicMs() }
+    this.#heard.set(status.name, heard)
+    if (status.successor !== undefined) this.#naming = heard
+    if (this.#links.size < ADDRESSES_MAX) this.#links.add(status.link)
+    if (this.#urls.size < ADDRESSES_MAX) this.#urls.add(status.url)
   }
 }
 
@@ -152,8 +154,8 @@ export class CentralsBoard {
  * the newest record that anybody has.
  */
 export function centralViews(
-  standings: readonly Standing[],
-  leader: Standing | undefined,
+  standings: readonly CentralStatus[],
+  leader: CentralStatus | undefined,
 ): readonly CentralView[] {
   const newestSeq = leader?.seq ?? Math.max(0, ...standings.map(({ seq }) => seq))
   return standings.map(({ name, role, epoch, seq, url, sinceMs, unable }) => ({

@@ -4,7 +4,7 @@ import type { Position } from '../../kernel/kernel-state.ts'
 import type { ComposedCentral } from '../compose-central.ts'
 import { feedGossipMetrics, feedMetrics } from '../operations/feed-metrics.ts'
 
-/** How far a central has folded: its own, whoever leads. Between two roles it stays as it was. */
+/** How far a central has folded: its own position, in every role. Between two roles it stays as it was. */
 const OWN: ReadonlySet<GaugeName> = new Set(['konor_journal_epoch', 'konor_journal_sequence'])
 
 /**

@@ -6,7 +6,7 @@ import type { SealingLeader } from '../../engine/leader.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Replica } from '../compose-replica.ts'
 import { isRepeated } from '../writes/writes-context.ts'
-import type { CentralsBoard, Standing } from './centrals-board.ts'
+import type { CentralsBoard, CentralStatus } from './centrals-board.ts'
 
 /** The longest that a central which ends waits for another one to lead. It takes a tenth of that in good order. */
 const ENDING_MS_MAX = 3_000
@@ -90,7 +90,7 @@ export class HandOver {
     }
   }
 
-  async #leaderAfter(epoch: number, forMs: number): Promise<Standing | undefined> {
+  async #leaderAfter(epoch: number, forMs: number): Promise<CentralStatus | undefined> {
     const { board, clock } = this.#options
     const untilMs = clock.monotonicMs() + forMs
     for (;;) {
@@ -103,7 +103,7 @@ export class HandOver {
 }
 
 /** Throws `KONOR_ENGINE_NO_SUCCESSOR` unless the central `to`, or any other one, says that it can lead. */
-function checkSuccessor(standings: readonly Standing[], own: string, to: string | undefined): void {
+function checkSuccessor(standings: readonly CentralStatus[], own: string, to: string | undefined): void {
   if (to === own) return
   const others = standings.filter(({ name }) => name !== own)
   const wanted = others.filter(({ name }) => to === undefined || name === to)
@@ -115,7 +115,7 @@ function checkSuccessor(standings: readonly Standing[], own: string, to: string 
   throw noSuccessor(`${reasons || unheard}; ${own} goes on leading`)
 }
 
-function outcomeOf(from: string, to: string | undefined, leader: Standing | undefined): HandOverView {
+function outcomeOf(from: string, to: string | undefined, leader: CentralStatus | undefined): HandOverView {
   if (leader === undefined)
     throw new KonorError(
       'KONOR_ENGINE_TIMEOUT',

@@ -36,7 +36,7 @@ export class LinkRelay {
     return relay
   }
 
-  /** What was bound; it stays the same whoever listens. */
+  /** What was bound; it stays the same when the role changes. */
   get address(): string {
     return this.#address
   }

@@ -38,7 +38,7 @@ export class LogHealth {
     this.#service = service
     this.#quorum = new LogWatch(service, clock, () => {
       const lost = this.#lost()
-      if (lost === undefined) logger.info({}, `the log takes writes again: ${this.#quorum.standing.detail}`)
+      if (lost === undefined) logger.info({}, `the log takes writes again: ${this.#quorum.status.detail}`)
       else logger.error({ code: lost.code }, lost.message)
     })
     this.#permissions = service.watchPermissions({ clock, logger, onLost: onDenied })
@@ -65,7 +65,7 @@ export class LogHealth {
   /** @param isWriting False while the writes of this central fail. */
   checks(isWriting: boolean): readonly HealthCheck[] {
     const { missing } = this.#permissions
-    const { detail } = this.#quorum.standing
+    const { detail } = this.#quorum.status
     const { isLost } = this.#quorum
     const isUnexplained = isLost && this.#lost()?.code === 'KONOR_JOURNAL_UNREACHABLE'
     return [
@@ -98,13 +98,13 @@ export class LogHealth {
   }
 
   #lost(): KonorError | undefined {
-    const { isLost, standing } = this.#quorum
+    const { isLost, status } = this.#quorum
     if (!isLost) return undefined
     // Servers that have reached `max_file_store` say so once, and then elect no leader.
     if (this.#service.untaken === 'full') return full()
     return new KonorError(
       'KONOR_JOURNAL_UNREACHABLE',
-      `nothing can be written now: ${standing.detail}. ${MAYBE_FULL}`,
+      `nothing can be written now: ${status.detail}. ${MAYBE_FULL}`,
     )
   }
 

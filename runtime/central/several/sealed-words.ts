@@ -4,7 +4,7 @@ import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbo
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** Words among centrals on their log service: who does not know the secret of the cluster is not believed. */
+/** Messages among centrals on their log service. One that was made without the secret of the cluster is ignored. */
 export class SealedWords {
   readonly #format: string
   readonly #key: Uint8Array

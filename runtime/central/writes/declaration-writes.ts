@@ -103,7 +103,7 @@ function deletionOf(
   return () => ({ input: inputOf(asked.caller, `delete-${kind}`, body) })
 }
 
-/** Whom no role keeps from anything. */
+/** A caller that no role restricts. */
 const ANYBODY: Caller = { principal: 'system', scopes: ['admin'] }
 
 /** Reads manifests, and refuses those that an apply by this caller refuses before it is prepared. */

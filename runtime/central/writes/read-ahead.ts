@@ -20,7 +20,7 @@ export async function readAhead(
   return given => (isSame(given, sources) ? outcome() : readNow(given))
 }
 
-/** What is wrong with the text is for whoever asks for it: a draft may be wrong. */
+/** An error in the text is thrown only when the documents are asked for: a draft may be wrong. */
 async function outcomeOf(
   read: () => Promise<readonly ManifestDocument[]>,
 ): Promise<() => readonly ManifestDocument[]> {

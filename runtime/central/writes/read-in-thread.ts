@@ -21,9 +21,9 @@ export type ThreadAnswer =
       readonly documents: readonly ManifestDocument[]
       readonly forms: readonly (CanonicalForm | undefined)[]
     }
-  | { readonly refused: Refusal }
+  | { readonly refused: ThreadError }
 
-interface Refusal {
+interface ThreadError {
   readonly code: ErrorCode
   readonly message: string
   readonly errors: readonly ErrorDetail[]

@@ -15,8 +15,15 @@ import { holdsSealed } from '../../sealing/sealed-value.ts'
 import type { ReadSources } from './read-ahead.ts'
 
 /**
- * What a request asks for, as it may be written down: drafts are kept, and others read them. Manifests that hold what
- * is to be sealed are written anew, without their comments: these may tell it, too.
+ * The content of a request with its values sealed, so that it may be stored: drafts are kept, and others read them.
+ *
+ * With a schema that wants `password` sealed, of these two files
+ *
+ *     db.yaml    spec: { entries: { password: hunter2 } }  # was hunter1
+ *     web.yaml   spec: { entries: { port: 80 } }           # for now
+ *
+ * `db.yaml` is written anew with the sealed value, and without its comment, which may give a secret away too.
+ * `web.yaml` stays as it was typed.
  */
 export function sealedContent(
   preparation: Preparation,
@@ -38,27 +45,54 @@ function sealedSources(
   read: ReadSources,
   sources: readonly ManifestSource[],
 ): readonly ManifestSource[] {
-  const together = readable(preparation, read, sources)
-  const isKept = together.every(
+  // The schemas among these documents count already, beside the declared ones.
+  const together = readableDocuments(preparation, read, sources)
+  const hasValueToSeal = together.some(
     one =>
-      one.kind !== 'ConfigSet' || sealAt(preparation, one.path, one.entries, { together }) === one.entries,
+      one.kind === 'ConfigSet' && newlySealed(preparation, one.path, one.entries, together) !== undefined,
   )
-  if (isKept) return sources
-  return sources.map(source => {
-    let isChanged = false
-    const documents = readDocuments(source, () => {}).map(({ value }) => {
-      const { kind, metadata, spec } = value as unknown as ConfigSetManifest
-      if (kind !== 'ConfigSet') return value
-      const entries = sealAt(preparation, metadata.path, spec.entries ?? {}, { together })
-      if (entries === spec.entries) return value
-      isChanged = true
-      return { ...(value as object), spec: { ...spec, entries } }
-    })
-    return isChanged ? { ...source, text: documents.map(yamlText).join('---\n') } : source
-  })
+  return hasValueToSeal ? sources.map(source => sealedSource(preparation, source, together)) : sources
 }
 
-/** As it is after `read` had nothing against it. */
+/** One file: written anew when one of its documents has a value to seal, otherwise as it was typed. */
+function sealedSource(
+  preparation: Preparation,
+  source: ManifestSource,
+  together: readonly ManifestDocument[],
+): ManifestSource {
+  const documents = readDocuments(source, () => {}).map(({ value }) => ({
+    typed: value,
+    sealed: sealedDocument(preparation, value as unknown as ConfigSetManifest, together),
+  }))
+  if (documents.every(({ sealed }) => sealed === undefined)) return source
+  return { ...source, text: documents.map(({ typed, sealed }) => yamlText(sealed ?? typed)).join('---\n') }
+}
+
+/** The document with its values sealed; undefined when it has none to seal. */
+function sealedDocument(
+  preparation: Preparation,
+  document: ConfigSetManifest,
+  together: readonly ManifestDocument[],
+): ConfigSetManifest | undefined {
+  const { kind, metadata, spec } = document
+  if (kind !== 'ConfigSet') return undefined
+  const entries = newlySealed(preparation, metadata.path, spec.entries ?? {}, together)
+  return entries && { ...document, spec: { ...spec, entries } }
+}
+
+/** The entries after sealing; undefined when that changes none of them. */
+function newlySealed(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+  together: readonly ManifestDocument[],
+): Entries | undefined {
+  const sealed = sealAt(preparation, path, entries, { together })
+  // `sealEntries` promises to return its argument when it changes nothing.
+  return sealed === entries ? undefined : sealed
+}
+
+/** A document as it was typed. `read` has accepted it, so a ConfigSet has this shape. */
 interface ConfigSetManifest {
   readonly kind: string
   readonly metadata: { readonly path: string }
@@ -78,10 +112,10 @@ function sealAt(
 }
 
 /**
- * The documents of manifests. Those that cannot be read are kept as they are, for their author to mend, and hold none
- * here; but where something in them may have to be sealed nobody knows what, so it throws what is wrong with them.
+ * The documents of the manifests. A draft may be unreadable: then it has none, and is kept for its author to mend. But
+ * where it may hold a value to seal, which cannot be found in it, its error is thrown and it is not stored.
  */
-function readable(
+function readableDocuments(
   preparation: Preparation,
   read: ReadSources,
   sources: readonly ManifestSource[],

@@ -6,7 +6,7 @@ import { faultsOf, logStream } from './log-streams.ts'
 import { natsAddressOf } from './nats-address.ts'
 import { checkServer } from './open-jetstream.ts'
 import { publishFailure } from './jetstream-log-service.ts'
-import { standingOf } from './log-watch.ts'
+import { logStatusOf } from './log-watch.ts'
 
 const MEBIBYTE = 1024 * 1024
 
@@ -49,12 +49,12 @@ test('what became of a publication is never guessed', t => {
 test('a server that is silent counts as away long before it is called offline', t => {
   const heard = (activeMs: number) => ({ name: `n${activeMs}`, current: true, active: activeMs * 1e6 })
   const standing = (leader: string | undefined, ...ages: readonly number[]) =>
-    standingOf(3, { ...(leader === undefined ? {} : { leader }), replicas: ages.map(heard) } as ClusterInfo)
+    logStatusOf(3, { ...(leader === undefined ? {} : { leader }), replicas: ages.map(heard) } as ClusterInfo)
   t.like(standing('n', 5, 1_500), { hasQuorum: true, detail: '3 of 3 servers hold the log' })
   t.like(standing('n', 5, 9_000), { hasQuorum: true, detail: '2 of 3 servers hold the log; away: n9000' })
   t.false(standing('n', 9_000, 9_001).hasQuorum)
   t.is(standing(undefined, 5, 6, 7).hasQuorum, undefined, 'they are choosing')
-  t.true(standingOf(1, undefined).hasQuorum)
+  t.true(logStatusOf(1, undefined).hasQuorum)
 })
 
 test('the servers of a log are read from its URL', async t => {

@@ -16,10 +16,10 @@ import { tellRefusals } from './open-jetstream.ts'
 
 const REFUSAL = "-ERR 'Authorization Violation'\r\n"
 
-/** A server that lets in and refuses clients as it is told, and keeps who they said they were. */
+/** A server that lets in and refuses clients as it is told, and keeps the names that they gave. */
 class Doorkeeper {
   readonly tokens: unknown[] = []
-  /** Who is let in no more. */
+  /** The clients that are let in no more. */
   revoked: string | undefined
   #inside: Socket | undefined
 

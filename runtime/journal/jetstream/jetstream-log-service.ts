@@ -19,7 +19,7 @@ import type {
 import { unreachable } from '../stream/service-error.ts'
 import { LastingSubscriptions } from './lasting-subscriptions.ts'
 import { type Fill, readFills } from './log-storage.ts'
-import { type LogStanding, standingOf } from './log-watch.ts'
+import { type LogStatus, logStatusOf } from './log-watch.ts'
 import type { LogNames } from './log-names.ts'
 import { deniedIn, lackOf, violationIn } from './nats-permissions.ts'
 import { PermissionWatch, type PermissionWatchOptions } from './permission-watch.ts'
@@ -28,7 +28,7 @@ type DirectMsg = NonNullable<Awaited<ReturnType<DirectStreamAPI['getMessage']>>>
 
 /** How long an acknowledgement is waited for. What comes later is settled by the next try. */
 export const PUBLISH_TIMEOUT_MS = 3_000
-/** Messages asked for at one time by who catches up. */
+/** Messages asked for at one time by a follower that catches up. */
 const CATCH_UP_MESSAGES = 64
 
 export interface JetStreamParts {
@@ -42,7 +42,7 @@ export interface JetStreamParts {
 
 /**
  * A log service on JetStream. It makes one try of everything; the journal above repeats. The log and the values are a
- * stream each; whoever follows hears the repetition that the server sends of each committed message, and reads what was
+ * stream each; a follower hears the repetition that the server sends of each committed message, and reads what was
  * there before.
  */
 export class JetStreamLogService implements LogService {
@@ -100,7 +100,7 @@ export class JetStreamLogService implements LogService {
       this.#untaken = undefined
       if (!isStopped) onMessage(repeated(stored))
     })
-    // What comes twice is dropped by who listens, and what is missed is noticed there, too.
+    // What comes twice is dropped by the listener, and what is missed is noticed there, too.
     void this.#catchUp(fromSeq, message => {
       if (!isStopped) onMessage(message)
       return !isStopped
@@ -169,10 +169,10 @@ export class JetStreamLogService implements LogService {
   }
 
   /** Whether enough servers hold the log; never throws. */
-  async standing(): Promise<LogStanding> {
+  async status(): Promise<LogStatus> {
     try {
       const { config, cluster } = await this.#manager.streams.info(this.#names.log)
-      return standingOf(config.num_replicas, cluster)
+      return logStatusOf(config.num_replicas, cluster)
     } catch {
       return { hasQuorum: undefined, detail: 'no server answers as the leader of the log' }
     }

@@ -1,6 +1,6 @@
 import type { Msg, NatsConnection, Subscription } from '@nats-io/transport-node'
 
-interface Wanted {
+interface KeptSubscription {
   readonly subject: string
   readonly onMessage: (message: Msg) => void
 }
@@ -12,14 +12,14 @@ interface Wanted {
 export class LastingSubscriptions {
   readonly #connection: NatsConnection
   /** Undefined for one that was refused. */
-  readonly #open = new Map<Wanted, Subscription | undefined>()
+  readonly #open = new Map<KeptSubscription, Subscription | undefined>()
 
   constructor(connection: NatsConnection) {
     this.#connection = connection
   }
 
   /** Answers how to unsubscribe. */
-  add(subject: string, onMessage: Wanted['onMessage']): () => void {
+  add(subject: string, onMessage: KeptSubscription['onMessage']): () => void {
     const wanted = { subject, onMessage }
     this.#subscribe(wanted)
     return () => {
@@ -33,7 +33,7 @@ export class LastingSubscriptions {
     for (const [wanted, subscription] of this.#open) if (subscription === undefined) this.#subscribe(wanted)
   }
 
-  #subscribe(wanted: Wanted): void {
+  #subscribe(wanted: KeptSubscription): void {
     const subscription = this.#connection.subscribe(wanted.subject, {
       callback: (error, message) => {
         if (error === null) wanted.onMessage(message)

@@ -17,13 +17,13 @@ const REPLICAS = 3
 const NOT_CLUSTERED = 10_074
 
 /** What a stream must be so that what it took stays, and keeps its place. */
-type Wanted = Partial<StreamConfig> & { readonly name: string; readonly subjects: string[] }
+type StreamSettings = Partial<StreamConfig> & { readonly name: string; readonly subjects: string[] }
 
 /**
  * The log: one subject, whose messages are repeated to followers. No single message can be removed. Purging is
  * allowed: old history is dropped by it, and NATS never lifts `deny_purge` from a stream that has it.
  */
-export function logStream({ log, logSubject, storedSubject }: LogNames): Wanted {
+export function logStream({ log, logSubject, storedSubject }: LogNames): StreamSettings {
   return {
     name: log,
     subjects: [logSubject],
@@ -34,7 +34,7 @@ export function logStream({ log, logSubject, storedSubject }: LogNames): Wanted 
 }
 
 /** Values by key: the newest of each. */
-export function valueStream({ values, valuesPrefix }: LogNames): Wanted {
+export function valueStream({ values, valuesPrefix }: LogNames): StreamSettings {
   return { name: values, subjects: [`${valuesPrefix}.>`], ...kept(), max_msgs_per_subject: 1 }
 }
 
@@ -54,7 +54,7 @@ function kept(): Partial<StreamConfig> {
  * The stream as it is, made when it is not there: with three replicas, or with one where the server is alone. Throws
  * `KONOR_JOURNAL_UNSAFE` when it is there and might lose what it took.
  */
-export async function openStream(manager: JetStreamManager, wanted: Wanted): Promise<StreamInfo> {
+export async function openStream(manager: JetStreamManager, wanted: StreamSettings): Promise<StreamInfo> {
   const info = await findOrAdd(manager, wanted)
   const faults = faultsOf(info.config, wanted)
   if (faults.length === 0) return info
@@ -62,7 +62,7 @@ export async function openStream(manager: JetStreamManager, wanted: Wanted): Pro
 }
 
 /** What of a stream is not as it must be, in words. */
-export function faultsOf(config: StreamConfig, wanted: Wanted): string[] {
+export function faultsOf(config: StreamConfig, wanted: StreamSettings): string[] {
   const must: readonly (keyof StreamConfig)[] = [
     'storage',
     'retention',
@@ -81,7 +81,7 @@ export function faultsOf(config: StreamConfig, wanted: Wanted): string[] {
   return faults
 }
 
-async function findOrAdd(manager: JetStreamManager, wanted: Wanted): Promise<StreamInfo> {
+async function findOrAdd(manager: JetStreamManager, wanted: StreamSettings): Promise<StreamInfo> {
   try {
     return await manager.streams.info(wanted.name)
   } catch (cause) {

@@ -1,22 +1,22 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import test from 'ava'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
-import { type LogStanding, LogWatch } from './log-watch.ts'
+import { type LogStatus, LogWatch } from './log-watch.ts'
 
 const STEP_MS = 100
 const ASK_TIMEOUT_MS = 3_000
-const WELL: LogStanding = { hasQuorum: true, detail: 'well' }
-const ALONE: LogStanding = { hasQuorum: false, detail: 'alone' }
+const WELL: LogStatus = { hasQuorum: true, detail: 'well' }
+const ALONE: LogStatus = { hasQuorum: false, detail: 'alone' }
 
 /** When the watch said "lost" within half a minute. `answerAt` undefined: a question asked then is never answered. */
-async function lostTimes(answerAt: (ms: number) => LogStanding | undefined): Promise<readonly number[]> {
+async function lostTimes(answerAt: (ms: number) => LogStatus | undefined): Promise<readonly number[]> {
   const clock = new VirtualClock()
-  const standing = async (): Promise<LogStanding> =>
+  const status = async (): Promise<LogStatus> =>
     answerAt(clock.monotonicMs()) ??
     new Promise(resolve =>
       clock.startTimer(ASK_TIMEOUT_MS, () => resolve({ hasQuorum: undefined, detail: 'no answer' })),
     )
-  const watch = new LogWatch({ standing }, clock)
+  const watch = new LogWatch({ status }, clock)
   const times: number[] = []
   while (clock.monotonicMs() < 30_000) {
     await nextTurn()

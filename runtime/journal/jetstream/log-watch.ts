@@ -11,20 +11,20 @@ const LEADERLESS_MS_MAX = 12_000
 const LOOKS_WITHOUT_QUORUM = 2
 
 /** How the servers of a log stand. */
-export interface LogStanding {
+export interface LogStatus {
   /** Undefined while none of them leads, as when they choose another one. */
   readonly hasQuorum: boolean | undefined
   readonly detail: string
 }
 
-/** Who can be asked. It never throws. */
-interface Standings {
-  standing(): Promise<LogStanding>
+/** The log service, as far as the watch asks it. It never throws. */
+interface LogStatusSource {
+  status(): Promise<LogStatus>
 }
 
 /** Looks from time to time whether enough servers hold the log for it to take anything. */
 export class LogWatch {
-  readonly #service: Standings
+  readonly #service: LogStatusSource
   readonly #clock: Clock
   readonly #onChange: () => void
   #cancel: CancelTimer = () => {}
@@ -32,10 +32,10 @@ export class LogWatch {
   /** The looks in a row that found no quorum: when the first one began, and how many a leader answered. */
   #trouble: { readonly sinceMs: number; answered: number } | undefined
   #isLost = false
-  standing: LogStanding = { hasQuorum: true, detail: 'was opened' }
+  status: LogStatus = { hasQuorum: true, detail: 'was opened' }
 
   /** @param onChange Called when `isLost` has changed. */
-  constructor(service: Standings, clock: Clock, onChange: () => void = () => {}) {
+  constructor(service: LogStatusSource, clock: Clock, onChange: () => void = () => {}) {
     this.#onChange = onChange
     this.#service = service
     this.#clock = clock
@@ -54,7 +54,7 @@ export class LogWatch {
 
   async #look(): Promise<void> {
     const beganMs = this.#clock.monotonicMs()
-    this.standing = await this.#service.standing()
+    this.status = await this.#service.status()
     if (this.#isStopped) return
     const wasLost = this.#isLost
     this.#isLost = this.#judge(beganMs)
@@ -64,7 +64,7 @@ export class LogWatch {
 
   /** A look tells how things stood when it began: one that waits for a dead server ends seconds after an election. */
   #judge(beganMs: number): boolean {
-    const { hasQuorum } = this.standing
+    const { hasQuorum } = this.status
     if (hasQuorum === true) {
       this.#trouble = undefined
       return false
@@ -79,7 +79,7 @@ export class LogWatch {
 const SILENT_NS = 4_000_000_000
 
 /** How many of the servers of a log are there, by what the one that answered has heard of the others. */
-export function standingOf(count: number, cluster: ClusterInfo | undefined): LogStanding {
+export function logStatusOf(count: number, cluster: ClusterInfo | undefined): LogStatus {
   if (cluster !== undefined && count > 1 && cluster.leader === undefined)
     return { hasQuorum: undefined, detail: `none of the ${count} servers that hold the log leads` }
   const away = (cluster?.replicas ?? [])

@@ -8,7 +8,7 @@ export interface NatsAddress {
   readonly name: string
   /** A credentials file of NATS. */
   readonly credsFile?: string
-  /** Who must have signed the certificates of the servers; with it, only TLS is spoken. */
+  /** The authority that must have signed the certificates of the servers; with it, only TLS is spoken. */
   readonly tlsCaFile?: string
 }
 

@@ -91,14 +91,14 @@ export function awaitJetStream(
   clientName: string,
   { clock, random, logger }: Ports,
 ): Promise<JetStreamLogService> {
-  let isTold = false
+  let isLogged = false
   return insist(new Waits(clock, random).begin(), async () => {
     try {
       return await openJetStream(address, clientName, logger)
     } catch (thrown) {
-      if (!isTold && isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'))
+      if (!isLogged && isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'))
         logger.warn({}, `${thrown.message}; asking again for ${PATIENCE_MS / 1_000} s`)
-      isTold = true
+      isLogged = true
       throw thrown
     }
   })

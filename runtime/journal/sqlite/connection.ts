@@ -21,7 +21,7 @@ const READINGS = {
   locked: '',
 } as const
 
-export type Reading = keyof typeof READINGS
+export type ReadMode = keyof typeof READINGS
 
 /**
  * One connection of the npm client `sqlite3` with promises in place of callbacks. Each call is one job of the
@@ -37,7 +37,7 @@ export class Connection {
   /** Opens `file`, or creates it when `create` is set. Nothing is read from it yet. */
   static open(
     file: string,
-    { create, reading }: { readonly create: boolean; readonly reading?: Reading },
+    { create, reading }: { readonly create: boolean; readonly reading?: ReadMode },
   ): Promise<Connection> {
     const access = reading === undefined ? sqlite3.OPEN_READWRITE : sqlite3.OPEN_READONLY | sqlite3.OPEN_URI
     const mode = access | sqlite3.OPEN_FULLMUTEX | (create ? sqlite3.OPEN_CREATE : 0)

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { Connection, numberIn, type Reading, textIn } from './connection.ts'
+import { Connection, numberIn, type ReadMode, textIn } from './connection.ts'
 import { NEW_META, writeMeta } from './meta.ts'
 
 export const PAGE_BYTES = 4096
@@ -15,7 +15,7 @@ export interface DatabaseOptions {
   /** Beyond this the file does not grow: `KONOR_JOURNAL_FULL`. Default: as far as its file system allows. */
   readonly sizeBytesMax?: number
   /** Opens it for reading only. */
-  readonly reading?: Reading
+  readonly reading?: ReadMode
 }
 
 /**

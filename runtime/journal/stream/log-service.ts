@@ -9,7 +9,7 @@
  *   lags.
  * - **Values** by key, for what is too large for a message and for caches. They are read from any replica,
  *   too.
- * - **Words** to whoever listens now. They are kept nowhere and may be lost, doubled or late.
+ * - **Words** to every central that listens now. They are kept nowhere and may be lost, doubled or late.
  *
  * An adapter makes one try: it repeats nothing by itself. What it cannot read it answers by throwing
  * `KONOR_JOURNAL_UNREACHABLE`; what became of a `publish` or a `put` is an outcome, never a throw.

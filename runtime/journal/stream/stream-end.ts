@@ -29,7 +29,7 @@ export function endAfter(
   return { ...next, isFreshCopy: wasCopy && !next.isCopying && records.length === 0 }
 }
 
-export interface Taken {
+export interface TakenMessage {
   readonly end: StreamEnd
   readonly records: readonly JournalRecord[]
 }
@@ -43,7 +43,7 @@ export async function takeMessage(
   end: StreamEnd | undefined,
   raw: LogMessage,
   values: StreamValues,
-): Promise<Taken> {
+): Promise<TakenMessage> {
   const message = decodeMessage(raw)
   const { seq, messageId, base, isCopying } = message
   if (end !== undefined && seq !== end.messageSeq + 1)

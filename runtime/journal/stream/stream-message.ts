@@ -14,8 +14,8 @@ const TREE_DEPTH_MAX = 4
 
 /**
  * One message of the log: what one append adds to the chain, whole, or nothing at all (a barrier, which only
- * takes a place in the log). `base` is the end of the chain that its writer built on, so that a reader who
- * begins here knows where it is, and one who comes from before it sees at once when the two do not meet.
+ * takes a place in the log). `base` is the end of the chain that its writer built on, so that a reader that
+ * begins here knows where it is, and one that comes from before it sees at once when the two do not meet.
  */
 export interface StreamMessage extends MessageMarks {
   /** Of the service; not the sequence of a record. */

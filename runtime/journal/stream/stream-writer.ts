@@ -7,7 +7,7 @@ import type { Waits } from './patience.ts'
 import { publishSettled } from './publish-settled.ts'
 import { anchorIn, gaplessLength, readKnownFrom, READ_MESSAGES_MAX } from './read-messages.ts'
 import { insist } from './service-error.ts'
-import { endAfter, STREAM_BEGIN, type StreamEnd, takeMessage, type Taken } from './stream-end.ts'
+import { endAfter, STREAM_BEGIN, type StreamEnd, takeMessage, type TakenMessage } from './stream-end.ts'
 import { encodeMessage } from './stream-message.ts'
 import type { StreamValues } from './stream-values.ts'
 
@@ -205,7 +205,7 @@ class StreamTail {
     return this.#newest.get(recordId) ?? this.#older.get(recordId)
   }
 
-  advance({ end, records }: Taken): void {
+  advance({ end, records }: TakenMessage): void {
     this.#end = end
     for (const { id, seq } of records) this.#newest.set(id, seq)
     if (this.#newest.size < RECORD_IDS_LEAST) return
