@@ -120,7 +120,7 @@ function beforeOf(view: KeyView | undefined): { readonly before?: unknown } {
   return value === undefined ? {} : { before: value }
 }
 
-/** As it was typed, unless central sealed it: then it is not to stand in the log of whoever runs this. */
+/** As it was typed, unless central sealed it: then it is not to stand in the log of the script that runs this. */
 function afterOf(set: Edit['set'], key: string, view: KeyView | undefined): { readonly after?: unknown } {
   if (isSealed(view?.value)) return { after: view.value }
   return Object.hasOwn(set, key) ? { after: set[key] } : {}

@@ -14,8 +14,8 @@ const UNFINISHED = new RegExp(
 
 interface SourceRule {
   readonly pattern: RegExp
-  /** Where it is looked for: in code without strings and comments, or in the whole text. */
-  readonly within: 'code' | 'text'
+  /** Where it is looked for: in code without strings and comments, in comments, or in the whole text. */
+  readonly within: 'code' | 'comments' | 'text'
   readonly appliesTo: (path: string) => boolean
   readonly advice: string
 }
@@ -30,6 +30,12 @@ const RULES: readonly SourceRule[] = [
     within: 'text',
     appliesTo: everywhere,
     advice: 'finish it, or leave it out and say so where a reader looks for it',
+  },
+  {
+    pattern: /\bwhoever\b/gi,
+    within: 'comments',
+    appliesTo: everywhere,
+    advice: 'name the noun: the caller, the leader, a member, an admin',
   },
   {
     pattern: /\b(?:test|t)(?:\.serial)?\.(?:skip|only|failing|todo)\b/g,
@@ -64,7 +70,11 @@ export function checkSources(files: readonly SourceFile[]): string[] {
 
 function breaches(file: SourceFile, rule: SourceRule): string[] {
   if (!rule.appliesTo(file.path)) return []
-  return [...file[rule.within].matchAll(rule.pattern)].map(
+  const matches =
+    rule.within === 'comments'
+      ? [...file.text.matchAll(rule.pattern)].filter(({ index }) => file.uncommented[index] === ' ')
+      : [...file[rule.within].matchAll(rule.pattern)]
+  return matches.map(
     match => `${file.path}:${lineAt(file.text, match.index)} ${match[0].trim()}: ${rule.advice}`,
   )
 }

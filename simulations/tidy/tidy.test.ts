@@ -64,6 +64,7 @@ test('each rule on sources catches its breach', t => {
   t.is(breaches(`test.${'skip'}('x', t => t.is(1, 1))`), 1)
   t.is(breaches(`  t.${'pass'}()`), 1)
   t.is(breaches('await new Promise(resolve => setTimeout(resolve, 100))', 'runtime/a.test.ts'), 1)
+  t.is(breaches('close() // Whoever asked is gone.'), 1)
   t.is(breaches('export interface IClock {}'), 1)
   t.is(breaches('class JournalImpl {}'), 1)
   t.is(breaches(`// ${'x '.repeat(60)}`), 1)
@@ -73,6 +74,7 @@ test('each rule on sources catches its breach', t => {
 
 test('no rule on sources catches innocent code', t => {
   t.is(breaches("const words = 'class JournalImpl'"), 0)
+  t.is(breaches("const words = 'whoever' // A person who reads it."), 0)
   t.is(breaches('interface Input {}\ninterface Idle {}\nclass Implement {}'), 0)
   t.is(breaches(`  help: '${'x '.repeat(60)}',`), 0)
 })
