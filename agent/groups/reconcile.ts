@@ -149,7 +149,8 @@ function fallBack(draft: Draft): void {
 /** An admin's retry takes all verdicts back. */
 function forgive(draft: Draft): void {
   const { desire, record, falling, isFromPeer } = draft.state
-  if (desire === null || isFromPeer || falling !== null) return
+  // The record of a group that was left keeps no retry: it would be written again without end.
+  if (desire === null || !record.member || isFromPeer || falling !== null) return
   if (desire.timeline === record.retryTimeline && desire.retry <= record.retry) return
   const refusedFetches = [...draft.state.bundles].filter(([, bundle]) => bundle.refusal === null)
   const isRefused = refusingProgram(draft.state.programs) !== undefined

@@ -120,3 +120,14 @@ test('right after its start an agent calls nothing applied: its processes are on
   driver.acknowledge(billing, { outcome: 'rejected', reason: 'no' })
   t.is(driver.report.progress?.phase, 'rejected')
 })
+
+test('a node that leaves a group while a program refuses its values writes once', t => {
+  const driver = new GroupDriver()
+  driver.desire({ committed: generation(1) })
+  driver.register(process('a'))
+  driver.acknowledge(process('a'), { outcome: 'rejected', reason: 'no' })
+  driver.holding = true
+  driver.send({ type: 'REMOVED' })
+  driver.release()
+  t.deepEqual(driver.held, [])
+})
