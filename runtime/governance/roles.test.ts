@@ -224,8 +224,8 @@ test('drafts are kept from people who may only look', async t => {
     [ana, 200, 1],
   ] as const) {
     t.is((await ask('GET', `requests/${id}`)).status, status)
-    t.is((await ask('GET', `actors/request/${id}`)).status, status)
-    t.is((await ask('GET', `actors/request/${id}/events`)).status, status)
+    t.is((await ask('GET', `actors/proposal/${id}`)).status, status)
+    t.is((await ask('GET', `actors/proposal/${id}/events`)).status, status)
     t.is((await ask('GET', 'audit?resource=proposal')).body.items.length, seen)
     t.is((await ask('GET', 'actors?kind=proposal')).body.items.length, seen)
   }
