@@ -33,7 +33,7 @@ const SIGNS_OF_WAITING = [
 const FILES_A_PROCESS = { computing: 12, waiting: 4 }
 
 /** Files with these in their paths start first, in this order: they take longest, and the others fill the gaps. */
-const FIRST = ['canaries', 'crash-matrix', 'together', 'end-to-end']
+const FIRST = ['crash-matrix', 'together', 'end-to-end']
 
 // AVA reads the default export.
 // oxlint-disable-next-line import/no-default-export

@@ -97,7 +97,10 @@ test('apply --wait follows to the end: 0, or 8 with its reason, or 7', async t =
   const endNext = async (state: 'succeeded' | 'failed') => {
     const before = control.jobs({ limit: 100 }).items.length
     const running = konor(['apply', '-f', '-', '--wait', '-o', 'json'], { input: MANIFEST })
-    const accepted = pollUntil('the job is accepted', () => control.jobs({ limit: 100 }).items[before])
+    // All tests of this file start their programs at once, and this one may be the last to get the processor.
+    const accepted = pollUntil('the job is accepted', () => control.jobs({ limit: 100 }).items[before], {
+      timeoutMs: 150_000,
+    })
     const early = running.then(ran => Promise.reject(new Error(`ended early: ${ran.err}`)))
     const job = await Promise.race([accepted, early])
     early.catch(() => undefined)

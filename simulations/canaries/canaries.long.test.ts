@@ -10,7 +10,7 @@ const PLANT = new URL('plant.js', import.meta.url).href
 /** Bounds a hang. */
 const TIMEOUT_MS = 120_000
 
-/** Every day one for each test file that must notice. */
+/** One for each test file that must notice, unless all are asked for. */
 const PLANTED =
   process.env['KONOR_TEST'] === 'full'
     ? CANARIES
