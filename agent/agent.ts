@@ -1,9 +1,10 @@
 import { resolve } from 'node:path'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
-import { NAME_LENGTH_MAX, isName } from '../actors/vocabulary/names.ts'
+import { isName, NAME_LENGTH_MAX } from '../actors/vocabulary/names.ts'
 import { decodeToken } from '../actors/vocabulary/token.ts'
-import type { Backoff } from '../runtime/ports/backoff.ts'
+import { parseGossipAddress } from '../runtime/gossip/udp/gossip-address.ts'
 import type { LinkTransport } from '../runtime/links/link.ts'
+import type { Backoff } from '../runtime/ports/backoff.ts'
 import type { Clock } from '../runtime/ports/clock.ts'
 import type { Disk } from '../runtime/ports/disk.ts'
 import type { Faults } from '../runtime/ports/fault-points.ts'
@@ -11,10 +12,9 @@ import type { Logger } from '../runtime/ports/logger.ts'
 import type { ReleaseDirectory } from '../runtime/ports/node/claim-directory.ts'
 import { nodeDisk } from '../runtime/ports/node/node-disk.ts'
 import type { Random } from '../runtime/ports/random.ts'
-import { parseGossipAddress } from '../runtime/gossip/udp/gossip-address.ts'
 import { type AgentHost, nodeAgentHost } from './agent-host.ts'
+import type { AppsHost, LinkedRunner } from './central-link/central-link-options.ts'
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
-import type { AppsHost } from './central-link/central-link-options.ts'
 import { mustHaveToken, tellKeptName, withTokens } from './central-link/joining.ts'
 import { createBundleSource, openBundles } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
@@ -23,14 +23,14 @@ import { Measurements } from './measurements/measurements.ts'
 import { Membership } from './membership/membership.ts'
 import { MissedKeys } from './membership/missed-keys.ts'
 import { type PlaceInGroup, placeInGroup, type SeenMember, seenMembers } from './membership/seen-members.ts'
-import { createVitals, type Vitals } from './vitals/vitals.ts'
 import { createMembershipNetwork } from './peers/ask-peer.ts'
 import { PeerLastGood, type PeerStats } from './peers/peer-last-good.ts'
 import { PEER_REQUEST } from './peers/peer-messages.ts'
 import { startSocketServer } from './socket/socket-server.ts'
 import { type AgentStore, openAgentStore } from './store/agent-store.ts'
-import type { NodeState } from './store/node-state.ts'
 import type { CommittedProof } from './store/group-record.ts'
+import type { NodeState } from './store/node-state.ts'
+import { createVitals, type Vitals } from './vitals/vitals.ts'
 
 /** Between two tries to write the first state of a start. */
 const START_RETRY_MS = 1_000
@@ -59,6 +59,8 @@ export interface AgentOptions {
   readonly peers?: { readonly askAfterMs?: number; readonly askEveryMs?: number }
   /** Applications that this node keeps as a repository says. */
   readonly apps?: AppsHost
+  /** Plans and applies deployments. */
+  readonly runner?: LinkedRunner
   /** Facts of the platform beside those that the machine shows by itself. */
   readonly platform?: Readonly<Record<string, string>>
   /** The program's version, told to central. */
@@ -210,6 +212,7 @@ class Agent implements RunningAgent {
       ...parts,
       ...backoff,
       ...(options.apps === undefined ? {} : { apps: options.apps }),
+      ...(options.runner === undefined ? {} : { runner: options.runner }),
       platform,
       onHopeless,
       onUp: () => this.#linkUp(),

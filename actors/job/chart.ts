@@ -1,5 +1,5 @@
 import { configSetAddress } from '../vocabulary/address.ts'
-import { CLUSTER, groupAddress, lockAddress } from '../vocabulary/addresses.ts'
+import { CLUSTER, groupAddress, lockAddress, stackAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
@@ -51,11 +51,13 @@ export const jobChart = defineChart<Context>({
   },
   config: {
     initial: 'accepted',
+    on: { STACK_ENDED: { actions: 'noteStack' }, LOGGED: { actions: 'noteLog' } },
     states: {
       accepted: {
         entry: 'announceAccepted',
         always: [
           { guard: 'isControl', target: 'rolling', actions: ['noteRollback', 'tellRollback'] },
+          { guard: 'isOnlyDeploying', target: 'deploying' },
           { guard: 'isNothingToDo', target: 'succeeded' },
           { target: 'locking' },
         ],
@@ -104,6 +106,7 @@ export const jobChart = defineChart<Context>({
       rolling: {
         initial: 'running',
         always: [
+          { guard: 'areStacksLeft', target: 'deploying', actions: 'releaseLocks' },
           { guard: 'allCommitted', target: 'succeeded' },
           { guard: 'allEnded', target: 'failed', actions: 'noteFailure' },
         ],
@@ -119,21 +122,38 @@ export const jobChart = defineChart<Context>({
             { guard: 'isStaleTooOften', target: 'failed', actions: 'noteStaleFailure' },
             { target: 'compiling', actions: 'noteStale' },
           ],
-          CANCEL: [{ guard: 'isAbort', actions: ['undoAll', 'acknowledge'] }, { actions: 'acknowledge' }],
+          CANCEL: [
+            { guard: 'isAbort', actions: ['undoAll', 'abortStacks', 'acknowledge'] },
+            { actions: 'acknowledge' },
+          ],
         },
         states: {
           running: { on: { GROUP_PAUSED: { target: 'paused', actions: 'notePaused' } } },
           paused: { exit: 'clearReason', on: { GROUP_RESUMED: 'running' } },
         },
       },
+      deploying: {
+        description: 'Until the stacks of its deployments have told how its orders ended.',
+        always: [
+          { guard: 'isAllDeployed', target: 'succeeded' },
+          { guard: 'isAllCancelled', target: 'cancelled', actions: 'noteStackFailure' },
+          { guard: 'haveStacksEnded', target: 'failed', actions: 'noteStackFailure' },
+        ],
+        on: { CANCEL: { actions: ['abortStacks', 'acknowledge'] } },
+      },
       succeeded: { type: 'final', entry: ended('succeeded') },
       failed: { type: 'final', entry: ended('failed') },
-      cancelled: { type: 'final', entry: ended('cancelled') },
+      cancelled: { type: 'final', entry: ['abortStacks', ...ended('cancelled')] },
     },
   },
   guards: {
     isControl: ({ kind }) => kind === 'rollback',
     isNothingToDo: ({ locks }) => locks.length === 0,
+    isOnlyDeploying: ({ locks, stacks }) => locks.length === 0 && stacks !== undefined,
+    areStacksLeft: ({ stacks, outcomes }) => stacks !== undefined && tallyOf(outcomes).pending === 0,
+    haveStacksEnded: context => openStacks(context).length === 0,
+    isAllDeployed: context => allStacks(context, 'succeeded') && tallyOf(context.outcomes).failed === 0,
+    isAllCancelled: context => allStacks(context, 'cancelled') && context.outcomes.length === 0,
     isLastLock: ({ held, locks }) => held + 1 >= locks.length,
     isDeletion: ({ kind }) => kind === 'delete-group',
     isPlanOfThisRecord: ({ plan, planSeq }, { at }: On<JobEvent, 'LOCK_GRANTED'>) =>
@@ -209,6 +229,20 @@ export const jobChart = defineChart<Context>({
     noteStaleFailure: () => ({ reason: 'the group moved each time it was planned' }),
     notePaused: (_, { reason }: On<JobEvent, 'GROUP_PAUSED'>) => ({ reason }),
     noteFailure: ({ outcomes }) => ({ reason: failureOf(outcomes) }),
+    noteStack: ({ stackOutcomes = [] }, { path, outcome, reason, rollout }: On<JobEvent, 'STACK_ENDED'>) => ({
+      stackOutcomes: [...stackOutcomes, { path, outcome, reason, rollout }],
+    }),
+    noteLog: ({ logs = [] }, { part }: On<JobEvent, 'LOGGED'>) => ({
+      logs: logs.some(({ id }) => id === part.id)
+        ? logs.map(one => (one.id === part.id ? part : one))
+        : [...logs, part],
+    }),
+    noteStackFailure: ({ outcomes, stackOutcomes = [] }) => {
+      const reasons = stackOutcomes.flatMap(({ path, reason }) =>
+        reason === null ? [] : `${path}: ${reason}`,
+      )
+      return { reason: [failureOf(outcomes), ...reasons.slice(0, 5)].filter(Boolean).join('; ') }
+    },
     noteFinished: (context, { at }: { readonly at: Stamp }) => ({
       finishedAtMs: at.wallMs,
       ...namesOnly(context, at),
@@ -265,17 +299,41 @@ export const jobChart = defineChart<Context>({
     ],
     rollBackToo: ({ id }, { group }: On<JobEvent, 'GROUP_ENDED'>) =>
       tell(groupAddress(group), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' }),
+    abortStacks: (context, { mode }: Partial<On<JobEvent, 'CANCEL'>>) =>
+      openStacks(context).map(path =>
+        tell(stackAddress(path), {
+          type: 'ABORT',
+          by: `the cancellation of job ${context.id}`,
+          job: context.id,
+          isGentle: mode !== 'abort-and-observe',
+        }),
+      ),
     deleteGroups: ({ groups }) => groups.map(group => tell(groupAddress(group), { type: 'DELETE' })),
-    announceEnded: ({ id, kind, outcomes, reason }, _: unknown, { state }: { readonly state: string }) =>
+    announceEnded: (
+      { id, kind, outcomes, reason, stacks },
+      _: unknown,
+      { state }: { readonly state: string },
+    ) =>
       emit('job.ended', {
         job: id,
         kind,
         state,
         reason: reason ?? '',
         groups: outcomes.map(one => ({ ...one })),
+        // Its reason quotes their engines: the paths keep the event from people without a role there.
+        ...(stacks && { deployments: stacks }),
       }),
   },
 })
+
+function openStacks({ stacks = [], stackOutcomes = [] }: Context): readonly string[] {
+  const closed = new Set(stackOutcomes.map(({ path }) => path))
+  return stacks.filter(path => !closed.has(path))
+}
+
+function allStacks({ stacks = [], stackOutcomes = [] }: Context, outcome: string): boolean {
+  return stackOutcomes.filter(one => one.outcome === outcome).length === stacks.length
+}
 
 function ended(state: string) {
   return ['noteFinished', 'releaseLocks', { type: 'announceEnded', params: { state } }]

@@ -7,7 +7,7 @@ import type { Revision } from '../vocabulary/revision.ts'
 /** From so many groups on a plan is wide: its record holds it packed, and its ended job keeps only their names. */
 export const WIDE_PLAN_GROUPS = 100
 
-export type JobKind = 'apply' | 'rollback' | 'retry' | 'delete-group'
+export type JobKind = 'apply' | 'rollback' | 'retry' | 'delete-group' | 'deploy'
 
 /** What a compiler made of a job: one rollout per group. */
 export interface JobPlan {
@@ -22,6 +22,23 @@ export interface JobOutcome {
   readonly revision: Revision | null
   readonly outcome: GroupOutcome
   readonly reason: string | null
+}
+
+/** How the order of a job has ended at one deployment. `rollout` is the job that rolls its outputs out. */
+export interface StackOutcome {
+  readonly path: string
+  readonly outcome: 'succeeded' | 'failed' | 'cancelled'
+  readonly reason: string | null
+  readonly rollout: string | null
+}
+
+/** The lines of one task of an engine; `digest` names their blob. */
+export interface LogPart {
+  readonly id: string
+  readonly path: string
+  readonly step: 'plan' | 'apply'
+  readonly on: string
+  readonly digest: Digest
 }
 
 /** What a job made of a plain document; the digest is null when it removed it. */
@@ -80,6 +97,11 @@ export interface JobContext {
   readonly relayered: readonly string[]
   /** Plain documents that it declared or removed: a plan that is compiled later names them too. */
   readonly documents?: readonly JobDocument[]
+  /** Paths of the deployments that it orders. They go on beside its rollouts, and it ends when both have. */
+  readonly stacks?: readonly string[]
+  /** One for each of `stacks` that has ended. */
+  readonly stackOutcomes?: readonly StackOutcome[]
+  readonly logs?: readonly LogPart[]
   readonly edits?: readonly KeyEdit[]
   readonly broughtBack?: readonly BroughtBack[]
   /** Every group that it concerns, by name. */
@@ -134,6 +156,8 @@ export type JobEvent =
   | ({ readonly type: 'GROUP_ENDED' } & JobOutcome)
   /** Another job brings all that this one would, in other words: it need not have its turn. */
   | { readonly type: 'REPLACED'; readonly by: string }
+  | ({ readonly type: 'STACK_ENDED' } & StackOutcome)
+  | { readonly type: 'LOGGED'; readonly part: LogPart }
   | { readonly type: 'CANCEL'; readonly mode: 'stop-after-current' | 'abort-and-observe' }
 
 /** The input that a job is born with. Its `plan` is null when the compiler could not make one yet. */
@@ -147,6 +171,7 @@ export interface JobInput extends Pick<
   | 'touched'
   | 'relayered'
   | 'documents'
+  | 'stacks'
   | 'edits'
   | 'broughtBack'
   | 'groups'

@@ -1,4 +1,4 @@
-import { type Address, addressOf } from './address.ts'
+import { type Address, addressNamed, addressOf } from './address.ts'
 import type { Revision } from './revision.ts'
 
 /** The one actor of the whole cluster: identity, API keys, freeze. */
@@ -22,6 +22,7 @@ export const keyAddress = (name: string): Address<'key'> => addressOf('key', nam
 export const personAddress = (name: string): Address<'person'> => addressOf('person', name)
 /** A request that people approve is stored as a `proposal`. */
 export const requestAddress = (id: string): Address<'proposal'> => addressOf('proposal', id)
+export const stackAddress = (path: string): Address<'stack'> => addressNamed('stack', path)
 export const lockAddress = (resource: string): Address<'lock'> => addressOf('lock', resource)
 export const callerAddress = (principal: string): Address<'caller'> => addressOf('caller', principal)
 /** The receipt of an idempotency key is stored as a `request`. */

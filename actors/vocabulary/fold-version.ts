@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 7
+export const FOLD_VERSION = 8
 
 /**
  * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
@@ -86,6 +86,8 @@ export const SINCE = {
   alertsPerKind: 7,
   /** A node whose program has just crashed stays in the quorum. */
   crashedProgramCounts: 7,
+
+  // Version 8: offers, deployments and their stacks. No older record folds another way.
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

@@ -1,6 +1,7 @@
-import type { Backoff } from '../../runtime/ports/backoff.ts'
 import type { LinkTransport } from '../../runtime/links/link.ts'
+import { LongMessages } from '../../runtime/links/long-messages.ts'
 import type { AppReport, SteerMessage } from '../../runtime/links/protocol.ts'
+import type { Backoff } from '../../runtime/ports/backoff.ts'
 import type { Clock } from '../../runtime/ports/clock.ts'
 import type { Faults } from '../../runtime/ports/fault-points.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
@@ -24,6 +25,12 @@ export interface AppsHost {
   onChanged(listener: () => void): void
 }
 
+/** The engines of this node, where it has some. */
+export interface LinkedRunner {
+  linked(link: LongMessages): void
+  hear(message: Uint8Array): void
+}
+
 export interface CentralLinkOptions {
   readonly store: AgentStore
   readonly groups: GroupHost
@@ -38,6 +45,7 @@ export interface CentralLinkOptions {
   readonly version: string
   readonly backoff?: Backoff
   readonly apps?: AppsHost
+  readonly runner?: LinkedRunner
   /** Central welcomed the node; the link on which it did is down. */
   readonly onUp: () => void
   readonly onDown: () => void

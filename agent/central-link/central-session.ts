@@ -1,11 +1,12 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { errors } from '../../actors/vocabulary/errors/index.ts'
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type BlobFetcher, type BlobServer, createBlobServer } from '../../runtime/links/blob-transfer.ts'
-import { type Heartbeat, createHeartbeat } from '../../runtime/links/heartbeat.ts'
 import { clipApps, clipReason } from '../../runtime/links/clip-text.ts'
+import { createHeartbeat, type Heartbeat } from '../../runtime/links/heartbeat.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../runtime/links/link-codec.ts'
 import type { Link, LinkHandler } from '../../runtime/links/link.ts'
+import { LongMessages } from '../../runtime/links/long-messages.ts'
 import {
   type AgentMessage,
   type CentralMessage,
@@ -20,9 +21,9 @@ import {
   type SteerMessage,
   type Welcome,
 } from '../../runtime/links/protocol.ts'
-import { tellKeptName, withCentrals, withTokenSettled } from './joining.ts'
-import type { FollowedHistory } from './followed-history.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
+import type { FollowedHistory } from './followed-history.ts'
+import { tellKeptName, withCentrals, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyAsks } from './value-key-asks.ts'
 
@@ -55,6 +56,7 @@ export interface CentralSessionOptions extends Omit<CentralLinkOptions, 'transpo
 export class CentralSession implements LinkHandler {
   readonly #options: CentralSessionOptions
   readonly #unsettled = new Set<string>()
+  readonly #long = new LongMessages(piece => this.#send(piece))
   #heartbeat: Heartbeat
   /** Gives bundles to a central that has asked what this node runs. */
   #bundles: BlobServer | undefined
@@ -136,6 +138,11 @@ export class CentralSession implements LinkHandler {
         return fetcher.onChunk(message)
       case 'value-keys':
         return this.#options.asks.answered(message)
+      case 'piece':
+      case 'piece-taken': {
+        const whole = this.#long.take(message)
+        return whole && this.#options.runner?.hear(whole)
+      }
       case 'steer':
         return void this.#steered(message)
       case 'ping':
@@ -186,6 +193,7 @@ export class CentralSession implements LinkHandler {
     this.#isWelcomed = true
     membership.welcomed(welcome)
     onWelcomed()
+    this.#options.runner?.linked(this.#long)
   }
 
   #surveyed(): void {

@@ -8,6 +8,9 @@ import {
   REQUEST_RECEIVE_MS_MAX,
   URL_PATH_LENGTH_MAX,
 } from '../control/rest-terms.ts'
+import type { ApiContext } from './api-context.ts'
+import { demandApiKey } from './authenticate.ts'
+import { keepConsistent } from './consistency.ts'
 import {
   answerBroken,
   answerProblems,
@@ -15,14 +18,17 @@ import {
   sendProblem,
   toKonorError,
 } from './error-handler.ts'
-import type { ApiContext } from './api-context.ts'
-import { demandApiKey } from './authenticate.ts'
-import { acceptJsonBodies, rewriteActorUrl, rewriteConfigUrl, validateRequests } from './parse-request.ts'
-import { countDenied, limitRate } from './rate-limits.ts'
-import { keepConsistent } from './consistency.ts'
 import { openApiOptions } from './openapi.ts'
-import type { TlsPair } from './renew-certificate.ts'
+import {
+  acceptJsonBodies,
+  rewriteActorUrl,
+  rewriteConfigUrl,
+  rewriteDeploymentUrl,
+  validateRequests,
+} from './parse-request.ts'
 import { passOnToLeader } from './pass-on.ts'
+import { countDenied, limitRate } from './rate-limits.ts'
+import type { TlsPair } from './renew-certificate.ts'
 import { ADMIN_AUDIT } from './routes/admin.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
@@ -62,8 +68,8 @@ function createApp({ random, kinds }: ApiContext, tls: TlsPair | undefined): Fas
     clientErrorHandler: (error, socket) => answerBroken(error, socket, random),
     // A request on an open connection is served also while central stops: the parts that it needs close later.
     return503OnClosing: false,
-    rewriteUrl: (request: { readonly url?: string | undefined }) =>
-      rewriteActorUrl(rewriteConfigUrl(request.url ?? '/', trees)),
+    rewriteUrl: (request: { readonly url?: string | undefined; readonly method?: string | undefined }) =>
+      rewriteDeploymentUrl(rewriteActorUrl(rewriteConfigUrl(request.url ?? '/', trees)), request.method),
     routerOptions: { maxParamLength: URL_PATH_LENGTH_MAX },
     // A URL that cannot be routed is answered before any hook ran: it gets its trace here.
     frameworkErrors(error, request, reply) {

@@ -2,12 +2,12 @@ import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
 import type { DiffView, PlanView, StateReads } from '../control/reads.ts'
-import { kept } from '../governance/reader.ts'
-import type { Plan } from '../planner/plan.ts'
-import type { Reader } from '../governance/vocabulary.ts'
 import type { RequestView } from '../control/request-views.ts'
-import type { DocumentView, GroupView, RevisionView } from '../control/views.ts'
+import type { DocumentView, GroupView, JobView, RevisionView } from '../control/views.ts'
 import { notifyIn } from '../governance/notify.ts'
+import { kept } from '../governance/reader.ts'
+import type { Reader } from '../governance/vocabulary.ts'
+import type { Plan } from '../planner/plan.ts'
 import { hostOf, shownAddress } from '../sealing/sealed-address.ts'
 
 /**
@@ -60,6 +60,18 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     },
     effective: ofGroup(reads.effective),
     groupDiff: ofGroup(reads.groupDiff),
+    deployment: ofPath(reads.deployment),
+    deploymentPlan: ofPath(reads.deploymentPlan),
+    deployments: page => reads.deployments(page, path => reader.may('viewer', path)),
+    job: id => hideOrders(reader, reads.job(id)),
+    jobs: (page, filter) => {
+      const { items, next } = reads.jobs(page, filter)
+      return { items: items.map(one => hideOrders(reader, one)), next }
+    },
+    jobLog: id => {
+      for (const { path } of reads.job(id).deployments ?? []) demandPath(reader, path)
+      return reads.jobLog(id)
+    },
     jobPlan: async id => shownPlan(reads, reader, await reads.jobPlan(id)),
     document,
     documents,
@@ -175,6 +187,15 @@ export function hidePins(reader: Reader, group: GroupView): GroupView {
     ...(previous === undefined ? {} : { previous: hideRevisionPins(reader, previous) }),
     held: held.filter(({ path }) => reader.may('viewer', path)),
   }
+}
+
+/** A job without what engines said of deployments that are kept from somebody. */
+export function hideOrders(reader: Reader, job: JobView): JobView {
+  const { reason: _, deployments = [], ...rest } = job
+  const shown = deployments.filter(({ path }) => reader.may('viewer', path))
+  if (shown.length === deployments.length) return job
+  const steps = job.plan.steps.filter(({ target }) => !reader.isKept(target))
+  return { ...rest, plan: { ...job.plan, steps }, deployments: shown }
 }
 
 function hideRevisionPins(reader: Reader, revision: RevisionView): RevisionView {

@@ -39,6 +39,17 @@ export function rewriteConfigUrl(url: string, others: readonly string[] = []): s
   return isWhole ? `${tree}${path}${query}` : `${tree}${path}/${last}${query}`
 }
 
+const DEPLOYMENT = /^(\/api\/v1\/(?:deployments|engine-plans)\/)([^?]+?)\/?(\?.*)?$/s
+const STEERING = /\/(rollout\/[a-z]+|rollback)$/
+
+/** The same for a deployment. Only a `POST` has a verb behind the path, so a deployment may be called `rollback`. */
+export function rewriteDeploymentUrl(url: string, method = 'GET'): string {
+  const [, tree, tail = '', query = ''] = DEPLOYMENT.exec(url) ?? []
+  const verb = method === 'POST' ? (STEERING.exec(tail)?.[0] ?? '') : ''
+  const path = foldPath(tail.slice(0, tail.length - verb.length))
+  return tree === undefined || path === undefined ? url : `${tree}${path}${verb}${query}`
+}
+
 function foldPath(encoded: string): string | undefined {
   try {
     return encodeURIComponent(`/${decodeURIComponent(encoded).replace(/^\/+/, '')}`)

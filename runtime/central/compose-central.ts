@@ -5,19 +5,20 @@ import { type OpenedKernel, openKernel } from '../engine/open-kernel.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { AppsBoard, appsControl } from './apps/apps-board.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
+import { Dispatcher } from './deployments/dispatcher.ts'
 import { openHistory } from './history/open-history.ts'
 import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
 import type { LinkHostOptions } from './link-host/link-host-options.ts'
 import { ClusterGossip } from './membership/cluster-gossip.ts'
-import { deriveBundleKey } from './membership/gossip-keys.ts'
 import { gossipControl } from './membership/gossip-control.ts'
+import { deriveBundleKey } from './membership/gossip-keys.ts'
 import { KeyRotation } from './membership/key-rotation.ts'
 import { openAnalytics } from './open-analytics.ts'
 import { openChecks } from './open-checks.ts'
 import { createReads } from './reads/create-reads.ts'
 import { type SharedLease, takeLead } from './take-lead.ts'
-import { createTokenMint } from './writes/token-mint.ts'
 import { createWrites } from './writes/create-writes.ts'
+import { createTokenMint } from './writes/token-mint.ts'
 
 export interface ComposedCentral {
   readonly control: Control
@@ -67,10 +68,13 @@ export async function composeLeader(
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())
   const board = new AppsBoard({ clock, view: () => leader.view })
+  const runners = history.lookingControl ? undefined : new Dispatcher({ leader, clock, random, logger })
+  closers.push(() => runners?.stop())
   const links = await openLinks(options, leader, clusterId, gossip, boundMs, {
     sink,
     onMeasured: checks.onMeasured,
     apps: board,
+    runners,
     gate: history.gate,
   })
   closers.push(() => links.stop())
@@ -93,6 +97,7 @@ export async function composeLeader(
     tokens: tokenMintOf(options, clusterId, linkAddress),
     kinds,
     reads,
+    runners,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
   })
   const parts = { leader, links, linkAddress, gossip }
@@ -127,7 +132,7 @@ function openLinks(
   clusterId: string,
   membership: ClusterGossip | undefined,
   accusesAfterMs: number,
-  heard: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'gate'>,
+  heard: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'gate'>,
 ): Promise<LinkHost> {
   return createLinkHost({
     leader,

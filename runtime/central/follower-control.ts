@@ -65,6 +65,7 @@ export function followerControl(
     rollback: refuse,
     cancelJob: refuse,
     retryJob: refuse,
+    steerDeployment: refuse,
     createToken: refuse,
     revokeToken: refuse,
     createApiKey: refuse,

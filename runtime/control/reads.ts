@@ -5,6 +5,13 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import type { ApiKeyView } from './access-views.ts'
 import type { Admitted, Caller, Holder } from './caller.ts'
+import type {
+  DeploymentView,
+  EnginePlanView,
+  EnginePreview,
+  JobLogView,
+  OfferView,
+} from './deployment-views.ts'
 import type { RecordDetailView, RecordsView } from './record-views.ts'
 import type { RequestView, StepHindrances, WhoView } from './request-views.ts'
 import type {
@@ -31,7 +38,7 @@ import type {
 } from './views.ts'
 
 /** What can be asked of any state: the present one, or one that was. */
-export interface StateReads {
+export interface StateReads extends DeploymentReads {
   job(id: string): JobView
   jobs(page: PageRequest, filter?: { readonly state?: string; readonly group?: string }): Page<JobView>
   jobPlan(id: string): Promise<PlanView>
@@ -61,6 +68,18 @@ export interface StateReads {
   actors(page: PageRequest, filter: ActorFilter): Page<ActorView>
   request(id: string): Promise<RequestView>
   requests(page: PageRequest, filter: RequestFilter): Promise<Page<RequestView>>
+}
+
+/** Offers, deployments, and what their engines said. */
+export interface DeploymentReads {
+  /** The offers that the teams of a principal may order, and in which all words of `search` stand. */
+  catalog(principal: string, page: PageRequest, search?: string): Page<OfferView>
+  offer(principal: string, name: string): OfferView
+  deployment(path: string): Promise<DeploymentView>
+  deployments(page: PageRequest, keep?: (path: string) => boolean): Promise<Page<DeploymentView>>
+  /** The newest plan with changes: the one at the gate, the one that was applied, or the one that mends drift. */
+  deploymentPlan(path: string): Promise<EnginePlanView>
+  jobLog(id: string): Promise<JobLogView>
 }
 
 /** Who is let in, and what they may see and do. */
@@ -164,6 +183,8 @@ export interface DiffView {
   readonly sets: readonly { readonly path: string; readonly changes: readonly EntryDiff[] }[]
   /** Policies, groups and plain documents that are new, or other than before. */
   readonly documents?: readonly { readonly address: string; readonly changes: readonly EntryDiff[] }[]
+  /** The engines' own plans for the Deployments among the manifests. */
+  readonly deployments?: readonly EnginePreview[]
   /** Groups that are left out, since they layer paths that the caller may not see. */
   readonly hidden?: readonly string[]
   /** What is valid, and likely a mistake. */

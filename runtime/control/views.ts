@@ -4,6 +4,7 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
 import type { Pins, Revision } from '../../actors/vocabulary/revision.ts'
 import type { Json } from '../journal/json-of.ts'
+import type { DeploymentOutcome } from './deployment-views.ts'
 import type { ProcessView } from './process-view.ts'
 import type { VersionSkew } from './version-skew.ts'
 
@@ -40,6 +41,8 @@ export interface JobView {
   readonly supersededBy?: string
   readonly plan: { readonly digest: Digest | null; readonly steps: readonly StepView[] }
   readonly groups: readonly GroupOutcome[]
+  /** Left out where it orders none. */
+  readonly deployments?: readonly DeploymentOutcome[]
   readonly createdAt: string
   readonly finishedAt?: string
   readonly by: string

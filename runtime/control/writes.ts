@@ -4,6 +4,7 @@ import type { Vouched } from '../identity/identity-provider.ts'
 import type { Entries, ManifestSource } from '../manifest/manifest-document.ts'
 import type { NewApiKey, SealKeyView, SealRenewalView, SealView } from './access-views.ts'
 import type { Admitted, Caller } from './caller.ts'
+import type { DeploymentAction } from './deployment-views.ts'
 import type { DiffView, PlanView } from './reads.ts'
 import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
@@ -42,6 +43,12 @@ export interface RolloutWrites {
   rollback(group: string, toRevision: number | undefined, caller: Caller, seen?: number): Promise<JobView>
   cancelJob(id: string, mode: 'stop-after-current' | 'abort-and-observe', caller: Caller): Promise<JobView>
   retryJob(id: string, caller: Caller): Promise<JobView>
+}
+
+/** Deployments are ordered by `apply`, and taken away by `remove`. */
+export interface DeploymentWrites {
+  /** With `seen`, the digest of a plan or its beginning, a promotion of another plan is refused. */
+  steerDeployment(path: string, action: DeploymentAction, caller: Caller, seen?: string): Promise<JobView>
 }
 
 /** Changes that wait for approvals. */
@@ -123,7 +130,7 @@ export interface AccessWrites {
 
 /** What only the leader answers: writes, which resolve when they are durable, and plans of the newest state. */
 export interface ControlWrites
-  extends DeclarationWrites, RolloutWrites, RequestWrites, SealWrites, AccessWrites {
+  extends DeclarationWrites, DeploymentWrites, RolloutWrites, RequestWrites, SealWrites, AccessWrites {
   drainNode(name: string, caller: Caller): Promise<NodeView>
   undrainNode(name: string, caller: Caller): Promise<NodeView>
   removeNode(name: string, caller: Caller): Promise<void>

@@ -16,6 +16,7 @@ import { policyChart } from '../../actors/policy/chart.ts'
 import { requestChart } from '../../actors/request/chart.ts'
 import { receiptChart, timedReceiptChart } from '../../actors/receipt/chart.ts'
 import { rolloutChart } from '../../actors/rollout/chart.ts'
+import { stackChart } from '../../actors/stack/chart.ts'
 import { subscriptionChart } from '../../actors/subscription/chart.ts'
 import { tokenChart } from '../../actors/token/chart.ts'
 import type { AnyChart } from '../../actors/vocabulary/chart.ts'
@@ -45,6 +46,7 @@ export const charts: readonly AnyChart[] = [
   timedReceiptChart,
   receiptChart,
   rolloutChart,
+  stackChart,
   subscriptionChart,
   tokenChart,
   ...[...builtInPolicies.values(), ...earlierPolicies].map(policyChartOf),

@@ -1,8 +1,15 @@
+import type { DocumentContext } from '../../actors/document/chart.ts'
+import type { JobDocument } from '../../actors/job/context.ts'
 import { type Address, configSetAddress, documentAddress } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { notifyIn } from '../governance/notify.ts'
+import { type SealEntries, sealEntries, sealNotify } from '../governance/seal-entries.ts'
 import type { Blob } from '../journal/journal.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
 import {
   addressOfDocument,
@@ -12,12 +19,6 @@ import {
   type PlainDocument,
 } from '../manifest/manifest-document.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
-import type { DocumentContext } from '../../actors/document/chart.ts'
-import type { JobDocument } from '../../actors/job/context.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { StateView } from '../kernel/kernel-state.ts'
-import { notifyIn } from '../governance/notify.ts'
-import { type SealEntries, sealEntries, sealNotify } from '../governance/seal-entries.ts'
 import type { Preparation } from './leader.ts'
 import { type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
 import { liveVersions } from './baseline.ts'
@@ -155,11 +156,33 @@ export function documentChanges(view: StateView, documents: readonly ManifestDoc
     if (document.kind !== 'Plain') return []
     refuseDangling(view, document, together)
     const { of: kind, name, labels, spec } = document
-    const digest = digestOf({ labels, spec })
+    const digest = documentDigest(document)
     if (declaredDocument(view, kind, name)?.head.digest === digest) return []
     return [
       { kind, name, base: versionOf(view, documentAddress(kind, name)), declare: { digest, labels, spec } },
     ]
+  })
+}
+
+/** All that a version of a plain document is. */
+export function documentContent({ labels, spec, files }: PlainDocument): CborValue {
+  return { labels, spec, ...(files && { files }) }
+}
+
+export function documentDigest(document: PlainDocument): Digest {
+  return digestOf(documentContent(document))
+}
+
+/** The state holds the newest spec alone, and no files: deployments find their version of an offer by its digest. */
+export function offerBlobs(
+  documents: readonly ManifestDocument[],
+  changes: readonly DocumentChange[],
+): Blob[] {
+  const offers = new Set(changes.flatMap(({ kind, name }) => (kind === 'offer' ? [name] : [])))
+  return documents.flatMap(document => {
+    if (document.kind !== 'Plain' || document.of !== 'offer' || !offers.has(document.name)) return []
+    const bytes = encodeCanonical(documentContent(document))
+    return [{ digest: digestOfBytes(bytes), bytes }]
   })
 }
 

@@ -3,13 +3,16 @@ import { addressNamed } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
+import type { Caller } from '../control/caller.ts'
+import type { ApplyOptions, EntryChange } from '../control/writes.ts'
+import { hiddenFrom } from '../governance/reader.ts'
+import { refuseMisfits } from '../governance/schemas.ts'
+import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
 import type { Blob } from '../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
+import { baselineOf, groupsBehindHead, liveVersions, pathsHeld } from './baseline.ts'
 import { type CompiledJob, compileJob, headOf, policyNamed } from './compile-job.ts'
-import { groupsBehindHead, pathsHeld, baselineOf, liveVersions } from './baseline.ts'
-import type { Caller } from '../control/caller.ts'
-import type { ApplyOptions, EntryChange } from '../control/writes.ts'
 import {
   changeOf,
   declaredDocument,
@@ -17,24 +20,25 @@ import {
   type DeclaredSet,
   documentChanges,
   firstChangeOf,
+  offerBlobs,
   plannedDocuments,
   sealedDocuments,
 } from './documents-to-changes.ts'
-import type { Preparation, Prepared } from './leader.ts'
 import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
-import { adoptedGroups } from './own-history.ts'
-import { groupNamed } from './lookups.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
+import type { Preparation, Prepared } from './leader.ts'
+import { groupNamed } from './lookups.ts'
+import { ordersOf, withOutputsLayered } from './orders.ts'
+import { adoptedGroups } from './own-history.ts'
 import {
   type DeclareBody,
+  OUTPUTS_ACTION,
   packPlan,
+  type PlacedOrder,
   ROLLBACK_ACTION,
   SEAL_ACTION,
   type SetChange,
 } from './routes/declare-body.ts'
-import { hiddenFrom } from '../governance/reader.ts'
-import { refuseMisfits } from '../governance/schemas.ts'
-import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
 
 /** What becomes of sealed values, by the action of a job. */
 const MODES: Readonly<Record<string, SealEntries['sealed']>> = {
@@ -52,7 +56,11 @@ export interface JobRequest {
 
 /** An apply as one input, and what it was made of. `from` is left out when the caller may not see what it declares. */
 export interface PreparedApply extends Prepared {
-  readonly from?: { readonly declared: readonly ManifestDocument[]; readonly compiled: Compiled }
+  readonly from?: {
+    readonly declared: readonly ManifestDocument[]
+    readonly compiled: Compiled
+    readonly orders?: readonly PlacedOrder[]
+  }
 }
 
 /**
@@ -72,7 +80,9 @@ export function prepareApply(
   const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
   if (hidden !== undefined)
     return prepareHidden(request, firstChangeOf(hidden.path, {}, hidden.labels).change)
-  const declared = sealedDocuments(preparation, given, MODES[request.action])
+  const layered = request.action === OUTPUTS_ACTION ? given : withOutputsLayered(preparation.view, given)
+  const declared = sealedDocuments(preparation, layered, MODES[request.action])
+  const orders = ordersOf(preparation, { job: request.id, by: request.caller.principal }, declared)
   const isEdit = wishes.some(({ edit }) => edit !== undefined)
   const adopted = adoptedGroups(preparation.view, declared, isEdit)
   // Repeated manifests must not bring a rejected version back, but a person who names a key again wants it tried.
@@ -92,8 +102,9 @@ export function prepareApply(
   refuseMovedPlan(compiled, request.options)
   const touched = documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : []))
   const body: DeclareBody = {
-    job: jobOf(request, 'apply', compiled, {
+    job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
       touched,
+      ...(orders.length > 0 && { stacks: orders.map(({ path }) => path) }),
       relayered: relayeredBy(preparation, documents),
       ...(planned.length === 0 ? {} : { documents: planned }),
       ...namedIn(wishes),
@@ -102,6 +113,7 @@ export function prepareApply(
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(plain.length === 0 ? {} : { documents: plain }),
+    ...(orders.length > 0 && { orders }),
     retry: changes.length === 0 ? retry : [],
     idempotency: idempotencyOf(request.caller),
     action: request.action,
@@ -109,8 +121,8 @@ export function prepareApply(
   }
   return {
     input: inputOf(request.caller, 'declare', body),
-    blobs: [...blobs, ...compiled.blobs],
-    from: { declared, compiled: compiled.compiled },
+    blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs],
+    from: { declared, compiled: compiled.compiled, orders },
   }
 }
 
@@ -327,7 +339,7 @@ function jobOf(
   { id, caller, options }: JobRequest,
   kind: JobKind,
   compiled: CompiledJob | undefined,
-  moved: Pick<JobInput, 'touched' | 'relayered' | 'documents' | 'edits' | 'broughtBack'>,
+  moved: Pick<JobInput, 'touched' | 'relayered' | 'documents' | 'edits' | 'broughtBack' | 'stacks'>,
 ): JobInput {
   const plan = compiled?.compiled.plan
   const groups = [...(plan?.groups ?? []).map(({ group }) => group), ...(plan?.unchanged ?? [])].sort()

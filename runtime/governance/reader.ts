@@ -12,7 +12,7 @@ import type { Reader, Role, RoleAt } from './vocabulary.ts'
 
 const SEES_ALL: Reader = { seesAll: true, may: () => true, isKept: () => false }
 /** Kinds whose addresses end with a path. */
-const AT_PATHS = new Set(['configset', 'namespace', 'schema'])
+const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'schema', 'stack'])
 
 export function readerOf(view: StateView, principal: string): Reader {
   const governed = namespacePaths(view)
@@ -82,6 +82,10 @@ export function hiddenFrom(
   return declared
     .filter(document => document.kind === 'ConfigSet')
     .find(({ path }) => !reader.may('viewer', path))
+}
+
+export function hiddenAt(view: StateView, principal: string, path: string): boolean {
+  return isPerson(principal) && !readerOf(view, principal).may('viewer', path)
 }
 
 /** The refusal to show something. */

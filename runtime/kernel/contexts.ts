@@ -15,6 +15,7 @@ import type { DeclaredPolicyContext } from '../../actors/policy/chart.ts'
 import type { RequestContext } from '../../actors/request/chart.ts'
 import type { ReceiptContext } from '../../actors/receipt/chart.ts'
 import type { RolloutContext } from '../../actors/rollout/context.ts'
+import type { StackContext } from '../../actors/stack/context.ts'
 import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import type { TokenContext } from '../../actors/token/chart.ts'
 import type { PolicyContext as PolicyRunContext } from '../../policies/vocabulary/context.ts'
@@ -42,11 +43,14 @@ export interface Contexts {
   readonly proposal: RequestContext
   readonly request: ReceiptContext
   readonly rollout: RolloutContext
+  readonly stack: StackContext
   readonly sub: SubscriptionContext
   readonly token: TokenContext
   // Plain documents of every kind share one chart.
   readonly document: DocumentContext
+  readonly deployment: DocumentContext
   readonly namespace: DocumentContext
+  readonly offer: DocumentContext
   readonly schema: DocumentContext
   readonly team: DocumentContext
 }

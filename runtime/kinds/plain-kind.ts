@@ -18,6 +18,8 @@ export interface PlainKind<Spec> {
   readonly namedBy: 'name' | 'path'
   /** The schema of `spec`: an object whose members are known. */
   readonly spec: Schema
+  /** Its answers are no plain documents, so a field of `spec` may be called as one of theirs. */
+  readonly hasOwnView?: boolean
   /** Columns between its name and its version. */
   readonly columns: readonly Column<Spec>[]
   /** What is wrong with a spec that its schema cannot say; pointers begin at the document. */
@@ -40,7 +42,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   const { kind, plural, namedBy, spec } = shape
   const singular = kind.toLowerCase()
   const { properties = {}, required = [] } = spec as MemberSchemas
-  const taken = Object.keys(properties).find(name => name in OWN || name === namedBy)
+  const taken = Object.keys(properties).find(name => (name in OWN && !shape.hasOwnView) || name === namedBy)
   if (taken !== undefined) throw new TypeError(`${kind}: spec.${taken} would hide what central says of it`)
   const refersTo = (of: unknown): readonly Address[] =>
     (shape.refersTo?.(of as Spec) ?? []).map(([kind, name]) => addressNamed(kind, name))

@@ -5,18 +5,6 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isMetricName, METRIC_NAME_LENGTH_MAX } from '../../actors/vocabulary/measurement.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import { VALUE_KEY_BYTES } from '../sealing/value-key.ts'
-import {
-  decodeApps,
-  decodeClaim,
-  decodeDesire,
-  decodeFollowed,
-  decodeGroupReport,
-  decodeHistory,
-  decodeRuns,
-  decodeSteer,
-  decodeSteered,
-  MessageFields,
-} from './message-fields.ts'
 import { clipReason } from './clip-text.ts'
 import { LINK_CHUNK_BYTES } from './link.ts'
 import {
@@ -36,6 +24,18 @@ import {
   LINK_TEXT_LENGTH_MAX,
   LINK_VALUE_KEYS_MAX,
 } from './message-bounds.ts'
+import {
+  decodeApps,
+  decodeClaim,
+  decodeDesire,
+  decodeFollowed,
+  decodeGroupReport,
+  decodeHistory,
+  decodeRuns,
+  decodeSteer,
+  decodeSteered,
+  MessageFields,
+} from './message-fields.ts'
 import type {
   AgentMessage,
   CentralMessage,
@@ -43,6 +43,8 @@ import type {
   FetchMessage,
   GossipInvitation,
   ParcelPost,
+  PieceMessage,
+  PieceTaken,
   Refused,
 } from './protocol.ts'
 
@@ -51,7 +53,13 @@ type Decoders<M extends { readonly t: string }> = {
 }
 
 /** Blobs go both ways: a central that takes over fetches what the nodes run. */
-const transferDecoders: Decoders<FetchMessage | ChunkMessage | Refused> = {
+const transferDecoders: Decoders<FetchMessage | ChunkMessage | PieceMessage | PieceTaken | Refused> = {
+  piece: fields => ({
+    t: 'piece',
+    bytes: fields.bytes('bytes', LINK_CHUNK_BYTES),
+    isLast: fields.boolean('isLast'),
+  }),
+  'piece-taken': () => ({ t: 'piece-taken' }),
   fetch: fields => ({
     t: 'fetch',
     digest: fields.digest('digest'),

@@ -155,6 +155,17 @@ export interface SteeredMessage {
   readonly message?: string
 }
 
+/** A part of a long message between central and a runner (`runner-protocol.ts`). Older ones ignore it. */
+export interface PieceMessage {
+  readonly t: 'piece'
+  readonly bytes: Uint8Array
+  readonly isLast: boolean
+}
+
+export interface PieceTaken {
+  readonly t: 'piece-taken'
+}
+
 /** The agent leaves in good order (SIGTERM): central needs no suspicion. */
 export interface LeaveMessage {
   readonly t: 'leave'
@@ -171,6 +182,8 @@ export type AgentMessage =
   | MeasuredMessage
   | AppsMessage
   | SteeredMessage
+  | PieceMessage
+  | PieceTaken
   | LeaveMessage
   | RunsMessage
   | ChunkMessage
@@ -327,6 +340,8 @@ export type CentralMessage =
   | ChunkMessage
   | ValueKeysMessage
   | SteerMessage
+  | PieceMessage
+  | PieceTaken
   | SurveyMessage
   | FetchMessage
   | PingMessage

@@ -75,6 +75,8 @@ export interface PlainDocument {
   readonly name: string
   readonly labels: Labels
   readonly spec: Readonly<Record<string, CborValue>>
+  /** Of an offer: its modules. They are part of its version, and kept as a blob. */
+  readonly files?: Readonly<Record<string, Uint8Array>>
   /** What has to be declared as long as this is. */
   readonly refersTo: readonly Address[]
   readonly origin: DocumentOrigin
@@ -86,6 +88,8 @@ export type ManifestDocument = ConfigSetDocument | GroupDocument | PolicyDocumen
 export interface ManifestSource {
   readonly file: string
   readonly text: string
+  /** By the name of each offer in it: the files of its modules, from their paths beside the manifest to base64. */
+  readonly offers?: Readonly<Record<string, Readonly<Record<string, string>>>>
 }
 
 /** The address of what a document declares. */

@@ -109,3 +109,8 @@ function cannotOpen(path: string, entry: string, isKeyKnown: boolean): KonorErro
     { details: { path, entry } },
   )
 }
+
+/** Whose value keys seal the state of a deployment's engine. No ConfigSet has such a path, so only runners get them. */
+export function stateScope(path: string): string {
+  return `state:${path}`
+}

@@ -43,6 +43,7 @@ const WORLD_MODULES =
  */
 export const ADAPTERS: Readonly<Record<string, string>> = {
   'agent/agent-host.ts': 'the machine of an agent: its name, its platform, its directory, its load',
+  'agent/engines': 'runs the programs that make infrastructure, in folders of its own',
   'agent/metrics/serve-metrics.ts': 'the HTTP server for the metrics of an agent',
   'agent/run': 'starts and signals the command of `konor run`',
   'agent/sdk': 'runs in the processes of users: connects to the socket, reads KONOR_SOCKET',

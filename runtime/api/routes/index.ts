@@ -4,23 +4,24 @@ import { actorRoutes } from './actors.ts'
 import { adminRoutes } from './admin.ts'
 import { analyticsRoutes } from './analytics.ts'
 import { appRoutes } from './apps.ts'
-import { auditRoutes, recordRoutes } from './records.ts'
 import { centralRoutes, clusterRoutes, gossipRoutes } from './cluster.ts'
 import { configRoutes, historyRoutes } from './config.ts'
-import { errorPageRoutes, openApiRoutes } from './reference.ts'
+import { keyRoutes, tokenRoutes } from './credentials.ts'
+import { catalogRoutes, deploymentRoutes, jobLogRoutes } from './deployments.ts'
 import { eventRoutes } from './events.ts'
 import { groupRoutes, rolloutRoutes } from './groups.ts'
 import { healthRoutes, metricsRoutes } from './health.ts'
 import { jobRoutes } from './jobs.ts'
-import { keyRoutes, tokenRoutes } from './credentials.ts'
 import { kindRoutes } from './kinds.ts'
 import { manifestRoutes } from './manifests.ts'
 import { nodeRoutes } from './nodes.ts'
 import { pageRoutes } from './pages.ts'
+import { auditRoutes, recordRoutes } from './records.ts'
+import { errorPageRoutes, openApiRoutes } from './reference.ts'
 import { rehearsalRoutes } from './rehearsals.ts'
 import { requestRoutes, whoAmIRoute } from './requests.ts'
-import { sessionRoutes, sessionTicketRoutes } from './session.ts'
 import { sealRoutes } from './seal.ts'
+import { sessionRoutes, sessionTicketRoutes } from './session.ts'
 
 /**
  * Declares the routes of one resource; each runs in a scope of its own. `../route-facts.ts` says what their
@@ -50,6 +51,9 @@ export const routes: readonly DeclareRoutes[] = [
   sessionTicketRoutes,
   nodeRoutes,
   appRoutes,
+  catalogRoutes,
+  deploymentRoutes,
+  jobLogRoutes,
   analyticsRoutes,
   centralRoutes,
   clusterRoutes,

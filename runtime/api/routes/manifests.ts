@@ -1,23 +1,24 @@
 import type { FastifyInstance } from 'fastify'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { answerJob } from '../answer-job.ts'
-import type { ApiContext } from '../api-context.ts'
-import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
-import { callerOf } from '../authenticate.ts'
-import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
-import { readerOf } from '../consistency.ts'
-import { jobAnswers, query, routeSchema } from '../schemas/route-schema.ts'
 import {
   array,
   boolean,
   closed,
   digest,
   integer,
+  mapOf,
   object,
   oneOf,
   ref,
   text,
 } from '../../manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { readerOf } from '../consistency.ts'
+import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
+import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
+import { jobAnswers, query, routeSchema } from '../schemas/route-schema.ts'
 
 interface ApplyQuery {
   readonly dryRun?: boolean
@@ -27,7 +28,14 @@ interface ApplyQuery {
 }
 
 /** What the body parsers make of manifests in any accepted media type. */
-const body = closed({ sources: array(closed({ file: text(), text: text() })) })
+const body = closed({
+  sources: array(
+    closed(
+      { file: text(), text: text() },
+      { offers: { ...mapOf(mapOf(text())), description: 'offer → path beside the manifest → base64' } },
+    ),
+  ),
+})
 const tag = 'manifests'
 
 /** `apply`, `plan` and `diff`: manifests in, YAML or JSON. */

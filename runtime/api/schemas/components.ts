@@ -1,7 +1,7 @@
-import type { Kind } from '../../kinds/kind.ts'
+import { deploymentOutcome, enginePreview } from '../../kinds/deployment/components.ts'
 import { processFields, processSaid } from '../../kinds/group/components.ts'
+import type { Kind } from '../../kinds/kind.ts'
 import { APP_STATES } from '../../links/protocol.ts'
-import { analyticsComponents } from './analytics-components.ts'
 import {
   anyValue,
   array,
@@ -18,6 +18,7 @@ import {
   text,
   time,
 } from '../../manifest/json-schema.ts'
+import { analyticsComponents } from './analytics-components.ts'
 
 const index = text('TIMELINE-SEQ')
 /** Where a change of single keys begins. */
@@ -87,6 +88,7 @@ const job = object(
   },
   {
     reason: text(),
+    deployments: array(deploymentOutcome),
     needsPerson: {
       ...boolean,
       description: 'it goes on only when somebody resumes or promotes it, or thaws the cluster',
@@ -312,6 +314,7 @@ const common: Readonly<Record<string, Schema>> = {
     },
     {
       documents: array(object({ address: text(), changes: entriesDiff })),
+      deployments: array(enginePreview),
       hidden: array(text('a group that is left out, since it layers paths that are kept from you')),
       warnings,
     },

@@ -1,5 +1,6 @@
 import { kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
 import type { OnMeasured } from '../../checks/measured-store.ts'
 import type { Folded, Leader } from '../../engine/leader.ts'
 import { createBlobServer } from '../../links/blob-transfer.ts'
@@ -11,10 +12,9 @@ import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Seals } from '../../sealing/seals.ts'
 import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
-import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
-import type { HistoryGate } from './survey.ts'
 import { ChunkGate } from './chunk-gate.ts'
+import { createCommittedProofs, DesireFeed } from './desire-feed.ts'
 import {
   type AppsListener,
   CONNECTIONS_MAX,
@@ -23,14 +23,15 @@ import {
   LINK_ANSWER_MS,
   type LinkHostOptions,
   type LinkHostStats,
+  type RunnersListener,
   SWEEP_INTERVAL_MS,
 } from './link-host-options.ts'
-import { createCommittedProofs, DesireFeed } from './desire-feed.ts'
 import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
 import { type ObservedTime, observedTimeFor } from './observed-time.ts'
 import { RedeemGate } from './redeem-gate.ts'
-import { AgentSession } from './session.ts'
 import type { SessionHost } from './session-host.ts'
+import { AgentSession } from './session.ts'
+import type { HistoryGate } from './survey.ts'
 
 /** Agents that were welcomed together shall not all speak together: each gets a heartbeat up to so much shorter. */
 const HEARTBEAT_JITTER_FRACTION = 0.1
@@ -46,6 +47,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   readonly sink: HeartbeatSink | undefined
   readonly onMeasured: OnMeasured | undefined
   readonly apps: AppsListener | undefined
+  readonly runners: RunnersListener | undefined
   readonly seals: Seals | undefined
   readonly clock: Clock
   readonly time: ObservedTime
@@ -83,6 +85,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     this.sink = options.sink
     this.onMeasured = options.onMeasured
     this.apps = options.apps
+    this.runners = options.runners
     this.seals = options.seals
     this.#heartbeatMs = options.options.heartbeatMs ?? HEARTBEAT_MS
     this.time = observedTimeFor(clock, this.#heartbeatMs)

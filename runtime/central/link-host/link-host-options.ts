@@ -1,19 +1,26 @@
+import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
+import type { OnMeasured } from '../../checks/measured-store.ts'
 import type { Leader } from '../../engine/leader.ts'
 import type { KeyPair, LinkTransport } from '../../links/link.ts'
+import { LongMessages } from '../../links/long-messages.ts'
 import type { AppsMessage, SteeredMessage } from '../../links/protocol.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Seals } from '../../sealing/seals.ts'
-import type { OnMeasured } from '../../checks/measured-store.ts'
-import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import type { HistoryGate } from './survey.ts'
 
 export interface AppsListener {
   heard(node: string, message: AppsMessage): void
   answered(node: string, message: SteeredMessage): void
+}
+
+/** Hears agents that have engines. */
+export interface RunnersListener {
+  heard(node: string, link: LongMessages, message: Uint8Array): void
+  unlinked(node: string, link: LongMessages): void
 }
 
 export interface LinkHostOptions {
@@ -36,6 +43,7 @@ export interface LinkHostOptions {
   readonly onMeasured?: OnMeasured
   /** Told of the applications that agents keep. */
   readonly apps?: AppsListener
+  readonly runners?: RunnersListener | undefined
   /** Gives agents the keys of sealed values; left out: nothing is sealed here. */
   readonly seals?: Seals
   readonly options: {

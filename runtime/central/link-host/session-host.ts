@@ -1,24 +1,29 @@
+import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
+import type { OnMeasured } from '../../checks/measured-store.ts'
 import type { Leader } from '../../engine/leader.ts'
+import { historyField } from '../../engine/own-history.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import type { Position } from '../../kernel/kernel-state.ts'
+import { type AgentHello, LINK_PROTOCOL, type Welcome } from '../../links/protocol.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
-import type { OnMeasured } from '../../checks/measured-store.ts'
-import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
-import type { LinkMembership } from '../membership/link-membership.ts'
 import type { Seals } from '../../sealing/seals.ts'
-import { contextAt } from '../../kernel/actor-record.ts'
-import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Position } from '../../kernel/kernel-state.ts'
-import { type AgentHello, LINK_PROTOCOL, type Welcome } from '../../links/protocol.ts'
-import { historyField } from '../../engine/own-history.ts'
-import type { HistoryGate } from './survey.ts'
+import type { LinkMembership } from '../membership/link-membership.ts'
 import type { ChunkGate } from './chunk-gate.ts'
 import type { DesireFeed } from './desire-feed.ts'
-import { type AppsListener, EPOCH_JUMP_MAX, TIMELINE_AHEAD_MS_MAX } from './link-host-options.ts'
+import { groupsOf } from './desire-of.ts'
+import {
+  type AppsListener,
+  EPOCH_JUMP_MAX,
+  type RunnersListener,
+  TIMELINE_AHEAD_MS_MAX,
+} from './link-host-options.ts'
 import type { ObservedTime } from './observed-time.ts'
 import type { RedeemGate } from './redeem-gate.ts'
-import { groupsOf } from './desire-of.ts'
+import type { HistoryGate } from './survey.ts'
 
 /** What the sessions of one link host share. */
 export interface SessionHost<Session> {
@@ -36,6 +41,7 @@ export interface SessionHost<Session> {
   readonly sink: HeartbeatSink | undefined
   readonly onMeasured: OnMeasured | undefined
   readonly apps: AppsListener | undefined
+  readonly runners: RunnersListener | undefined
   readonly seals: Seals | undefined
   readonly counters: { refused: number; reports: number }
   /** How often this agent is to say something. */

@@ -2,25 +2,27 @@ import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import { compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import type { ErrorCode } from '../../../actors/vocabulary/errors/index.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { claimsOf, historyField } from '../../engine/own-history.ts'
+import { contextOf } from '../../kernel/actor-record.ts'
 import { LINK_FETCHES_MAX } from '../../links/blob-transfer.ts'
 import { decodeAgentMessage, encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link, LinkHandler } from '../../links/link.ts'
-import {
-  type AgentHello,
-  type AgentMessage,
-  type AskValueKeys,
-  type CentralMessage,
-  type FetchMessage,
-  type MeasuredMessage,
-  type PingMessage,
-  type Redeem,
-  type ReportMessage,
+import { LongMessages } from '../../links/long-messages.ts'
+import type {
+  AgentHello,
+  AgentMessage,
+  AskValueKeys,
+  CentralMessage,
+  FetchMessage,
+  MeasuredMessage,
+  PieceMessage,
+  PieceTaken,
+  PingMessage,
+  Redeem,
+  ReportMessage,
 } from '../../links/protocol.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
-import { claimsOf, historyField } from '../../engine/own-history.ts'
-import { groupsOf } from './desire-of.ts'
 import type { DesireReceiver } from './desire-feed.ts'
-import { checkHello, type SessionHost, welcomeOf } from './session-host.ts'
+import { groupsOf } from './desire-of.ts'
 import { helloInput, redeemInput, reportInput } from './inputs.ts'
 import {
   MESSAGES_PER_SWEEP_MAX,
@@ -30,8 +32,9 @@ import {
   REPORTS_WAITING_MAX,
 } from './link-host-options.ts'
 import type { Watched } from './liveness-monitor.ts'
-import { Survey } from './survey.ts'
 import { valueKeysFor, whySealed } from './sealed-bundles.ts'
+import { checkHello, type SessionHost, welcomeOf } from './session-host.ts'
+import { Survey } from './survey.ts'
 
 /**
  * One link of one agent, from its opening to its end: redemptions, `hello`, and from `welcome` on reports in and
@@ -54,6 +57,8 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   /** The agent opens sealed values. */
   #opens = false
   #survey: Survey | undefined
+  /** Of an agent that has engines. */
+  #long: LongMessages | undefined
   #redeems = 0
   #failures = 0
   #messages = 0
@@ -109,6 +114,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   /** The link is over: nothing is read from it or awaited for it any more. */
   end(): void {
     this.#isEnded = true
+    if (this.#long !== undefined) this.#host.runners?.unlinked(this.node, this.#long)
     this.#reportDone?.()
   }
 
@@ -179,6 +185,9 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
         return this.#host.apps?.heard(node, message)
       case 'steered':
         return this.#host.apps?.answered(node, message)
+      case 'piece':
+      case 'piece-taken':
+        return this.#piece(message, node)
       case 'leave':
         this.#host.left(this)
         return this.link.close()
@@ -196,6 +205,14 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   #ping({ n, heartbeat }: PingMessage, node: string): void {
     this.#say({ t: 'pong', n, ...historyField(this.#host.leader) })
     this.#host.sink?.heard({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
+  }
+
+  #piece(message: PieceMessage | PieceTaken, node: string): void {
+    const long = (this.#long ??= new LongMessages(piece => this.#greetWith(piece)))
+    // Pieces are bounded by their answers, as fetches are.
+    this.#messages--
+    const whole = long.take(message)
+    if (whole !== undefined) this.#host.runners?.heard(node, long, whole)
   }
 
   /** A node speaks for its own groups alone. */

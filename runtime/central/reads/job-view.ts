@@ -6,16 +6,17 @@ import {
   policyRunAddress,
   rolloutAddress,
 } from '../../../actors/vocabulary/addresses.ts'
-import { groupNamed } from '../../engine/lookups.ts'
 import type { GroupOutcome, JobState, JobView, StepView } from '../../control/views.ts'
+import { awaitsPerson } from '../../engine/awaits-person.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { isoTime } from '../../ports/iso-time.ts'
-import { awaitsPerson } from '../../engine/awaits-person.ts'
-import { frozenJob, waitsFor } from './waits-for.ts'
-import { indexText } from './record-index.ts'
+import { areOrdersHeld, ordersOfJob, ordersText } from './deployment-reads.ts'
 import { stateText } from './look-up.ts'
 import { missingPrograms } from './node-view.ts'
+import { indexText } from './record-index.ts'
+import { frozenJob, waitsFor } from './waits-for.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
@@ -34,6 +35,7 @@ export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: n
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const reason = frozen ?? ownReason(view, record, job) ?? queueText(view, record, job)
   const isStill = needsPerson(view, record)
+  const orders = ordersOfJob(view, job)
   return {
     id: job.id,
     kind: job.kind,
@@ -41,10 +43,14 @@ export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: n
     ...(reason === undefined ? {} : { reason }),
     ...(isStill ? { needsPerson: true as const } : {}),
     ...supersededBy(job),
-    plan: { digest: job.plan?.digest ?? null, steps: stepViews(view, job, state) },
+    plan: {
+      digest: job.plan?.digest ?? null,
+      steps: [...stepViews(view, job, state), ...orders.map(({ step }) => step)],
+    },
     groups: outcomesOf(view, job, state).map(one =>
       one.outcome === 'pending' && frozen !== undefined ? { reason: frozen, ...one } : one,
     ),
+    ...(orders.length > 0 && { deployments: orders.map(({ outcome }) => outcome) }),
     createdAt: isoTime(job.createdAtMs),
     ...(job.finishedAtMs === null ? {} : { finishedAt: isoTime(job.finishedAtMs) }),
     by: job.by,
@@ -55,8 +61,14 @@ export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: n
 }
 
 /** The job that took the place of another: what is taken back while it rolls says so in its reason alone. */
-function supersededBy({ supersededBy: known, outcomes }: JobContext): Pick<JobView, 'supersededBy'> {
-  const reasons = outcomes.map(({ reason }) => /^superseded by job (\S+)$/.exec(reason ?? '')?.[1])
+function supersededBy({
+  supersededBy: known,
+  outcomes,
+  stackOutcomes = [],
+}: JobContext): Pick<JobView, 'supersededBy'> {
+  const reasons = [...outcomes, ...stackOutcomes].map(
+    ({ reason }) => /^superseded by job (\S+)$/.exec(reason ?? '')?.[1],
+  )
   const by = known ?? reasons.find(job => job !== undefined)
   return by === undefined ? {} : { supersededBy: by }
 }
@@ -65,6 +77,7 @@ function supersededBy({ supersededBy: known, outcomes }: JobContext): Pick<JobVi
 export function jobStateOf(view: StateView, record: ActorRecord<'job'>): JobState {
   if (isIn(record, 'rolling'))
     return haltedGroups(view, contextOf(record)).some(({ isPaused }) => isPaused) ? 'paused' : 'running'
+  if (isIn(record, 'deploying')) return areOrdersHeld(view, contextOf(record)) ? 'paused' : 'running'
   const text = stateText(record)
   const state = STATES[text]
   if (state === undefined) throw new TypeError(`a job in the state ${text} has no view`)
@@ -72,6 +85,7 @@ export function jobStateOf(view: StateView, record: ActorRecord<'job'>): JobStat
 }
 
 function ownReason(view: StateView, record: ActorRecord, job: JobContext): string | undefined {
+  if (isIn(record, 'deploying')) return ordersText(view, job)
   return isIn(record, 'rolling') ? haltText(job, haltedGroups(view, job)) : (job.reason ?? undefined)
 }
 
@@ -79,6 +93,7 @@ function ownReason(view: StateView, record: ActorRecord, job: JobContext): strin
 function needsPerson(view: StateView, record: ActorRecord<'job'>): boolean {
   const job = contextOf(record)
   if (isDone(record)) return false
+  if (isIn(record, 'deploying')) return areOrdersHeld(view, job)
   if (frozenJob(view, job) !== undefined) return true
   if (isIn(record, 'rolling')) {
     const open = job.outcomes.filter(({ outcome }) => outcome === 'pending')

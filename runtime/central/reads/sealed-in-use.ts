@@ -4,11 +4,11 @@ import type { Leader } from '../../engine/leader.ts'
 import { notifyIn } from '../../governance/notify.ts'
 import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { keyIdsIn } from '../../sealing/sealed-value.ts'
-import type { Seals } from '../../sealing/seals.ts'
-import { isSealedAddress, secretOfAddress } from '../../sealing/sealed-address.ts'
 import type { Logger } from '../../ports/logger.ts'
 import { mendLost } from '../../sealing/key-ring.ts'
+import { isSealedAddress, secretOfAddress } from '../../sealing/sealed-address.ts'
+import { keyIdsIn } from '../../sealing/sealed-value.ts'
+import { type Seals, stateScope } from '../../sealing/seals.ts'
 
 /** Values that the keys of the ring sealed, by the id of the key; under `lost` those that none of them opens. */
 export interface SealedInUse {
@@ -31,6 +31,8 @@ export async function sealedInUse(
     else byKey.set(secret, (byKey.get(secret) ?? 0) + 1)
   }
   for (const address of addressesIn(leader.view)) count(secretOfAddress(seals, address)?.id)
+  for (const { path, state } of leader.view.list('stack').map(contextOf))
+    if (state !== null) count(seals.keysOf(stateScope(path)).find(({ id }) => id === state.keyId)?.from.id)
   for (const { digest, paths, requests: holding } of blobsInUse(leader.view).values()) {
     const ids = keyIdsIn((await leader.getBlob(digest)) ?? new Uint8Array(0))
     if (ids.length === 0) continue

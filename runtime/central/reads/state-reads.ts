@@ -1,28 +1,29 @@
-import { nodeAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { StateReads } from '../../control/reads.ts'
-import type { PositionedState } from '../../engine/leader.ts'
-import type { DocumentView, PolicyView } from '../../control/views.ts'
-import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
-import type { Kind } from '../../kinds/kind.ts'
 import type { DocumentContext } from '../../../actors/document/chart.ts'
-import { documentKind } from '../../../actors/vocabulary/address.ts'
-import type { Control } from '../../control/control.ts'
-import { declaredDocument } from '../../engine/documents-to-changes.ts'
-import { isoTime } from '../../ports/iso-time.ts'
 import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
+import { documentKind } from '../../../actors/vocabulary/address.ts'
+import { nodeAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
+import type { Control } from '../../control/control.ts'
+import type { StateReads } from '../../control/reads.ts'
+import type { DocumentView, PolicyView } from '../../control/views.ts'
 import { policyNamed } from '../../engine/compile-job.ts'
+import { declaredDocument } from '../../engine/documents-to-changes.ts'
+import type { PositionedState } from '../../engine/leader.ts'
+import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import type { Kind } from '../../kinds/kind.ts'
+import { isoTime } from '../../ports/iso-time.ts'
 import { listActors } from './actor-reads.ts'
 import { createConfigReads } from './config-reads.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
+import { createDeploymentReads } from './deployment-reads.ts'
 import { createEffectiveReads } from './effective-reads.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
-import { nodeView } from './node-view.ts'
 import { notFound } from './look-up.ts'
+import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
 import type { TimeReference } from './rollout-view.ts'
@@ -49,6 +50,7 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
     ...nodeReads(standing, version),
     ...policyReads(standing),
     ...createDocumentReads(standing),
+    ...createDeploymentReads(standing, blobs),
     ...createRequestReads(standing, blobs),
     actors: (page, filter) => listActors(standing.view, kinds, page, filter),
   }

@@ -1,5 +1,6 @@
 import type { ControlWrites } from '../../control/writes.ts'
 import { declarationWrites } from './declaration-writes.ts'
+import { deploymentWrites } from './deployment-writes.ts'
 import { keyWrites } from './key-writes.ts'
 import { nodeWrites } from './node-writes.ts'
 import { personWrites } from './person-writes.ts'
@@ -20,5 +21,6 @@ export function createWrites(context: WritesContext): ControlWrites {
     ...requestWrites(context),
     ...nodeWrites(context),
     ...sealWrites(context),
+    ...deploymentWrites(context),
   }
 }

@@ -1,7 +1,10 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import type { Preparation, Prepared } from '../../engine/leader.ts'
+import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
+import type { Caller } from '../../control/caller.ts'
 import type { JobView } from '../../control/views.ts'
+import type { ApplyOptions, ControlWrites, DryRunView } from '../../control/writes.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
+import type { Preparation, Prepared } from '../../engine/leader.ts'
 import {
   type JobRequest,
   plainJob,
@@ -12,19 +15,17 @@ import {
 } from '../../engine/prepare-apply.ts'
 import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
-import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
-import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
-import { proveDocuments } from '../../prover/prove-documents.ts'
-import type { ApplyOptions, ControlWrites, DryRunView } from '../../control/writes.ts'
-import type { Caller } from '../../control/caller.ts'
 import { hiddenFrom, kept } from '../../governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
-import { plainSecretsLeft, rulesChanged, valuesThatBreak, withPlainSecrets } from './warnings.ts'
-import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
-import { refuseUnfit, refuseUsed } from './refusals.ts'
-import { versionBefore } from './version-before.ts'
-import { dryRunJob, jobRequest, submitJob, type WritesContext } from './writes-context.ts'
+import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
+import { proveDocuments } from '../../prover/prove-documents.ts'
+import { deploymentWarnings, prepareDestroy, withEnginePlans, withOfferFiles } from './deployment-writes.ts'
 import { previewOf } from './preview.ts'
+import { refuseUnfit, refuseUsed } from './refusals.ts'
+import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
+import { versionBefore } from './version-before.ts'
+import { plainSecretsLeft, rulesChanged, valuesThatBreak, withPlainSecrets } from './warnings.ts'
+import { dryRunJob, jobRequest, submitJob, type WritesContext } from './writes-context.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -37,7 +38,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
   const documentsOf: ReadManifests =
     context.readManifests ?? (async sources => parseManifests(sources, kinds))
   const checked: CheckSources = async (sources, { scopes }) => {
-    const documents = await documentsOf(sources)
+    const documents = withOfferFiles(await documentsOf(sources), sources)
     // The fold refuses a caller that may write nothing: no policy is played through for them before.
     if (!scopes.includes('admin')) return documents
     refuseUndeclaredChecks(leader.view, documents)
@@ -53,7 +54,12 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const broken = await valuesThatBreak(context, caller.principal, documents, rules)
       const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
       const sets = documents.filter(document => document.kind === 'ConfigSet')
-      return warned(job, [...mistakes, ...broken, ...(await plainSecretsLeft(leader, sets))])
+      return warned(job, [
+        ...mistakes,
+        ...deploymentWarnings(leader.view, documents),
+        ...broken,
+        ...(await plainSecretsLeft(leader, sets)),
+      ])
     },
     checkPolicies: async sources => proveDocuments(policiesAmong(await documentsOf(sources)), breathe),
     async changeEntries(change, caller) {
@@ -92,6 +98,7 @@ function deletionOf(
   force: boolean,
 ): (preparation: Preparation) => Prepared {
   if (kind === 'configset') return preparation => prepareDeleteSet(preparation, asked, name, ifVersion, force)
+  if (kind === 'deployment') return preparation => prepareDestroy(preparation, asked, name, ifVersion)
   if (kind !== 'group' && kind !== 'policy')
     return preparation => prepareDeleteDocument(preparation, asked, { kind, name }, ifVersion, force)
   const job =
@@ -128,17 +135,25 @@ function dryRunWrites(
   ): Promise<DryRunView> => {
     // Without its idempotency key: the apply itself may follow under that.
     const asked = jobRequest(context, { principal, scopes }, 'apply', options)
-    const { preview } = await dryRunJob(context, asked, preparation => {
+    const { preview, orders } = await dryRunJob(context, asked, preparation => {
       const { from, ...prepared } = prepareApply(preparation, asked, documents)
-      return { ...prepared, preview: from && previewOf(preparation, documents, from) }
+      return {
+        ...prepared,
+        orders: from?.orders ?? [],
+        preview: from && previewOf(preparation, documents, from),
+      }
     })
     if (preview === undefined) throw kept('a part of what is declared')
     const rules = rulesChanged(context.leader.view, documents)
     const broken = [
       ...(await valuesThatBreak(context, shownTo, documents, rules)),
       ...policyWarnings(context.leader.view, documents),
+      ...deploymentWarnings(context.leader.view, documents),
     ]
-    const diff = await withPlainSecrets(preview.diff)
+    // An engine's plan runs code with the cloud's keys: it is made for people who may order.
+    const planned =
+      shownTo === principal ? await withEnginePlans(context, preview.diff, orders, documents) : preview.diff
+    const diff = await withPlainSecrets(planned)
     if (broken.length === 0) return { ...preview, diff }
     return { ...preview, diff: { ...diff, warnings: [...(diff.warnings ?? []), ...broken] } }
   }

@@ -1,13 +1,14 @@
 import { groupAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { RolloutWrites } from '../../control/writes.ts'
+import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
 import { groupNamed } from '../../engine/lookups.ts'
-import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import { type JobRequest, plainJob, prepareRetry } from '../../engine/prepare-apply.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/look-up.ts'
-import type { RolloutWrites } from '../../control/writes.ts'
+import { deploymentWrites } from './deployment-writes.ts'
 import { withBlobs } from './preview.ts'
 import { refuseFirst, refuseForgotten, undoTarget } from './undo-target.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
@@ -65,10 +66,13 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       const job = reads.job(id)
       if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
       // Its groups roll side by side: no step follows that could be kept from beginning.
-      const warning = `job ${id} is rolling out already, and goes on: only the mode abort-and-observe takes back what has not committed (konor job cancel ${id} --abort)`
+      const warning = `job ${id} is ${job.deployments ? 'being applied' : 'rolling out'} already, and goes on: only the mode abort-and-observe takes back what has not committed (konor job cancel ${id} --abort)`
       return { ...job, warnings: [warning] }
     },
     async retryJob(id, caller) {
+      const [path, more] = contextAt(leader.view, jobAddress(id))?.stacks ?? []
+      if (path !== undefined && more === undefined)
+        return deploymentWrites(context).steerDeployment(path, 'retry', caller)
       const asked = jobRequest(context, caller, 'job.retry')
       return submitJob(context, asked, preparation => prepareRetryOf(preparation, asked, id))
     },

@@ -1,12 +1,15 @@
+import type { Order } from '../../../actors/stack/context.ts'
 import type { Caller } from '../../control/caller.ts'
 import type { Control } from '../../control/control.ts'
-import type { Preparation, Prepared, Recorded, SealingLeader } from '../../engine/leader.ts'
+import type { EnginePreview } from '../../control/deployment-views.ts'
+import type { JobView } from '../../control/views.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
-import { type JobRequest } from '../../engine/prepare-apply.ts'
+import type { Preparation, Prepared, Recorded, SealingLeader } from '../../engine/leader.ts'
+import type { OfferContent } from '../../engine/orders.ts'
+import type { JobRequest } from '../../engine/prepare-apply.ts'
 import { type Idempotency, receiptOf } from '../../engine/routes/idempotency.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import type { JobView } from '../../control/views.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import type { ReadManifests } from '../../manifest/parse-manifests.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -14,7 +17,18 @@ import type { Random } from '../../ports/random.ts'
 import type { TokenMint } from './token-mint.ts'
 
 /** What stops or takes back: it is let in however much waits already. */
-const CONTROLS: ReadonlySet<string> = new Set(['cancel', 'control', 'freeze', 'rollout.rollback', 'thaw'])
+const CONTROLS: ReadonlySet<string> = new Set([
+  'cancel',
+  'control',
+  'freeze',
+  'rollout.rollback',
+  'steer-stack',
+  'thaw',
+])
+
+export interface PlanPreviews {
+  preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview>
+}
 
 export interface WritesContext {
   readonly leader: SealingLeader
@@ -25,6 +39,8 @@ export interface WritesContext {
   readonly kinds: readonly Kind[]
   /** How large manifests are read; left out: here and now. */
   readonly readManifests?: ReadManifests
+  /** Asks engines for their plans; left out where no agent is linked. */
+  readonly runners?: PlanPreviews | undefined
   /** Views of what was just written come from the read half. */
   readonly reads: Pick<Control, 'job' | 'node' | 'request'>
 }

@@ -336,6 +336,13 @@ export const SETTINGS: readonly Setting[] = [
     help: 'Where Prometheus can ask for /metrics, without a key: names of groups and programs, never values. Off unless given.',
   },
   {
+    name: 'engine',
+    section: 'agent',
+    type: 'list',
+    value: 'name',
+    help: 'terraform or script: this agent plans and applies deployments with it, and has the keys of the cloud for that.',
+  },
+  {
     name: 'apps',
     section: 'agent',
     type: 'text',

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import process from 'node:process'
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -41,6 +42,7 @@ export function declareAgent(program: Command): void {
       const { transport, leave } = await wayToCentral(settings, ports.logger)
       const platform = await cloudFacts(settings, ports)
       const kept = await keptApps(settings, socketPath, ports.logger, reloads)
+      const runner = await runnerOf(settings, options.dataDir, ports.logger)
       const start = (tokens: readonly string[]) =>
         startAgent({
           ...options,
@@ -50,6 +52,7 @@ export function declareAgent(program: Command): void {
           host: { ...nodeAgentHost, listen },
           transport,
           ...(kept === undefined ? {} : { apps: kept.apps }),
+          ...(runner === undefined ? {} : { runner }),
           platform,
           version: programVersion(),
         })
@@ -62,7 +65,7 @@ export function declareAgent(program: Command): void {
         : ` --socket ${agent.socketPath}`
       session.io.note(`next: konor run --group GROUP${at} -- COMMAND, or the SDK`)
       const close = async (): Promise<void> => {
-        await kept?.close()
+        await Promise.all([kept?.close(), runner?.stop()])
         await agent.stop()
         await leave()
       }
@@ -79,6 +82,7 @@ export function declareAgent(program: Command): void {
       ['konor agent --token-file token --name n7 --label zone=eu-1', 'with a name and a label'],
       ['konor agent --socket-group www-data', 'for programs of the users in that group'],
       ['konor agent --apps /etc/konta/config.yaml', 'and keep the applications from Git of this server'],
+      ['konor agent --engine terraform', 'and make the infrastructure that people order'],
     ],
     next: 'konor get nodes, then konor run --group GROUP -- COMMAND.',
   })
@@ -115,6 +119,13 @@ async function servedMetrics(settings: Settings, dataDir: string, ports: { clock
   if (address === undefined) return undefined
   const { serveMetrics } = await import('../../../agent/metrics/serve-metrics.ts')
   return serveMetrics({ ...ports, address, dataDir, version: programVersion() })
+}
+
+async function runnerOf(settings: Settings, dataDir: string, logger: Logger) {
+  const names = settings.list('engine')
+  if (names.length === 0) return undefined
+  const { enginesNamed, Runner } = await import('../../../agent/engines/runner.ts')
+  return new Runner({ folder: resolve(dataDir, 'engines'), engines: enginesNamed(names), logger })
 }
 
 async function keptApps(settings: Settings, socket: string, logger: Logger, reloads: Reloads) {

@@ -1,19 +1,20 @@
+import { DOCUMENT_CHART } from '../../../actors/document/chart.ts'
 import {
   type JobContext,
   type JobInput,
   type JobPlan,
   WIDE_PLAN_GROUPS,
 } from '../../../actors/job/context.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { DOCUMENT_CHART } from '../../../actors/document/chart.ts'
+import type { Order } from '../../../actors/stack/context.ts'
 import { type Address, documentAddress } from '../../../actors/vocabulary/address.ts'
+import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { GroupPlan, ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
+import type { Pin, Revision } from '../../../actors/vocabulary/revision.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import type { GroupPlan, ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
-import type { Pin, Revision } from '../../../actors/vocabulary/revision.ts'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Idempotency } from './idempotency.ts'
 
 /**
@@ -39,6 +40,15 @@ export const ROLLBACK_ACTION = 'config.rollback'
 /** The action of a declaration that seals values anew, and changes none. */
 export const SEAL_ACTION = 'config.seal'
 
+/** The action of the declaration by which a deployment gives out its outputs. */
+export const OUTPUTS_ACTION = 'deployment.outputs'
+
+/** An order for the deployment at a path. */
+export interface PlacedOrder {
+  readonly path: string
+  readonly order: Order
+}
+
 export interface DeclareBody {
   readonly job: JobInput
   readonly sets: readonly SetChange[]
@@ -61,6 +71,8 @@ export interface DeclareBody {
   }[]
   /** Plain documents of any kind; left out where there are none, as in journals from before there were any. */
   readonly documents?: readonly DocumentChange[]
+  /** Left out where there are none. */
+  readonly orders?: readonly PlacedOrder[]
   /** Groups whose quarantines an admin's retry lifts. */
   readonly retry: readonly string[]
   readonly idempotency: Idempotency | null
@@ -187,7 +199,8 @@ export function replacedJobs(view: StateView, { job, sets }: DeclareBody): reado
   return view.list('job').filter(record => {
     if (isDone(record) || isIn(record, 'rolling')) return false
     const waiting = contextOf(record)
-    const { kind, touched, relayered, documents = [] } = waiting
+    const { kind, touched, relayered, documents = [], stacks } = waiting
+    if (stacks !== undefined) return false
     if (kind !== 'apply' || touched.length === 0 || relayered.length + documents.length > 0) return false
     return touched.every(path => declared.has(path) && isSaidAnew(path, waiting, job))
   })

@@ -1,9 +1,20 @@
-import { type Address, configSetAddress, documentAddress } from '../../../actors/vocabulary/address.ts'
-import { groupAddress, jobAddress, lockAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { JobInput } from '../../../actors/job/context.ts'
+import {
+  type Address,
+  addressNamed,
+  configSetAddress,
+  documentAddress,
+} from '../../../actors/vocabulary/address.ts'
+import {
+  groupAddress,
+  jobAddress,
+  lockAddress,
+  policyAddress,
+  stackAddress,
+} from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
-import type { JobInput } from '../../../actors/job/context.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -11,6 +22,7 @@ import {
   type DeclareBody,
   declareDocument,
   type DocumentChange,
+  type PlacedOrder,
   replacedJobs,
   rollingGroups,
   type SetChange,
@@ -46,6 +58,7 @@ export const declareRoute: Route = (view, input, _, position) => {
       groups: body.groups.map(({ name }) => name),
       policies: body.policies.map(({ name }) => name),
       ...(documents.length === 0 ? {} : { documents: documents.map(auditedDocument) }),
+      ...(body.orders && { orders: body.orders.map(({ path, order: { to } }) => ({ path, to })) }),
       ...(body.request === undefined ? {} : { request: body.request }),
     },
   }
@@ -75,8 +88,17 @@ export const declareRoute: Route = (view, input, _, position) => {
       ...(body.supersede === true ? takeBack(view, body.job) : []),
       ...tellOpenRequests(view, body, input.by),
       ...acceptJob(view, body.job),
+      ...(body.orders ?? []).map(placed => placeOrder(view, placed)),
     ],
   }
+}
+
+function placeOrder(view: StateView, { path, order }: PlacedOrder): Instruction {
+  const address = stackAddress(path)
+  const given = order as unknown as CborValue
+  return view.get(address) === undefined
+    ? spawn(address, { path, order: given })
+    : tell(address, { type: 'ORDER', order: given })
 }
 
 /** What waits for its turn, and would only bring values that this job declares anew, is over. */
@@ -180,7 +202,7 @@ function declareSet(view: StateView, { path, declare }: SetChange, by: string, j
     : tell(address, { type: 'DECLARE', ...body })
 }
 
-function resourceOf({ job, sets, groups, policies, documents, retry }: DeclareBody): string {
+function resourceOf({ job, sets, groups, policies, documents, orders, retry }: DeclareBody): string {
   const [set] = sets
   if (set !== undefined) return configSetAddress(set.path)
   const [group] = groups
@@ -189,6 +211,8 @@ function resourceOf({ job, sets, groups, policies, documents, retry }: DeclareBo
   if (policy !== undefined) return policyAddress(policy.name)
   const [document] = documents ?? []
   if (document !== undefined) return documentAddress(document.kind, document.name)
+  const [placed] = orders ?? []
+  if (placed !== undefined) return addressNamed('deployment', placed.path)
   const [retried] = retry
   // A change that changes nothing is about nothing but its job.
   return retried === undefined ? jobAddress(job.id) : groupAddress(retried)

@@ -1,28 +1,18 @@
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/context.ts'
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
 import {
   groupAddress,
   jobAddress,
   nodeAddress,
   policyAddress,
+  stackAddress,
   tokenAddress,
 } from '../../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import {
-  type DeclareBody,
-  replacedJobs,
-  ROLLBACK_ACTION,
-  rollingGroups,
-  SEAL_ACTION,
-} from './declare-body.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
-import type { Input } from '../../kernel/input.ts'
-import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupsUsing } from '../lookups.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -33,6 +23,18 @@ import {
 } from '../../governance/namespaces.ts'
 import { isPerson, type Person, personOf } from '../../governance/person.ts'
 import type { Role } from '../../governance/vocabulary.ts'
+import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { Input } from '../../kernel/input.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupsUsing } from '../lookups.ts'
+import {
+  type DeclareBody,
+  type PlacedOrder,
+  replacedJobs,
+  ROLLBACK_ACTION,
+  rollingGroups,
+  SEAL_ACTION,
+} from './declare-body.ts'
 
 /**
  * What namespaces have against an input: undefined means nothing. It is asked inside the fold, so a role that was taken
@@ -62,6 +64,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'undrain-node': checkNode,
   'remove-node': checkNode,
   'steer-app': checkNode,
+  'steer-stack': (view, person, { path, action }: { readonly path: string; readonly action: string }) =>
+    action === 'abort' ? checkEditor(view, person, path) : checkPaths(view, person, [path]),
   // These hold up, or let go, what everybody rolls out.
   freeze: checkEveryGroup,
   thaw: checkEveryGroup,
@@ -70,9 +74,10 @@ const CHECKS: Readonly<Record<string, Check>> = {
     return record === undefined ? undefined : checkGroup(view, person, contextOf(record).group)
   },
   cancel: (view, person, { job }: { readonly job: string }) => {
-    const record = view.get(jobAddress(job))
-    return firstOf(record === undefined ? [] : contextOf(record).groups, group =>
-      checkGroup(view, person, group),
+    const { groups = [], stacks = [] } = contextAt(view, jobAddress(job)) ?? {}
+    return (
+      firstOf(groups, group => checkGroup(view, person, group)) ??
+      firstOf(stacks, path => checkEditor(view, person, path))
     )
   },
   'create-key': operatorsOnly,
@@ -118,7 +123,8 @@ function checkDeclared(
     firstOf(groups, group => checkRelayered(view, person, group, foldVersion)) ??
     firstOf(policies, policy => checkPolicy(view, person, policy)) ??
     firstOf([...retry, ...superseded, ...replaced], group => checkGroup(view, person, group)) ??
-    firstOf(documents, ({ kind, name }) => checkDocument(view, person, kind, name))
+    firstOf(documents, ({ kind, name }) => checkDocument(view, person, kind, name)) ??
+    firstOf(body.orders ?? [], placed => checkOrder(view, person, placed))
   )
 }
 
@@ -139,9 +145,37 @@ function checkDocument(
   if (kind === 'team') return operatorsOnly(view, person)
   // A Check judges the rollouts of every policy that names it, those under way too.
   if (kind === 'check') return operatorsOnly(view, person)
+  if (kind === 'offer') return checkOffer(view, person, name)
   if (kind !== 'namespace' && kind !== 'schema') return undefined
   const namespaces = namespacesOf(view, name)
   return namespaces.length === 0 ? operatorsOnly(view, person) : lacks(namespaces, person, 'admin', name)
+}
+
+/** An offer is code that runners run with the cloud's keys. */
+function checkOffer(view: StateView, person: Person, name: string): InputRefusal | undefined {
+  const owner = contextAt(view, addressNamed('offer', name))?.spec['owner']
+  return typeof owner === 'string' && person.teams.has(owner) ? undefined : operatorsOnly(view, person)
+}
+
+/** Approvals are given later, to its plan. Its outputs add keys to the groups that it is for. */
+function checkOrder(view: StateView, person: Person, { path, order }: PlacedOrder): InputRefusal | undefined {
+  const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
+  const mayAddKeys = (set: string): boolean => {
+    const namespaces = namespacesOf(view, set)
+    return approvalsIn(namespaces) === 0 && checkEditor(view, person, set) === undefined
+  }
+  const added = order.to === 'change' ? (order.spec.for ?? []).filter(group => !before.includes(group)) : []
+  return (
+    checkEditor(view, person, path) ??
+    firstOf(added, group =>
+      setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),
+    )
+  )
+}
+
+function checkEditor(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const namespaces = namespacesOf(view, path)
+  return namespaces.length === 0 ? undefined : lacks(namespaces, person, 'editor', path)
 }
 
 function checkRelayered(

@@ -1,14 +1,15 @@
 import { type Address, configSetAddress, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
-import type { Input, Route } from '../../kernel/input.ts'
 import type { InputRefusal, Stamp } from '../../../actors/vocabulary/instruction.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
-import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { isLockedOut, personOf } from '../../governance/person.ts'
+import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { Input, Route } from '../../kernel/input.ts'
+import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { absenceRoute } from './absence.ts'
 import { adoptRoute } from './adopt.ts'
 import { alertRoute } from './alerts.ts'
+import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import {
   barrierRoute,
   bootstrapRoute,
@@ -22,6 +23,9 @@ import {
 } from './cluster.ts'
 import { declareRoute } from './declare.ts'
 import { deleteGroupRoute, deletePolicyRoute } from './deletions.ts'
+import { gate } from './gate.ts'
+import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
+import { createKeyRoute, revokeKeyRoute, rotateFirstKeyRoute } from './keys.ts'
 import {
   drainNodeRoute,
   helloRoute,
@@ -30,14 +34,11 @@ import {
   reportRoute,
   undrainNodeRoute,
 } from './nodes.ts'
-import { createKeyRoute, revokeKeyRoute, rotateFirstKeyRoute } from './keys.ts'
-import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
 import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
 import { requestRoute } from './requests.ts'
-import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
+import { stackFactsRoute, steerStackRoute } from './stacks.ts'
 import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
-import { gate } from './gate.ts'
 
 /**
  * Every way into the state, by name: what an input may be. Authorisation is decided inside the fold, before
@@ -80,7 +81,9 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     'rotate-first-key': rotateFirstKeyRoute,
     'rotate-keyring': rotateKeyringRoute,
     'seal-key': sealKeyRoute,
+    'stack-facts': stackFactsRoute,
     'steer-app': steerAppRoute,
+    'steer-stack': steerStackRoute,
     thaw: thawRoute,
     timer: timerRoute,
     'undrain-node': undrainNodeRoute,
@@ -134,6 +137,7 @@ const NEEDED: Readonly<Record<string, Scope>> = {
   'rotate-first-key': 'admin',
   'rotate-keyring': 'admin',
   'steer-app': 'admin',
+  'steer-stack': 'admin',
   reveal: 'admin',
   'seal-key': 'admin',
   freeze: 'admin',

@@ -1,0 +1,355 @@
+import { addressNamed } from '../vocabulary/address.ts'
+import { jobAddress } from '../vocabulary/addresses.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
+import { changesText, diagnosticText } from '../vocabulary/engine-plan.ts'
+import { emit, type Instruction, tell } from '../vocabulary/instruction.ts'
+import {
+  type Order,
+  type StackContext,
+  type StackEvent,
+  type StackPlan,
+  type StackTask,
+  totalOf,
+  type Trouble,
+} from './context.ts'
+
+/** An apply that is killed so often, as for its memory, is not begun again. */
+export const CUTS_MAX = 3
+
+type Context = StackContext
+type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
+type Promotion = { readonly by: string }
+
+const NO_OUTPUTS = { keys: [], layered: [], job: null }
+
+/** Before an apply has begun, a newer order takes the place of the older one, and an abort costs nothing. */
+const WHILE_HARMLESS = {
+  ORDER: [
+    { guard: 'isSameOrder', actions: 'joinOrder' },
+    { target: 'choosing', actions: 'queue' },
+  ],
+  ABORT: { guard: 'isAboutOrder', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
+}
+
+const ON_DONE = [
+  { guard: 'areOutputsRefused', target: 'choosing', actions: ['noteRefused', 'tellTrouble', 'dropOrder'] },
+  { guard: 'isLastDestroy', target: 'gone' },
+  { target: 'choosing', actions: ['noteDone', 'tellSucceeded', 'dropOrder'] },
+]
+
+/**
+ * One deployment in the world: plan on a runner, gate, apply of exactly that plan. An apply that was cut off is never
+ * repeated: what is known of it leads to a new plan, and what is not known waits for a person.
+ */
+export const stackChart = defineChart<Context>({
+  kind: 'stack',
+  name: 'stack@1',
+  initialContext(input) {
+    const { path, order } = input as unknown as { readonly path: string; readonly order: Order }
+    const [job = ''] = order.jobs
+    return {
+      path,
+      born: job,
+      job,
+      declared: order,
+      isDeleting: false,
+      order: null,
+      next: order,
+      touched: null,
+      applied: null,
+      previous: null,
+      runner: null,
+      lease: 0,
+      tasks: 0,
+      task: null,
+      plan: null,
+      cuts: 0,
+      state: null,
+      trouble: null,
+      doubts: [],
+      outputs: NO_OUTPUTS,
+      seenAtMs: null,
+    }
+  },
+  config: {
+    initial: 'choosing',
+    on: { MIRRORED: { actions: 'noteState' } },
+    states: {
+      choosing: {
+        entry: ['tellOvertaken', 'takeNext'],
+        always: [
+          { guard: 'hasDoubts', target: 'unknown' },
+          { guard: 'hasNoOrder', target: 'idle' },
+          { guard: 'isNothingToDestroy', target: 'gone' },
+          { target: 'planning' },
+        ],
+      },
+      idle: {
+        description: 'Ready, unless `trouble` says why not.',
+        entry: 'announceIdle',
+        on: {
+          ORDER: { target: 'choosing', actions: 'queue' },
+          LOOKED: { guard: 'isSound', actions: ['noteLook', 'announceIdle'] },
+        },
+      },
+      planning: {
+        entry: ['askForPlan', 'announcePlanning'],
+        on: {
+          ...WHILE_HARMLESS,
+          ASSIGN: { actions: 'assign' },
+          PLANNED: [
+            { guard: 'isDrift', target: 'choosing', actions: ['noteLook', 'tellTrouble', 'dropOrder'] },
+            { guard: 'needsPerson', target: 'paused', actions: 'notePlan' },
+            { target: 'applying', actions: 'notePlan' },
+          ],
+          DONE: ON_DONE,
+          FAILED: { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
+        },
+      },
+      paused: {
+        description: 'At the gate: the plan loses something, or its namespace wants approvals.',
+        entry: 'announcePaused',
+        on: {
+          ...WHILE_HARMLESS,
+          APPROVE: { actions: ['noteApproval', 'announcePaused'] },
+          PROMOTE: { target: 'applying', actions: 'noteApproval' },
+        },
+      },
+      applying: {
+        entry: ['askForApply', 'announceApplying'],
+        on: {
+          ASSIGN: [
+            {
+              guard: 'isOtherRunner',
+              target: 'choosing',
+              description: 'The plan is on the runner that is gone.',
+            },
+            { actions: 'assign' },
+          ],
+          ORDER: [
+            { guard: 'isSameOrder', actions: 'joinOrder' },
+            { guard: 'isNotBegun', target: 'choosing', actions: 'queue' },
+            { guard: 'isSameAsNext', actions: 'joinNext' },
+            { actions: ['tellNextOvertaken', 'queue'] },
+          ],
+          ABORT: [
+            { guard: 'isNotBegun', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
+            { actions: ['tellNextAborted', 'noteAbort'] },
+          ],
+          DONE: ON_DONE,
+          FAILED: [
+            { guard: 'isAborted', target: 'choosing', actions: ['noteStopped', 'tellTrouble', 'dropOrder'] },
+            { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
+          ],
+          CUT_OFF: [
+            {
+              guard: 'isLastCut',
+              target: 'choosing',
+              actions: ['noteCut', 'noteStopped', 'tellTrouble', 'dropOrder'],
+            },
+            { target: 'choosing', actions: 'noteCut' },
+          ],
+          LOST: { actions: ['noteLost', 'announceUnknown'] },
+          PROMOTE: [
+            {
+              guard: 'isLostAndAborted',
+              target: 'choosing',
+              actions: ['noteStopped', 'tellTrouble', 'dropOrder'],
+            },
+            { guard: 'isLost', target: 'choosing' },
+          ],
+        },
+      },
+      unknown: {
+        description: 'A person has to look whether the changes in `doubts` happened.',
+        entry: 'announceUnknown',
+        on: { ...WHILE_HARMLESS, PROMOTE: { target: 'choosing', actions: 'forgetDoubts' } },
+      },
+      gone: { type: 'final', entry: ['tellSucceeded', 'deleteDocument'] },
+    },
+  },
+  guards: {
+    hasDoubts: ({ doubts }) => doubts.length > 0,
+    hasNoOrder: ({ order }) => order === null,
+    isNothingToDestroy: ({ order, touched }) => order?.to === 'destroy' && touched === null,
+    isLastDestroy: ({ order, next }) => order?.to === 'destroy' && next === null,
+    isSameOrder: ({ order, next, task }, event: Event<'ORDER'>) =>
+      isSame(order, event.order) && next === null && (task?.abortedBy ?? null) === null,
+    isSameAsNext: ({ next }, { order }: Event<'ORDER'>) => isSame(next, order),
+    isAboutOrder: ({ order }, { job }: Event<'ABORT'>) => isAbout(order, job),
+    isSound,
+    // The same inputs as last time, and yet there is something to do: somebody changed the thing itself.
+    isDrift: (context, { plan }: Event<'PLANNED'>) =>
+      isSound(context) &&
+      context.order?.to === 'change' &&
+      context.order.inputs === context.applied?.inputs &&
+      totalOf(plan.counts) > 0,
+    needsPerson: (_, { plan: { counts, needed } }: Event<'PLANNED'>) =>
+      counts.replace + counts.destroy + needed > 0,
+    areOutputsRefused: (_, { refused }: Event<'DONE'>) => refused !== null,
+    isOtherRunner: ({ runner }, { node }: Event<'ASSIGN'>) => runner?.node !== node,
+    isNotBegun: ({ task }) => task?.isAssigned === false,
+    isAborted,
+    isLastCut: context => isAborted(context) || context.cuts + 1 >= CUTS_MAX,
+    isLost: ({ task }) => task?.isLost === true,
+    isLostAndAborted: context => context.task?.isLost === true && isAborted(context),
+  },
+  updates: {
+    queue: ({ declared }, { order }: Event<'ORDER'>) => ({
+      next: order,
+      job: order.jobs[0] ?? '',
+      declared: order.to === 'destroy' ? declared : order,
+      isDeleting: order.to === 'destroy',
+    }),
+    joinOrder: ({ order }, event: Event<'ORDER'>) => ({ order: joined(order, event.order) }),
+    joinNext: ({ next }, { order }: Event<'ORDER'>) => ({ next: joined(next, order) }),
+    takeNext: ({ next }) => ({ task: null, ...(next !== null && { order: next, next: null, cuts: 0 }) }),
+    dropOrder: () => ({ order: null }),
+    giveUp: ({ trouble, touched }, { by }: Event<'ABORT'>) => ({
+      order: null,
+      plan: null,
+      isDeleting: false,
+      trouble: trouble ?? (touched === null ? failure(`${by} aborted it before anything was made`) : null),
+    }),
+    askForPlan: context => ({ ...newTask(context, 'plan'), plan: null }),
+    askForApply: context => newTask(context, 'apply'),
+    assign: ({ runner, lease, task, order, touched }, { node, groups }: Event<'ASSIGN'>) => ({
+      runner: { node, groups },
+      lease: runner?.node === node ? lease : lease + 1,
+      task: task && { ...task, isAssigned: true },
+      touched: task?.do === 'apply' ? order : touched,
+    }),
+    noteState: (_, { state }: Event<'MIRRORED'>) => ({ state }),
+    notePlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),
+    noteApproval: ({ plan }, { by }: Promotion) => ({
+      plan: plan && { ...plan, approvals: [...new Set([...plan.approvals, by])] },
+    }),
+    noteLook: ({ plan: before }, { plan, at }: Event<'LOOKED'>) =>
+      plan === null
+        ? { plan: before, trouble: null, seenAtMs: at.wallMs }
+        : {
+            plan,
+            trouble: { ...failure(`it is not as ordered: ${planText(plan)}`), is: 'drifted' as const },
+          },
+    noteDone: ({ order, applied, previous }, { outputs, at }: Event<'DONE'>) => ({
+      ...(order?.to === 'destroy'
+        ? { applied: null, previous: null, touched: null, state: null }
+        : {
+            applied: order,
+            touched: order,
+            previous: order?.digest === applied?.digest ? previous : applied,
+          }),
+      outputs,
+      trouble: null,
+      seenAtMs: at.wallMs,
+    }),
+    noteRefused: (_, { refused }: Event<'DONE'>) => ({
+      trouble: failure(`the engine is through, but its outputs were refused: ${refused}`),
+    }),
+    noteFailure: (_, { diagnostics }: Event<'FAILED'>) => ({
+      trouble: { ...failure(diagnostics.slice(0, 3).map(diagnosticText).join('; ')), diagnostics },
+    }),
+    noteStopped: ({ task, plan }) => ({ trouble: stopped(task, plan) }),
+    noteCut: ({ cuts }, { unknown }: Event<'CUT_OFF'>) => ({
+      cuts: cuts + 1,
+      doubts: unknown,
+      trouble: { ...failure('an apply was cut off half way'), is: 'stopped' as const },
+    }),
+    noteAbort: ({ task, order, next }, { by, job, isGentle }: Event<'ABORT'>) => ({
+      ...(isAbout(next, job) && { next: null, isDeleting: order?.to === 'destroy' }),
+      ...(task !== null && isAbout(order, job) && isGentle !== true && { task: { ...task, abortedBy: by } }),
+    }),
+    noteLost: ({ task }) => ({
+      task: task && { ...task, isLost: true },
+      trouble: { ...failure('its runner was lost in the middle of an apply'), is: 'stopped' as const },
+    }),
+    forgetDoubts: () => ({ doubts: [] }),
+  },
+  instructions: {
+    tellOvertaken: ({ path, order, next }) => (next === null ? [] : overtaken(path, order, next)),
+    tellNextOvertaken: ({ path, next }, { order }: Event<'ORDER'>) => overtaken(path, next, order),
+    tellAborted: ({ path, order }, { by }: Event<'ABORT'>) =>
+      ended(path, order, 'cancelled', `aborted by ${by}`),
+    tellNextAborted: ({ path, next }, { by, job }: Event<'ABORT'>) =>
+      isAbout(next, job) ? ended(path, next, 'cancelled', `aborted by ${by}`) : [],
+    tellTrouble: context =>
+      ended(
+        context.path,
+        context.order,
+        isAborted(context) ? 'cancelled' : 'failed',
+        context.trouble?.reason ?? null,
+      ),
+    tellSucceeded: ({ path, order }, { outputs }: Partial<Event<'DONE'>>) =>
+      ended(path, order, 'succeeded', null, outputs?.job ?? null),
+    deleteDocument: ({ path, order, job }) =>
+      tell(addressNamed('deployment', path), { type: 'DELETE', by: order?.by ?? 'system', job }),
+    announceIdle: context => announce(context, context.trouble?.is ?? 'ready'),
+    announcePlanning: context => announce(context, 'planning'),
+    announcePaused: context => announce(context, 'paused'),
+    announceApplying: context => announce(context, 'applying'),
+    announceUnknown: context => announce(context, 'unknown'),
+  },
+})
+
+export function planText({ changes, counts }: Pick<StackPlan, 'changes' | 'counts'>): string {
+  return changesText(changes, totalOf(counts))
+}
+
+/** Whether the last apply came to its end, so that the thing was once just as `applied` says. */
+function isSound({ applied, touched, trouble }: Context): boolean {
+  return (
+    applied !== null && touched?.inputs === applied.inputs && (trouble === null || trouble.is === 'drifted')
+  )
+}
+
+function isAborted({ task }: Context): boolean {
+  return task !== null && task.abortedBy !== null
+}
+
+function isSame(one: Order | null, other: Order): boolean {
+  return one?.digest === other.digest && one.to === other.to
+}
+
+function isAbout(order: Order | null, job: string | undefined): boolean {
+  return order !== null && (job === undefined || order.jobs.includes(job))
+}
+
+function joined(order: Order | null, { jobs }: Order): Order | null {
+  return order && { ...order, jobs: [...order.jobs, ...jobs] }
+}
+
+/** The id has the job in it: a journal that was restored counts the same numbers again. */
+function newTask({ path, order, tasks }: Context, what: StackTask['do']): Partial<Context> {
+  const id = `${order?.jobs[0]}.${tasks + 1}${path}`
+  return { tasks: tasks + 1, task: { id, do: what, isAssigned: false, abortedBy: null, isLost: false } }
+}
+
+function failure(reason: string): Trouble {
+  return { is: 'failed', reason, diagnostics: [] }
+}
+
+function stopped(task: StackTask | null, plan: StackPlan | null): Trouble {
+  const left = plan === null ? '' : `; some of this may be done: ${planText(plan)}`
+  if ((task?.abortedBy ?? null) === null) return failure(`its apply was killed ${CUTS_MAX} times${left}`)
+  return { ...failure(`${task?.abortedBy} aborted it half way${left}`), is: 'stopped' }
+}
+
+function overtaken(path: string, order: Order | null, { jobs: [job] }: Order): readonly Instruction[] {
+  return ended(path, order, 'cancelled', `superseded by job ${job}`)
+}
+
+function ended(
+  path: string,
+  order: Order | null,
+  outcome: 'succeeded' | 'failed' | 'cancelled',
+  reason: string | null,
+  rollout: string | null = null,
+): readonly Instruction[] {
+  return (order?.jobs ?? []).map(job =>
+    tell(jobAddress(job), { type: 'STACK_ENDED', path, outcome, reason, rollout }),
+  )
+}
+
+function announce({ path, job, trouble }: Context, what: string): Instruction {
+  return emit(`deployment.${what}`, { path, job, ...(trouble?.is === what && { reason: trouble.reason }) })
+}

@@ -1,0 +1,141 @@
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../vocabulary/canonical/digest.ts'
+import type { ChangeCounts, Diagnostic, EngineName, ResourceChange } from '../vocabulary/engine-plan.ts'
+
+/** The `spec` of a Deployment. */
+export interface DeploymentSpec {
+  readonly uses: string
+  readonly version?: number
+  readonly with?: Readonly<Record<string, CborValue>>
+  readonly for?: readonly string[]
+  readonly share?: readonly string[]
+  readonly prefix?: string
+}
+
+/** What somebody wants of a deployment, with all that was looked up when it was accepted. */
+export interface Order {
+  /** The jobs that wait for it: the same order again joins the first. */
+  readonly jobs: readonly string[]
+  readonly by: string
+  /** `repair` puts drift right, which `change` only reports. */
+  readonly to: 'change' | 'repair' | 'destroy'
+  readonly spec: DeploymentSpec
+  readonly labels: Readonly<Record<string, string>>
+  /** `digest` names the blob with that version's form and files. */
+  readonly offer: { readonly version: number; readonly digest: Digest }
+  readonly engine: EngineName
+  readonly module: string
+  /** The group whose agents may run it; null: any. */
+  readonly runners: string | null
+  /** `spec.with`, and the defaults of the form. */
+  readonly values: Readonly<Record<string, CborValue>>
+  /** Over what the engine gets: offer, module and values. */
+  readonly inputs: Digest
+  /** Over that and the document. */
+  readonly digest: Digest
+}
+
+/** What a runner is to do. */
+export interface StackTask {
+  readonly id: string
+  readonly do: 'plan' | 'apply'
+  /** The runner may have heard of it. Until then nothing can have happened. */
+  readonly isAssigned: boolean
+  /** Who aborted it while it may be under way. */
+  readonly abortedBy: string | null
+  /** Its runner has been away for longer than the lease. */
+  readonly isLost: boolean
+}
+
+export interface StackPlan {
+  readonly task: string
+  /** Names the blob with all changes and the engine's own text. */
+  readonly digest: Digest
+  readonly counts: ChangeCounts
+  /** The first few, losses first. */
+  readonly changes: readonly ResourceChange[]
+  /** Approvals that its namespace asked for when it was made, and who gave one. */
+  readonly needed: number
+  readonly approvals: readonly string[]
+}
+
+export interface Trouble {
+  /** `stopped`: an apply was aborted half way. */
+  readonly is: 'failed' | 'stopped' | 'drifted'
+  readonly reason: string
+  readonly diagnostics: readonly Diagnostic[]
+}
+
+/**
+ * What exists of one deployment, and what is being done about it.
+ *
+ * Invariants:
+ * - `order` is set in `planning`, `paused` and `applying`, may be in `unknown`, and is null in `idle`.
+ * - `next` is set in `applying` alone: anywhere else a newer order takes the place of the older one at once.
+ * - `task` is set in `planning` and `applying` alone. An `apply` is that of `plan`, on the runner that made it.
+ * - `doubts` is not empty exactly in `unknown`, and only a person empties it.
+ * - While `touched` is null nothing exists in the world, and any runner will do.
+ */
+export interface StackContext {
+  readonly path: string
+  /** The job that first ordered it. */
+  readonly born: string
+  /** The newest job that was about it. */
+  readonly job: string
+  /** What its document says; never an order to destroy. */
+  readonly declared: Order
+  readonly isDeleting: boolean
+  readonly order: Order | null
+  readonly next: Order | null
+  /** The last order whose apply went to a runner: its module and values fit the state. */
+  readonly touched: Order | null
+  /** The last order that succeeded, and the last one before it that was another. */
+  readonly applied: Order | null
+  readonly previous: Order | null
+  /** With the groups that it was in: only a node that shares one is trusted with the state after it. */
+  readonly runner: { readonly node: string; readonly groups: readonly string[] } | null
+  readonly lease: number
+  readonly tasks: number
+  readonly task: StackTask | null
+  readonly plan: StackPlan | null
+  /** Applies of this order that were cut off. */
+  readonly cuts: number
+  /** The copy of the engine's state: its blob, and the value key that sealed it. */
+  readonly state: { readonly digest: Digest; readonly keyId: string } | null
+  readonly trouble: Trouble | null
+  /** Changes of which nobody knows whether they happened. */
+  readonly doubts: readonly ResourceChange[]
+  readonly outputs: GivenOut
+  /** When an engine last said that all is as ordered. */
+  readonly seenAtMs: number | null
+}
+
+/** What a deployment gave out last. */
+export interface GivenOut {
+  /** Entries of the ConfigSet at its path. */
+  readonly keys: readonly string[]
+  /** Groups to whose ConfigSets that path was added. */
+  readonly layered: readonly string[]
+  /** The job that rolls them out. */
+  readonly job: string | null
+}
+
+export type StackEvent =
+  | { readonly type: 'ORDER'; readonly order: Order }
+  | { readonly type: 'ASSIGN'; readonly node: string; readonly groups: readonly string[] }
+  | { readonly type: 'MIRRORED'; readonly state: NonNullable<StackContext['state']> }
+  | { readonly type: 'PLANNED'; readonly plan: StackPlan }
+  /** `refused`: why its outputs are no version of the ConfigSet. */
+  | { readonly type: 'DONE'; readonly outputs: GivenOut; readonly refused: string | null }
+  | { readonly type: 'FAILED'; readonly diagnostics: readonly Diagnostic[] }
+  | { readonly type: 'CUT_OFF'; readonly unknown: readonly ResourceChange[] }
+  | { readonly type: 'LOST' }
+  /** A plan of what runs, made for a `diff`; null where it changes nothing. */
+  | { readonly type: 'LOOKED'; readonly plan: StackPlan | null }
+  | { readonly type: 'APPROVE' | 'PROMOTE'; readonly by: string }
+  /** With `job`, only the order of that job. `isGentle` lets an apply go on that has begun. */
+  | { readonly type: 'ABORT'; readonly by: string; readonly job?: string; readonly isGentle?: boolean }
+
+export function totalOf({ add, change, replace, destroy }: ChangeCounts): number {
+  return add + change + replace + destroy
+}

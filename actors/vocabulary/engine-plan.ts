@@ -1,0 +1,50 @@
+/** The programs that make infrastructure, by the names that offers and `konor agent --engine` use. */
+export const ENGINES = ['terraform', 'script'] as const
+export type EngineName = (typeof ENGINES)[number]
+
+export const CHANGE_ACTIONS = ['add', 'change', 'replace', 'destroy'] as const
+export type ChangeAction = (typeof CHANGE_ACTIONS)[number]
+
+/** What an engine's plan does to one resource. */
+export interface ResourceChange {
+  /** As the engine names it: `aws_db_instance.main`. */
+  readonly address: string
+  readonly action: ChangeAction
+  /** Why it is replaced or destroyed, where the engine says so. */
+  readonly why?: string
+}
+
+export type ChangeCounts = Readonly<Record<ChangeAction, number>>
+
+/** An error in the engine's own words. */
+export interface Diagnostic {
+  readonly summary: string
+  readonly detail?: string
+  readonly address?: string
+  readonly file?: string
+  readonly line?: number
+}
+
+/** Whether the change ends something that exists. */
+export function isLoss({ action }: ResourceChange): boolean {
+  return action === 'replace' || action === 'destroy'
+}
+
+export function countChanges(changes: readonly ResourceChange[]): ChangeCounts {
+  const count = (action: ChangeAction): number => changes.filter(one => one.action === action).length
+  return { add: count('add'), change: count('change'), replace: count('replace'), destroy: count('destroy') }
+}
+
+/** `replace db.main (size cannot be changed in place), destroy db.old and 3 more`; `total` counts the unnamed too. */
+export function changesText(changes: readonly ResourceChange[], total = changes.length): string {
+  const named = changes
+    .slice(0, 5)
+    .map(({ action, address, why }) => `${action} ${address}${why ? ` (${why})` : ''}`)
+  return total > named.length ? `${named.join(', ')} and ${total - named.length} more` : named.join(', ')
+}
+
+/** `main.tf:12: db.main: SUMMARY: DETAIL`, on one line. */
+export function diagnosticText({ file, line, address, summary, detail }: Diagnostic): string {
+  const place = file === undefined || line === undefined ? file : `${file}:${line}`
+  return [place, address, summary, detail].filter(Boolean).join(': ').replaceAll(/\s+/g, ' ').trim()
+}

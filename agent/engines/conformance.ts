@@ -1,0 +1,145 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import type { ExecutionContext } from 'ava'
+import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { diagnosticText, type EngineName } from '../../actors/vocabulary/engine-plan.ts'
+import type { Task } from '../../runtime/links/runner-protocol.ts'
+import type { SealedValue } from '../../runtime/sealing/sealed-value.ts'
+import { openValue, valueKeyOf } from '../../runtime/sealing/value-key.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import type { Engine } from './engine.ts'
+import { MODULES, PASSWORD, worldOf } from './modules.test.kit.ts'
+import { Site } from './site.ts'
+import { type Report, TaskWork } from './task-work.ts'
+
+type Declare = (title: string, body: (t: ExecutionContext) => Promise<void>) => void
+
+const KEY = valueKeyOf(new Uint8Array(32), '/db')
+
+/** What every engine has to do with its module of `modules.test.kit.ts`. */
+export function engineConformance(test: Declare, name: EngineName, engine: Engine): void {
+  test(`${name}: makes, finds nothing to do, changes, replaces and destroys, each as planned`, async t => {
+    const { world, plan, apply, reports } = runnerOf(t, name, engine)
+    t.like(await plan(), { result: { is: 'planned', counts: { add: 1, replace: 0 } } })
+    t.deepEqual(world.effects(), [], 'a plan changes nothing')
+    const { result, log } = await apply()
+    const outputs = decodeCanonical(result?.is === 'done' ? result.outputs : new Uint8Array()) as Record<
+      string,
+      unknown
+    >
+    t.is(outputs['host'], 'small.db.example')
+    t.is(openValue(KEY, 'password', outputs['password'] as SealedValue), PASSWORD)
+    t.regex(log.join('\n'), /password is \(sensitive\)/)
+    t.deepEqual((await apply()).result, result, 'the same task again is answered, and not done')
+    t.deepEqual((await plan()).result, result)
+    t.like(await plan({ note: 'x' }), { result: { counts: { change: 1, replace: 0 } } })
+    const replacing = (await plan({ size: 'large' })).result
+    t.regex(JSON.stringify(replacing), /"action":"replace","why":"\w+ cannot be changed in place"/)
+    t.like(await plan({}, { isDestroy: true }), { result: { counts: { destroy: 1 } } })
+    t.like(await apply(), { result: { is: 'done' } })
+    t.deepEqual(world.effects(), ['made', 'destroyed'])
+    t.false(JSON.stringify(reports).includes(PASSWORD))
+  })
+
+  test(`${name}: another runner goes on from the mirrored state`, async t => {
+    const { world, plan, apply, move } = runnerOf(t, name, engine)
+    await plan()
+    const { state = null } = await apply()
+    move()
+    t.like(await plan({}, { state, lease: 2 }), { result: { is: 'done' } })
+    t.deepEqual(world.effects(), ['made'])
+  })
+
+  test(`${name}: a failure comes in the words of the cloud`, async t => {
+    const { world, plan, apply, reports } = runnerOf(t, name, engine)
+    world.set('fail')
+    await plan()
+    const { result } = await apply()
+    t.regex(result?.is === 'failed' ? result.diagnostics.map(diagnosticText).join() : '', /no room in eu-1/)
+    t.false(reports.slice(0, -1).some(one => JSON.stringify(one).includes(PASSWORD)))
+  })
+
+  test(`${name}: killed in an effect, it takes its children along and names what is unknown`, async t => {
+    const { world, plan, apply } = runnerOf(t, name, engine)
+    world.set('hold')
+    await plan()
+    const applying = apply()
+    const pids = await world.inEffect()
+    process.kill(pids.engine, 'SIGKILL')
+    const { result } = await applying
+    t.regex(
+      JSON.stringify(result),
+      /^\{"is":"cut-off","unknown":\[\{"address":"[\w.]*db","action":"add"\}\]\}$/,
+    )
+    await pollUntil('its child has ended', () => !runs(pids.child))
+    t.deepEqual((await apply()).result, result)
+    t.deepEqual(world.effects(), ['made'])
+  })
+
+  test(`${name}: a runner that has lost the plan does not apply another one`, async t => {
+    const { world, plan, apply, move } = runnerOf(t, name, engine)
+    await plan()
+    move()
+    t.like(await apply(), { result: { is: 'cut-off', unknown: [{ address: '/db' }] } })
+    t.deepEqual(world.effects(), [])
+  })
+}
+
+function runnerOf(t: ExecutionContext, name: EngineName, engine: Engine) {
+  const world = worldOf(t)
+  const files = Object.fromEntries(
+    Object.entries(MODULES[name]).map(([path, text]) => [path, Buffer.from(text)]),
+  )
+  const fixed = { path: '/db', born: 'first', engine: name, module: 'db', files, prefix: '', outputKey: KEY }
+  const first: Task = {
+    ...fixed,
+    id: '',
+    do: 'plan',
+    lease: 1,
+    planTask: null,
+    isDestroy: false,
+    values: {},
+    state: null,
+    stateKeys: [KEY],
+  }
+  const reports: Report[] = []
+  let folder = join(tempDir(t), 'site')
+  let planned = first
+  const run = async (task: Task): Promise<Report> => {
+    const site = new Site(folder, task, engine)
+    await new TaskWork({
+      task,
+      engine,
+      site,
+      stop: new AbortController().signal,
+      report: one => reports.push(one),
+    }).run()
+    return reports.at(-1) ?? { log: [] }
+  }
+  return {
+    world,
+    reports,
+    move: () => void (folder = join(tempDir(t), 'site')),
+    plan(values: Task['values'] = {}, more: Partial<Task> = {}): Promise<Report> {
+      planned = {
+        ...first,
+        id: `plan ${reports.length}`,
+        values: { world: world.folder, ...values },
+        ...more,
+      }
+      return run(planned)
+    },
+    apply: () => run({ ...planned, id: `apply ${planned.id}`, do: 'apply', planTask: planned.id, files: {} }),
+  }
+}
+
+function runs(pid: number): boolean {
+  try {
+    process.kill(pid, 0)
+    return process.platform !== 'linux' || !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,24 @@
+import test from 'ava'
+import { testWithout } from '../../simulations/kit/test-with.ts'
+import { engineConformance } from './conformance.ts'
+import { scriptEngine } from './script.ts'
+import { Secrets } from './secrets.ts'
+import { findTerraform, terraformEngine } from './terraform.ts'
+
+const terraform = findTerraform()
+
+engineConformance(test, 'script', scriptEngine)
+engineConformance(
+  terraform === undefined ? testWithout('the engine terraform needs tofu or terraform on the PATH') : test,
+  'terraform',
+  terraformEngine(terraform ?? ''),
+)
+
+test("a cloud's key, the password in an address and each line of a key are covered", t => {
+  const secrets = new Secrets({ AWS_SECRET_ACCESS_KEY: 'wJalrXUtnFEMI', AWS_REGION: 'eu-central-1' })
+  secrets.add({ url: 'postgres://app:hunter22@db/app', key: 'first line\nsecond "line"' })
+  t.is(
+    secrets.cover('wJalrXUtnFEMI in eu-central-1: hunter22, second \\"line\\"'),
+    '(sensitive) in eu-central-1: (sensitive), (sensitive)',
+  )
+})

@@ -1,0 +1,92 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { EngineName } from '../../actors/vocabulary/engine-plan.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import type { TeardownContext } from '../../simulations/kit/teardown-context.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+
+/** Both modules make it in the apply, and print it there. */
+export const PASSWORD = 'correct-horse-battery'
+
+/** Notes the effect, and its parent for a test that wants to kill it; then waits or fails as the world says. */
+const MAKE = `echo made >>$W/effects; echo $PPID >$W/engine; echo $$ >$W/child; echo "password is ${PASSWORD}"
+while [ -e $W/hold ]; do sleep 0.05; done
+if [ -e $W/fail ]; then echo "no room in eu-1" >&2; exit 1; fi`
+
+/**
+ * The same database for each engine: `size` cannot be changed in place, `note` can. Its world is a folder, in which
+ * the file `tampered` is a change by hand.
+ */
+export const MODULES: Readonly<Record<EngineName, Readonly<Record<string, string>>>> = {
+  terraform: {
+    'db/main.tf': `terraform {
+  backend "http" {}
+}
+variable "world" {}
+variable "size" { default = "small" }
+variable "note" { default = "" }
+resource "terraform_data" "db" {
+  input            = { world = var.world, note = var.note, tampered = fileexists("\${var.world}/tampered") }
+  triggers_replace = var.size
+  provisioner "local-exec" {
+    command     = ". ./make.sh"
+    environment = { W = var.world }
+  }
+  provisioner "local-exec" {
+    when    = destroy
+    command = "echo destroyed >>\${self.input.world}/effects"
+  }
+}
+output "host" { value = "\${var.size}.db.example" }
+output "password" {
+  value     = terraform_data.db.id == "" ? "" : trimspace(file("password"))
+  sensitive = true
+}
+`,
+    'db/make.sh': MAKE,
+    'db/password': PASSWORD,
+  },
+  script: {
+    'db/plan': `#!/bin/sh
+[ -e "$KONOR_STATE" ] || { echo add db; exit; }
+read -r size note <"$KONOR_STATE"
+if [ "$size" != "\${KONOR_WITH_SIZE:-small}" ]; then echo replace db size cannot be changed in place
+elif [ "$note" != "$KONOR_WITH_NOTE" ] || [ -e "$KONOR_WITH_WORLD/tampered" ]; then echo change db; fi
+`,
+    'db/apply': `#!/bin/sh
+W=$KONOR_WITH_WORLD want=\${KONOR_WITH_SIZE:-small}
+[ ! -e "$KONOR_STATE" ] || read -r size note <"$KONOR_STATE"
+rm -f $W/tampered
+if [ "$size" != $want ]; then
+[ -z "$size" ] || echo destroyed >>$W/effects
+echo "> making db"
+${MAKE.replace('$PPID', () => '$$')}
+fi
+echo "$want $KONOR_WITH_NOTE" >"$KONOR_STATE"
+`,
+    'db/destroy': '#!/bin/sh\necho destroyed >>"$KONOR_WITH_WORLD/effects"\nrm "$KONOR_STATE"\n',
+    'db/outputs': `#!/bin/sh
+echo '{ "host": "'\${KONOR_WITH_SIZE:-small}'.db.example", "password": { "value": "${PASSWORD}", "sensitive": true } }'
+`,
+  },
+}
+
+/** What the modules above work on. */
+export function worldOf(t: TeardownContext) {
+  const folder = tempDir(t)
+  const read = (name: string): string =>
+    existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8') : ''
+  return {
+    folder,
+    effects: (): readonly string[] => read('effects').split('\n').filter(Boolean),
+    set: (name: 'hold' | 'fail' | 'tampered'): void => writeFileSync(join(folder, name), ''),
+    unset: (name: 'hold' | 'fail' | 'tampered'): void => rmSync(join(folder, name)),
+    /** The process ids of the engine and of its child, once the effect is under way. */
+    async inEffect(): Promise<{ readonly engine: number; readonly child: number }> {
+      await pollUntil('the effect is under way', () => read('child').endsWith('\n'), { timeoutMs: 120_000 })
+      const pids = { engine: Number(read('engine')), child: Number(read('child')) }
+      rmSync(join(folder, 'child'))
+      return pids
+    },
+  }
+}

@@ -1,0 +1,101 @@
+import { existsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { CHANGE_ACTIONS, type ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
+import { type Engine, EngineFailure, lastWords, type Output, type Workplace } from './engine.ts'
+import type { Program } from './engine-process.ts'
+
+export const SCRIPT_PROGRAMS = ['plan', 'apply', 'destroy', 'outputs'] as const
+
+/** A line of `apply` or `destroy` that begins so is progress, and its author vouches that it holds no secret. */
+const PROGRESS = '> '
+/** From here on a shell says that a signal ended the program. */
+const SIGNALLED = 128
+
+/**
+ * Four programs in a folder; docs/guides/offers.md has what each gets and says. Nothing tells how far a program came
+ * that was killed, so every change of its plan is unknown then.
+ */
+export const scriptEngine: Engine = {
+  async plan(place, isDestroy) {
+    const missing = SCRIPT_PROGRAMS.filter(name => !existsSync(join(place.module, name)))
+    if (missing.length > 0)
+      throw new EngineFailure([
+        { summary: `the folder of the offer lacks the programs ${missing.join(', ')}` },
+      ])
+    const text = isDestroy ? `destroy ${basename(place.path)}` : (await run(place, 'plan', [0, 2])).trim()
+    const changes = text === '' ? [] : text.split(/\r?\n/).flatMap(changeIn)
+    return { changes, isEmpty: changes.length === 0, text, secrets: [], makesSecrets: true }
+  },
+  applying: (place, isDestroy) => program(place, isDestroy ? 'destroy' : 'apply'),
+  readLine(line) {
+    if (line.trim() === '') return undefined
+    return line.startsWith(PROGRESS)
+      ? { text: line.slice(PROGRESS.length), isFree: false }
+      : { text: line, isFree: true }
+  },
+  isOrderlyEnd: code => code < SIGNALLED,
+  diagnostics: (_, lines, code) => [
+    lastWords(
+      `the program ended with code ${code}`,
+      lines.filter(line => !line.startsWith(PROGRESS)).join('\n'),
+    ),
+  ],
+  unknownAfter: async (_place, _lines, { changes }) => changes,
+  outputs: async place => outputsIn(await run(place, 'outputs', [0])),
+  secrets: async () => [],
+  isWhole: () => true,
+}
+
+function program({ module, path, stateFile, valuesFile, values }: Workplace, name: string): Program {
+  const chosen = Object.entries(values).map(([key, value]) => [
+    `KONOR_WITH_${key.toUpperCase().replaceAll(/\W/g, '_')}`,
+    typeof value === 'string' ? value : JSON.stringify(value),
+  ])
+  const env = {
+    ...Object.fromEntries(chosen),
+    KONOR_PATH: path,
+    KONOR_NAME: basename(path),
+    KONOR_STATE: stateFile,
+  }
+  return { file: join(module, name), args: [], cwd: module, env, input: valuesFile }
+}
+
+async function run(place: Workplace, name: string, codes: readonly number[]): Promise<string> {
+  const { code, stdout, stderr } = await place.run(program(place, name))
+  if (codes.includes(code)) return stdout
+  throw new EngineFailure([{ ...lastWords(`the program ended with code ${code}`, stderr), file: name }])
+}
+
+/** A line that is no change is an error: passed over, a misspelt `replace` would go through the gate unseen. */
+function changeIn(line: string, index: number): readonly ResourceChange[] {
+  if (/^\s*(#|$)/.test(line)) return []
+  const [, word, address, why] = /^\s*(\S+)\s+(\S+)(?:\s+(\S.*))?$/.exec(line.trimEnd()) ?? []
+  const action = CHANGE_ACTIONS.find(one => one === word?.toLowerCase())
+  if (action !== undefined && address !== undefined) return [{ address, action, ...(why && { why }) }]
+  const expected = `expected ${CHANGE_ACTIONS.join('|')} NAME [WHY], or # before a comment`
+  throw new EngineFailure([
+    { file: 'plan', summary: `line ${index + 1} of its output is no change: ${expected}` },
+  ])
+}
+
+/** The text is never quoted in an error: it holds the secrets. */
+function outputsIn(text: string): Readonly<Record<string, Output>> {
+  let said: unknown
+  try {
+    said = JSON.parse(text.trim() || '{}')
+  } catch {
+    said = undefined
+  }
+  if (typeof said !== 'object' || said === null || Array.isArray(said))
+    throw new EngineFailure([{ file: 'outputs', summary: 'expected a JSON object on its standard output' }])
+  const outputs = Object.entries(said as Record<string, CborValue>).map(([name, given]): [string, Output] => {
+    const { value, sensitive } = Object(given) as { value?: CborValue; sensitive?: CborValue }
+    const isWrapped = value !== undefined && sensitive !== undefined
+    return [
+      name,
+      isWrapped ? { value, isSensitive: sensitive !== false } : { value: given, isSensitive: false },
+    ]
+  })
+  return Object.fromEntries(outputs)
+}

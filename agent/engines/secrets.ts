@@ -1,0 +1,35 @@
+import process from 'node:process'
+
+/** Shorter values would cover half of every line, and no password is so short. */
+const SECRET_LENGTH_MIN = 4
+/** Variables of the agent that hold a cloud's keys, as clouds name them. */
+const SECRET_NAME = /(SECRET|TOKEN|PASSWORD|PASSWD|CREDENTIALS?|(ACCESS|API|PRIVATE)_KEY)(_|$)/i
+/** Such a variable may also say `true`, or name a mode. */
+const VARIABLE_LENGTH_MIN = 8
+const COVER = '(sensitive)'
+
+/** The secrets that a runner knows of a deployment, and text without them. */
+export class Secrets {
+  readonly #known = new Set<string>()
+
+  constructor(env: Readonly<Record<string, string | undefined>> = process.env) {
+    for (const [name, value = ''] of Object.entries(env))
+      if (SECRET_NAME.test(name) && value.length >= VARIABLE_LENGTH_MIN) this.add(value)
+  }
+
+  /** Takes every text in a value, as it is and as programs quote it. */
+  add(value: unknown): void {
+    if (typeof value === 'object' && value !== null) for (const inner of Object.values(value)) this.add(inner)
+    if (typeof value !== 'string' && typeof value !== 'number') return
+    const text = String(value)
+    const password = /^[\w+.-]+:\/\/[^:/@]*:([^@/]+)@/.exec(text)?.[1] ?? ''
+    // A log has one line of a key at a time.
+    for (const part of [text, password, ...text.split('\n').map(line => line.trim())])
+      if (part.length >= SECRET_LENGTH_MIN) this.#known.add(part).add(JSON.stringify(part).slice(1, -1))
+  }
+
+  cover(text: string): string {
+    const longestFirst = [...this.#known].sort((one, other) => other.length - one.length)
+    return longestFirst.reduce((covered, secret) => covered.replaceAll(secret, COVER), text)
+  }
+}

@@ -1,0 +1,280 @@
+import { createReadStream, existsSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+import { setTimeout } from 'node:timers/promises'
+import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import {
+  countChanges,
+  type Diagnostic,
+  diagnosticText,
+  isLoss,
+  type ResourceChange,
+} from '../../actors/vocabulary/engine-plan.ts'
+import {
+  DIAGNOSTIC_LENGTH_MAX,
+  DIAGNOSTICS_MAX,
+  LOG_LINE_LENGTH_MAX,
+  LOG_LINES_MAX,
+  OUTPUTS_BYTES_MAX,
+  PLAN_CHANGES_MAX,
+  PLAN_TEXT_LENGTH_MAX,
+  type Progress,
+  STATE_LENGTH_MAX,
+  type Task,
+  type TaskResult,
+} from '../../runtime/links/runner-protocol.ts'
+import { sealValue } from '../../runtime/sealing/value-key.ts'
+import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
+import type { RunEnd } from './engine-process.ts'
+import { Secrets } from './secrets.ts'
+import type { Site, StoredResult } from './site.ts'
+
+/** How often the state and the log of an apply are looked at. */
+const WATCH_MS = 250
+/** For a plan, and for reading outputs. An apply has no limit: one that is cut off leaves half a database. */
+const LOOK_TIMEOUT_MS = 30 * 60_000
+/** Of an apply's own output so much is read for the log while it runs. */
+const WATCHED_BYTES_MAX = 4 * 1024 * 1024
+const HELD = 'what its programs print follows at the end, when the secrets in it are known'
+
+export type Report = Pick<Progress, 'log' | 'state' | 'result'>
+
+export interface TaskSetting {
+  readonly task: Task
+  readonly engine: Engine
+  readonly site: Site
+  /** Aborts when the task is to end early. */
+  readonly stop: AbortSignal
+  report(report: Report): void
+}
+
+/**
+ * One task on a runner, up to the report with its result. Nothing leaves here that is not covered or sealed.
+ *
+ * An apply is started at most once. Whether it was is on the disk before it starts, so the same task after a crash
+ * waits for the program that may still run, and then looks at what that left.
+ */
+export class TaskWork {
+  readonly #setting: TaskSetting
+  readonly #secrets = new Secrets()
+  #log: readonly string[] = []
+  #state: string | undefined
+
+  constructor(setting: TaskSetting) {
+    this.#setting = setting
+  }
+
+  async run(): Promise<void> {
+    const { task, report } = this.#setting
+    const result = await (task.do === 'apply'
+      ? this.#apply().catch((thrown: Error) => this.#unknown(thrown.message))
+      : this.#plan().catch((thrown: unknown) => this.#failed(thrown)))
+    report({ log: this.#log, ...(this.#state !== undefined && { state: this.#state }), result })
+  }
+
+  async #plan(): Promise<TaskResult> {
+    const { task, engine, site, stop } = this.#setting
+    // Central gave up on an apply here, and it may still run: its state is the one to plan on.
+    await site.apply.ended(stop)
+    await site.endLeftPlans()
+    await site.takeState()
+    if (task.do === 'plan') await this.#mirror()
+    await site.note({ lease: task.lease })
+    await site.apply.forget()
+    await site.layOut()
+    const place = site.workplace(AbortSignal.any([stop, AbortSignal.timeout(LOOK_TIMEOUT_MS)]))
+    await this.#learnSecrets(place)
+    const plan = await engine.plan(place, task.isDestroy)
+    this.#secrets.add(plan.secrets)
+    const text = this.#secrets.cover(plan.text)
+    this.#say(text === '' ? ['nothing to do'] : text.split('\n'))
+    if (plan.isEmpty && task.do === 'plan') return this.#done(place)
+    await site.note({ lease: task.lease, planned: { task: task.id, plan } })
+    const { changes } = plan
+    const lossesFirst = [...changes.filter(isLoss), ...changes.filter(one => !isLoss(one))]
+    const shown = { changes: this.#covered(lossesFirst), text: clip(text, PLAN_TEXT_LENGTH_MAX) }
+    return { is: 'planned', counts: countChanges(changes), ...shown }
+  }
+
+  async #apply(): Promise<TaskResult> {
+    const { task, site } = this.#setting
+    const record = await site.record()
+    const { lease, planned, applied } = record
+    if (applied?.task === task.id && applied.result !== undefined) {
+      this.#log = applied.log ?? []
+      await this.#mirror()
+      return fromStored(applied.result)
+    }
+    if (lease !== task.lease || planned?.task !== task.planTask)
+      return this.#unknown('this runner has the plan no more, and cannot tell how far it came')
+    await site.note({ ...record, applied: { task: task.id } })
+    const result = await this.#carryOut(planned.plan).catch((thrown: unknown) => {
+      if (thrown instanceof EngineFailure) return this.#failed(thrown)
+      throw thrown
+    })
+    await site.note({ lease, applied: { task: task.id, log: this.#log, result: toStored(result) } })
+    await (task.isDestroy && result.is === 'done' ? site.clear() : site.apply.forget())
+    return result
+  }
+
+  async #carryOut(plan: EnginePlan): Promise<TaskResult> {
+    const { task, engine, site, stop } = this.#setting
+    this.#secrets.add(plan.secrets)
+    const lookingAt = (): Workplace => site.workplace(AbortSignal.timeout(LOOK_TIMEOUT_MS))
+    await this.#learnSecrets(lookingAt(), false)
+    let end = await this.#watched(plan)
+    if (end.is === 'not-started' && !stop.aborted) {
+      await site.apply.start(engine.applying(lookingAt(), task.isDestroy), true)
+      end = await this.#watched(plan)
+    }
+    const place = lookingAt()
+    await site.mendState()
+    await this.#mirror()
+    await this.#learnSecrets(place)
+    const lines = await linesOf(site.apply.stdout)
+    this.#showApply(lines, plan, true)
+    if (end.is === 'not-started') return { is: 'cut-off', unknown: [] }
+    if (end.is === 'lost') return { is: 'cut-off', unknown: this.#covered(plan.changes) }
+    if (end.is === 'exited' && end.code === 0) return this.#done(place)
+    if (end.is === 'exited' && engine.isOrderlyEnd(end.code))
+      throw new EngineFailure(engine.diagnostics(place, lines, end.code))
+    this.#say([`${task.engine} was ended before it was through`])
+    return { is: 'cut-off', unknown: this.#covered(await engine.unknownAfter(place, lines, plan)) }
+  }
+
+  /** Waits for the apply, and reports each new state and line meanwhile. */
+  async #watched(plan: EnginePlan): Promise<RunEnd> {
+    const { site, stop, report } = this.#setting
+    const ending = site.apply.ended(stop)
+    for (;;) {
+      const end = await Promise.race([ending, setTimeout(WATCH_MS)])
+      if (end !== undefined) return end
+      const before = [this.#state, this.#log.length, this.#log.at(-1)]
+      // A full disk must not end the wait: the apply goes on.
+      await this.#mirror().catch(() => undefined)
+      this.#showApply(await linesOf(site.apply.stdout, WATCHED_BYTES_MAX), plan, false)
+      const isNew = [this.#state, this.#log.length, this.#log.at(-1)].some((now, at) => now !== before[at])
+      if (isNew) report({ log: this.#log, ...(this.#state !== undefined && { state: this.#state }) })
+    }
+  }
+
+  /** Lines only ever come after those that were reported: people follow them. */
+  #showApply(lines: readonly string[], { makesSecrets }: EnginePlan, isOver: boolean): void {
+    const read = (isOver ? lines : lines.slice(0, -1)).flatMap(
+      line => this.#setting.engine.readLine(line) ?? [],
+    )
+    const held = makesSecrets ? read.filter(({ isFree }) => isFree) : []
+    const atOnce = read.flatMap(line =>
+      !makesSecrets || !line.isFree ? line.text : line === held[0] ? HELD : [],
+    )
+    this.#log = []
+    this.#say([...atOnce, ...(isOver ? held.map(({ text }) => text) : [])])
+  }
+
+  #say(lines: readonly string[]): void {
+    const all = [...this.#log, ...lines]
+    const half = LOG_LINES_MAX / 2
+    const kept =
+      all.length <= LOG_LINES_MAX
+        ? all
+        : [
+            ...all.slice(0, half),
+            `(${all.length - LOG_LINES_MAX + 1} lines are left out)`,
+            ...all.slice(1 - half),
+          ]
+    this.#log = kept.map(line => clip(this.#secrets.cover(line), LOG_LINE_LENGTH_MAX))
+  }
+
+  async #mirror(): Promise<void> {
+    const { site } = this.#setting
+    const state = await site.wholeState()
+    if (state === undefined) return
+    const sealed = site.sealed(state)
+    if (sealed.length <= STATE_LENGTH_MAX) this.#state = sealed
+    else
+      throw new EngineFailure([
+        { summary: `its state is too large for central, and is in ${site.stateFile} alone` },
+      ])
+  }
+
+  /** Before the first apply, and after one that failed, an engine may have no outputs to tell. */
+  async #learnSecrets(place: Workplace, withOutputs = true): Promise<void> {
+    const { engine, task } = this.#setting
+    this.#secrets.add(await engine.secrets(place))
+    // The program for the outputs of a script must not run beside its apply.
+    if (!withOutputs && task.engine === 'script') return
+    const outputs = await engine.outputs(place).catch(() => ({}))
+    for (const { value, isSensitive } of Object.values(outputs)) if (isSensitive) this.#secrets.add(value)
+  }
+
+  async #done(place: Workplace): Promise<TaskResult> {
+    const { engine, task } = this.#setting
+    const found = task.isDestroy ? {} : await engine.outputs(place)
+    const entries = Object.entries(found).map(([output, { value, isSensitive }]) => {
+      const name = `${task.prefix}${output}`
+      return [name, isSensitive ? sealValue(task.outputKey, name, value) : value] as const
+    })
+    const outputs = encodeCanonical(Object.fromEntries(entries))
+    if (outputs.length <= OUTPUTS_BYTES_MAX) return { is: 'done', outputs }
+    throw new EngineFailure([
+      { summary: `it is made, but its outputs have more than ${OUTPUTS_BYTES_MAX} bytes` },
+    ])
+  }
+
+  /** The runner itself is in trouble, as with a full disk: it cannot say what the apply did. */
+  #unknown(why: string): TaskResult {
+    const { path, isDestroy } = this.#setting.task
+    return {
+      is: 'cut-off',
+      unknown: this.#covered([{ address: path, action: isDestroy ? 'destroy' : 'change', why }]),
+    }
+  }
+
+  #failed(thrown: unknown): TaskResult {
+    const { name, message } = thrown as Error
+    const summary =
+      name === 'TimeoutError' ? `it did not answer within ${LOOK_TIMEOUT_MS / 60_000} minutes` : message
+    const all: readonly Diagnostic[] = thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary }]
+    const diagnostics = this.#covered(all.slice(0, DIAGNOSTICS_MAX))
+    this.#say(diagnostics.map(one => `error: ${diagnosticText(one)}`))
+    return { is: 'failed', diagnostics }
+  }
+
+  #covered<Item extends Diagnostic | ResourceChange>(items: readonly Item[]): readonly Item[] {
+    const cover = ([name, value]: [string, unknown]) => [
+      name,
+      typeof value === 'string' && name !== 'action'
+        ? clip(this.#secrets.cover(value), DIAGNOSTIC_LENGTH_MAX)
+        : value,
+    ]
+    return items
+      .slice(0, PLAN_CHANGES_MAX)
+      .map(item => Object.fromEntries(Object.entries(item).map(cover)) as Item)
+  }
+}
+
+/** The last one is the line that is not ended yet, and mostly empty. */
+async function linesOf(file: string, bytesMax = Infinity): Promise<readonly string[]> {
+  if (!existsSync(file)) return []
+  const lines: string[] = []
+  const input = createReadStream(file, { end: bytesMax, encoding: 'utf8' })
+  let isEnded = true
+  input.on('data', text => (isEnded = String(text).endsWith('\n')))
+  for await (const line of createInterface({ input, crlfDelay: Infinity })) lines.push(line)
+  return isEnded ? [...lines, ''] : lines
+}
+
+function clip(text: string, lengthMax: number): string {
+  return (text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`).toWellFormed()
+}
+
+function toStored(result: TaskResult): StoredResult {
+  return result.is === 'done'
+    ? { is: 'done', outputs: Buffer.from(result.outputs).toString('base64') }
+    : result
+}
+
+function fromStored(result: StoredResult): TaskResult {
+  return result.is === 'done'
+    ? { is: 'done', outputs: Uint8Array.from(Buffer.from(result.outputs, 'base64')) }
+    : result
+}

@@ -1,0 +1,184 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { JobLogView } from '../../control/deployment-views.ts'
+import { closed, nullable, ref, text } from '../../manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf, clientOf, stillHolds } from '../authenticate.ts'
+import { atQuery, readsAt, untilGone } from '../consistency.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { EVENT_STREAM, STREAM_HEADERS } from '../event-stream.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { demandedVersion, JSON_TYPE, negotiate } from '../representations.ts'
+import { pageOf } from '../schemas/components.ts'
+import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+
+/** How often a log that is followed is looked at; after so many silent looks a comment keeps proxies from closing it. */
+const FOLLOW_MS = 250
+const SILENT_LOOKS_MAX = 60
+
+const STEERING = [
+  [
+    'promote',
+    'rollout/promote',
+    'Let the plan at the gate be applied, or approve it; in `unknown`: plan anew',
+  ],
+  ['abort', 'rollout/abort', 'End what is ordered; an apply that has begun is stopped'],
+  ['retry', 'rollout/retry', 'Plan anew what is declared, and put drift right'],
+  ['undo', 'rollback', 'Order what ran before; its plan passes the gate'],
+] as const
+
+interface ByPath {
+  readonly Params: { readonly path: string }
+}
+
+interface ByName {
+  readonly Params: { readonly name: string }
+}
+
+const tag = 'deployments'
+const params = { path: text('with its slashes') }
+
+export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
+  const list = routeSchema({
+    tag,
+    summary: "The offers that the caller's teams may order",
+    query: pageQuery({ search: text('words of name and description'), ...atQuery }),
+    answers: { 200: pageOf('CatalogEntry') },
+  })
+  app.get<{ Querystring: PageQuery & { readonly search?: string } }>(
+    '/api/v1/catalog',
+    { schema: list },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      const page = pageRequest('catalog', request.query)
+      return sealPage('catalog', reads.catalog(callerOf(request).principal, page, request.query.search))
+    },
+  )
+  const one = { tag, summary: 'One offer, with its form', query: query(atQuery), params: nameParam }
+  app.get<ByName>(
+    '/api/v1/catalog/:name',
+    { schema: routeSchema({ ...one, answers: { 200: ref('CatalogEntry') } }) },
+    async (request, reply) =>
+      (await readsAt(context, request, reply)).offer(callerOf(request).principal, request.params.name),
+  )
+}
+
+export function deploymentRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const url = '/api/v1/deployments'
+  const pathOf = (request: FastifyRequest<ByPath>): string => assertConfigPath(request.params.path)
+  const read = (summary: string, answer: string) => ({
+    schema: routeSchema({ tag, summary, query: query(atQuery), params, answers: { 200: ref(answer) } }),
+  })
+  const list = routeSchema({
+    tag,
+    summary: 'Deployments',
+    query: pageQuery(atQuery),
+    answers: { 200: pageOf('Deployment') },
+  })
+  app.get<{ Querystring: PageQuery }>(url, { schema: list }, async (request, reply) => {
+    const reads = await readsAt(context, request, reply)
+    return sealPage(tag, await reads.deployments(pageRequest(tag, request.query)))
+  })
+  app.get<ByPath>(`${url}/:path`, read('One deployment', 'Deployment'), async (request, reply) =>
+    (await readsAt(context, request, reply)).deployment(pathOf(request)),
+  )
+  app.get<ByPath>(
+    '/api/v1/engine-plans/:path',
+    read("The newest plan of a deployment's engine", 'EnginePlan'),
+    async (request, reply) => (await readsAt(context, request, reply)).deploymentPlan(pathOf(request)),
+  )
+  const summary =
+    'Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone'
+  app.delete<ByPath>(
+    `${url}/:path`,
+    { schema: routeSchema({ tag, summary, query: query(forceQuery), params, answers: jobAnswers }) },
+    async (request, reply) => {
+      const version = demandedVersion(request.headers)
+      const job = await control.remove('deployment', pathOf(request), version, callerOf(request))
+      return answerJob(context, request, reply, job)
+    },
+  )
+  const seen = {
+    plan: {
+      ...text('the digest of the plan that was looked at, or its beginning'),
+      pattern: '^[0-9a-f]{8,64}$',
+    },
+  }
+  for (const [action, tail, about] of STEERING) {
+    const body = nullable(closed({}, action === 'promote' ? seen : {}))
+    app.post<ByPath & { Body: { readonly plan?: string } | null | undefined }>(
+      `${url}/:path/${tail}`,
+      {
+        config: { hasNoRateLimit: action === 'abort' },
+        schema: routeSchema({ tag, summary: about, params, body, answers: jobAnswers }),
+      },
+      async (request, reply) => {
+        const job = await control.steerDeployment(
+          pathOf(request),
+          action,
+          callerOf(request),
+          request.body?.plan,
+        )
+        return answerJob(context, request, reply, job)
+      },
+    )
+  }
+}
+
+export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    tag: 'jobs',
+    summary:
+      'What the engines of a job said, without secrets; as SSE from the first line until the event `end`',
+    query: query(),
+    params: { id: text() },
+    answers: { 200: ref('JobLog') },
+    produces: [JSON_TYPE, EVENT_STREAM],
+  })
+  app.get<{ Params: { readonly id: string } }>('/api/v1/jobs/:id/log', { schema }, async (request, reply) => {
+    const read = async (): Promise<JobLogView> =>
+      (await readsAt(context, request, reply)).jobLog(request.params.id)
+    const log = await read()
+    if (
+      request.method === 'HEAD' ||
+      negotiate(request.headers.accept, [JSON_TYPE, EVENT_STREAM]) === JSON_TYPE
+    )
+      return log
+    const leave = context.streams.take(clientOf(request))
+    reply.hijack()
+    reply.raw.writeHead(200, { ...reply.getHeaders(), ...STREAM_HEADERS } as Record<string, string>)
+    reply.raw.flushHeaders()
+    try {
+      await followLog(context, request, reply, read)
+    } catch (err) {
+      context.logger.warn({ err, traceId: request.traceId }, 'a log is followed no further')
+    } finally {
+      leave()
+      reply.raw.end()
+    }
+    return reply
+  })
+}
+
+/** A log is bounded, so all of it fits the buffer of a reader that does not read. */
+async function followLog(
+  context: ApiContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  read: () => Promise<JobLogView>,
+): Promise<void> {
+  const gone = untilGone(context, reply)
+  const sent = new Map<string, number>()
+  for (let looks = 1; !gone.aborted && stillHolds(context, request); looks++) {
+    const { parts, isEnded } = await read()
+    for (const { id, lines, ...about } of parts) {
+      for (const line of lines.slice(sent.get(id) ?? 0))
+        reply.raw.write(`event: line\ndata: ${JSON.stringify({ ...about, line })}\n\n`)
+      sent.set(id, Math.max(lines.length, sent.get(id) ?? 0))
+    }
+    if (isEnded) return void reply.raw.write('event: end\ndata: {}\n\n')
+    if (looks % SILENT_LOOKS_MAX === 0) reply.raw.write(':\n\n')
+    await new Promise<void>(resolve => context.clock.startTimer(FOLLOW_MS, resolve))
+  }
+}

@@ -1,0 +1,287 @@
+import type { Order, StackContext, StackEvent } from '../../../actors/stack/context.ts'
+import { hasKind } from '../../../actors/vocabulary/address.ts'
+import { CLUSTER, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { EngineName } from '../../../actors/vocabulary/engine-plan.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { EnginePreview } from '../../control/deployment-views.ts'
+import type { SealingLeader } from '../../engine/leader.ts'
+import { type OfferContent, offerIn } from '../../engine/orders.ts'
+import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { LongMessages } from '../../links/long-messages.ts'
+import {
+  decodeFromRunner,
+  encodeRunnerMessage,
+  type Progress,
+  type Task,
+  type TaskResult,
+} from '../../links/runner-protocol.ts'
+import type { CancelTimer, Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { Random } from '../../ports/random.ts'
+import { stateScope } from '../../sealing/seals.ts'
+import { newId } from '../writes/writes-context.ts'
+import { factsInput, recordPreview, recordProgress } from './record-progress.ts'
+
+/** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
+export const RUNNER_LEASE_MS = 10 * 60_000
+/** How long a `diff` waits for an engine's plan. */
+export const PREVIEW_TIMEOUT_MS = 5 * 60_000
+export const PREVIEWS_MAX = 64
+const LOOK_EVERY_MS = 1_000
+
+export interface DispatcherOptions {
+  readonly leader: SealingLeader
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/** One link of an agent that has engines. */
+interface RunnerLink {
+  readonly link: LongMessages
+  readonly engines: readonly EngineName[]
+  /** Path → what this link was told last of it: the task, and whether to stop it. */
+  readonly told: Map<string, string>
+}
+
+/**
+ * Gives the open tasks of deployments to runners, and records what they report. It keeps nothing that matters: the
+ * journal says which runner has which task before that runner hears of it, and a new leader says all again.
+ */
+export class Dispatcher {
+  readonly #options: DispatcherOptions
+  readonly #runners = new Map<string, RunnerLink>()
+  /** Paths with a task. */
+  readonly #open = new Set<string>()
+  /** Paths for which a record is on its way. */
+  readonly #busy = new Set<string>()
+  /** The newest report of each path that is not recorded yet. */
+  readonly #heard = new Map<string, { readonly node: string; readonly progress: Progress }>()
+  readonly #leftAtMs = new Map<string, number>()
+  readonly #previews = new Map<string, { readonly node: string; answer(result: TaskResult | string): void }>()
+  readonly #startedAtMs: number
+  readonly #unsubscribe: () => void
+  #cancelLook: CancelTimer | undefined
+  #isStopped = false
+
+  constructor(options: DispatcherOptions) {
+    const { leader, clock } = options
+    this.#options = options
+    this.#startedAtMs = clock.monotonicMs()
+    this.#unsubscribe = leader.onFolded(({ changed }) => {
+      for (const address of changed)
+        if (hasKind(address, 'stack')) this.#look(address.slice('stack'.length))
+        else if (address === CLUSTER) this.#lookAtAll()
+    })
+    for (const record of leader.view.list('stack')) this.#look(contextOf(record).path)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#unsubscribe()
+    this.#cancelLook?.()
+    for (const { answer } of this.#previews.values()) answer('this central leads no more')
+  }
+
+  /** Throws `KONOR_LINK_MALFORMED`. */
+  heard(node: string, link: LongMessages, bytes: Uint8Array): void {
+    const message = decodeFromRunner(bytes)
+    if (message?.t === 'engines') {
+      this.#runners.set(node, { link, engines: message.engines, told: new Map() })
+      return this.#lookAtAll()
+    }
+    if (message === undefined) return
+    const preview = this.#previews.get(message.task)
+    if (preview?.node === node && message.result !== undefined) return preview.answer(message.result)
+    const stack = contextAt(this.#options.leader.view, stackAddress(message.path))
+    if (stack?.runner?.node !== node || stack.task?.id !== message.task) return
+    // A runner says each state once, and the report that had it may still wait here.
+    const before = this.#heard.get(message.path)?.progress
+    const state = message.state ?? (before?.task === message.task ? before.state : undefined)
+    this.#heard.set(message.path, { node, progress: { ...message, ...(state !== undefined && { state }) } })
+    this.#look(message.path)
+  }
+
+  unlinked(node: string, link: LongMessages): void {
+    if (this.#runners.get(node)?.link !== link) return
+    this.#runners.delete(node)
+    this.#leftAtMs.set(node, this.#options.clock.monotonicMs())
+    for (const one of this.#previews.values())
+      if (one.node === node) one.answer(`${node} went away while it planned`)
+  }
+
+  /** The plan that an order would have, made on a copy of the state. Drift that it finds is recorded. */
+  async preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview> {
+    const { leader, clock, random } = this.#options
+    const stack = contextAt(leader.view, stackAddress(path))
+    const node = this.#choose(order, stack)
+    const link = this.#runners.get(node ?? '')?.link
+    if (node === undefined || link === undefined)
+      return { path, unplanned: `no agent with --engine ${order.engine} that may plan it has a link now` }
+    if (this.#previews.size >= PREVIEWS_MAX)
+      return { path, unplanned: `${PREVIEWS_MAX} plans are being made already` }
+    const id = newId(clock, random)
+    const answered = new Promise<TaskResult | string>(answer => this.#previews.set(id, { node, answer }))
+    const late = `${node} has made no plan within ${PREVIEW_TIMEOUT_MS / 60_000} minutes`
+    const cancel = clock.startTimer(PREVIEW_TIMEOUT_MS, () => this.#previews.get(id)?.answer(late))
+    try {
+      const task = await this.#taskOf(path, order, stack, { id, do: 'preview' }, offer)
+      link.send(id, () => encodeRunnerMessage({ t: 'task', task }))
+      const result = await answered
+      if (typeof result !== 'string') return await recordPreview(leader, { path, order, id, stack }, result)
+      link.send(id, () => encodeRunnerMessage({ t: 'stop', task: id }))
+      return { path, unplanned: result }
+    } finally {
+      cancel()
+      this.#previews.delete(id)
+    }
+  }
+
+  #lookAtAll(): void {
+    for (const path of this.#open) this.#look(path)
+  }
+
+  /** Takes the next step for a path, one at a time. What fails is tried again with the next look at all. */
+  #look(path: string): void {
+    const { leader, clock, logger } = this.#options
+    if (this.#isStopped || this.#busy.has(path)) return
+    const stack = contextAt(leader.view, stackAddress(path))
+    if (stack === undefined || stack.task === null) return this.#close(path)
+    this.#open.add(path)
+    this.#cancelLook ??= clock.startTimer(LOOK_EVERY_MS, () => {
+      this.#cancelLook = undefined
+      this.#lookAtAll()
+    })
+    const step = this.#stepFor(stack)
+    if (step === undefined) return
+    this.#busy.add(path)
+    step.then(
+      () => {
+        this.#busy.delete(path)
+        this.#look(path)
+      },
+      (err: unknown) => {
+        this.#busy.delete(path)
+        if (!this.#isStopped) logger.warn({ err, path }, 'a step of a deployment has to wait')
+      },
+    )
+  }
+
+  /** A plan that nobody waits for any more is ended. */
+  #close(path: string): void {
+    this.#open.delete(path)
+    this.#heard.delete(path)
+    for (const { told, link } of this.#runners.values()) {
+      const [task] = told.get(path)?.split(' ') ?? []
+      if (task !== undefined) link.send(`stop ${task}`, () => encodeRunnerMessage({ t: 'stop', task }))
+      told.delete(path)
+    }
+  }
+
+  #stepFor(stack: StackContext): Promise<unknown> | undefined {
+    const { leader } = this.#options
+    const { path, task, order, runner } = stack
+    if (task === null || order === null) return undefined
+    const heard = this.#heard.get(path)
+    if (heard !== undefined)
+      return recordProgress(this.#options, heard.node, heard.progress).then(
+        () => this.#heard.get(path) === heard && this.#heard.delete(path),
+      )
+    const record = (event: StackEvent) =>
+      leader.submit(() => ({ input: factsInput({ path, task: task.id, events: [event] }) }))
+    // An apply never moves: what its runner has done with it, no other one knows.
+    const isBound = task.do === 'apply' && task.isAssigned
+    const node = isBound ? runner?.node : this.#choose(order, stack)
+    if (node === undefined) return undefined
+    if (!task.isAssigned || node !== runner?.node) {
+      const isFrozen = task.do === 'apply' && contextAt(leader.view, CLUSTER)?.frozen !== null
+      return isFrozen ? undefined : record({ type: 'ASSIGN', node, groups: this.#groupsOf(node) })
+    }
+    const linked = this.#runners.get(node)
+    if (linked?.engines.includes(order.engine) === true) return this.#tell(linked, stack)
+    return task.isLost || !this.#isGone(node) ? undefined : record({ type: 'LOST' })
+  }
+
+  #tell({ link, told }: RunnerLink, stack: StackContext): Promise<void> | undefined {
+    const { path, task, order } = stack
+    if (task === null || order === null) return undefined
+    const word = `${task.id} ${task.abortedBy ?? ''}`
+    if (told.get(path) === word) return undefined
+    return this.#taskOf(path, order, stack, task).then(made => {
+      told.set(path, word)
+      link.send(task.id, () => encodeRunnerMessage({ t: 'task', task: made }))
+      if (task.abortedBy !== null)
+        link.send(`stop ${task.id}`, () => encodeRunnerMessage({ t: 'stop', task: task.id }))
+    })
+  }
+
+  /** Its own runner, as long as that has the state; else the linked one with the fewest tasks that may have it. */
+  #choose({ engine, runners }: Order, stack: StackContext | undefined): string | undefined {
+    const own = stack?.runner ?? null
+    const isHeld = own !== null && stack?.touched !== null
+    const able = [...this.#runners].filter(([node, { engines }]) => {
+      const groups = this.#groupsOf(node)
+      if (!engines.includes(engine) || (runners !== null && !groups.includes(runners))) return false
+      // Any node can say that it has an engine, but only a token brings it into a group.
+      return (
+        !isHeld || runners !== null || node === own.node || groups.some(group => own.groups.includes(group))
+      )
+    })
+    if (able.some(([node]) => node === own?.node)) return own?.node
+    if (isHeld && !this.#isGone(own.node) && !this.#runners.has(own.node)) return undefined
+    return able.sort(([, one], [, other]) => one.told.size - other.told.size)[0]?.[0]
+  }
+
+  /** Removed, or without a link with its engines for the whole lease, as this leader has seen it. */
+  #isGone(node: string): boolean {
+    const { leader, clock } = this.#options
+    const record = leader.view.get(nodeAddress(node))
+    if (record === undefined || isDone(record)) return true
+    return clock.monotonicMs() - (this.#leftAtMs.get(node) ?? this.#startedAtMs) > RUNNER_LEASE_MS
+  }
+
+  #groupsOf(node: string): readonly string[] {
+    return Object.keys(contextAt(this.#options.leader.view, nodeAddress(node))?.groups ?? {}).sort()
+  }
+
+  async #taskOf(
+    path: string,
+    order: Order,
+    stack: StackContext | undefined,
+    { id, do: what }: Pick<Task, 'id' | 'do'>,
+    offer?: OfferContent,
+  ): Promise<Task> {
+    const { seals } = this.#options.leader
+    const keysOf = (scope: string) => seals.keysOf(scope).map(({ id: keyId, key }) => ({ id: keyId, key }))
+    const [outputKey] = keysOf(path).slice(-1)
+    if (outputKey === undefined) throw new TypeError('a key ring holds one key at least')
+    const copy = stack?.state ?? null
+    return {
+      id,
+      path,
+      born: stack?.born ?? id,
+      lease: stack?.lease ?? 0,
+      do: what,
+      planTask: what === 'apply' ? (stack?.plan?.task ?? null) : null,
+      isDestroy: order.to === 'destroy',
+      engine: order.engine,
+      module: order.module,
+      files: what === 'apply' ? {} : ((offer ?? offerIn(await this.#blob(order.offer.digest))).files ?? {}),
+      values: order.values,
+      prefix: order.spec.prefix ?? '',
+      state: copy === null || what === 'apply' ? null : Buffer.from(await this.#blob(copy.digest)).toString(),
+      stateKeys: keysOf(stateScope(path)),
+      outputKey,
+    }
+  }
+
+  async #blob(digest: Digest): Promise<Uint8Array> {
+    const bytes = await this.#options.leader.getBlob(digest)
+    if (bytes !== undefined) return bytes
+    throw new KonorError(
+      'KONOR_JOURNAL_CORRUPT',
+      `the blob ${digest} that the state names is not in the journal`,
+    )
+  }
+}

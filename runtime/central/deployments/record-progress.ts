@@ -1,0 +1,212 @@
+import {
+  type GivenOut,
+  type Order,
+  type StackContext,
+  type StackEvent,
+  totalOf,
+} from '../../../actors/stack/context.ts'
+import { configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { diagnosticText } from '../../../actors/vocabulary/engine-plan.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { EnginePreview } from '../../control/deployment-views.ts'
+import { declaredSet } from '../../engine/documents-to-changes.ts'
+import type { Preparation, Prepared, SealingLeader } from '../../engine/leader.ts'
+import { groupNamed, groupsLayering } from '../../engine/lookups.ts'
+import { type JobRequest, prepareApply, prepareDeleteSet } from '../../engine/prepare-apply.ts'
+import { type DeclareBody, OUTPUTS_ACTION } from '../../engine/routes/declare-body.ts'
+import { approvalsAt, type StackFacts } from '../../engine/routes/stacks.ts'
+import type { Blob } from '../../journal/journal.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import type { Input } from '../../kernel/input.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import type { Progress, TaskResult } from '../../links/runner-protocol.ts'
+import { checkEntries } from '../../manifest/check-entries.ts'
+import type { Entries, GroupDocument, ManifestDocument } from '../../manifest/manifest-document.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Random } from '../../ports/random.ts'
+import { newId } from '../writes/writes-context.ts'
+
+/** Changes that the state names of a plan, and of what is unknown; the plan's blob has all. */
+const CHANGES_KEPT_MAX = 50
+const ORIGIN = { file: 'outputs', line: 1 }
+
+type Planned = Extract<TaskResult, { readonly is: 'planned' }>
+
+/** One event of a stack, with what has to be durable beside it. */
+type Fact = { readonly event: StackEvent; readonly blobs?: readonly Blob[] } & Pick<StackFacts, 'declare'>
+
+export function factsInput(facts: StackFacts): Input {
+  return { route: 'stack-facts', by: 'system', scopes: ['system'], body: facts as unknown as CborValue }
+}
+
+/** Makes one record of a runner's report: its log, its state, its result, and the outputs as a version. */
+export async function recordProgress(
+  {
+    leader,
+    clock,
+    random,
+  }: { readonly leader: SealingLeader; readonly clock: Clock; readonly random: Random },
+  node: string,
+  { path, task, log, state, result }: Progress,
+): Promise<void> {
+  const requestOf = (): JobRequest => ({
+    id: newId(clock, random),
+    caller: { principal: 'system', scopes: ['admin'] },
+    action: OUTPUTS_ACTION,
+    options: {},
+  })
+  const request = requestOf()
+  await leader.submit((preparation): Prepared => {
+    const stack = contextAt(preparation.view, stackAddress(path))
+    if (stack?.task?.id !== task || stack.runner?.node !== node)
+      return { input: factsInput({ path, task, events: [] }) }
+    const lines = blobOf(encodeCanonical({ lines: log }))
+    const facts = [
+      ...(state === undefined ? [] : [mirrored(state)]),
+      ...(result === undefined ? [] : [factOf(preparation, request, stack, result)]),
+    ]
+    const declare = facts.at(-1)?.declare
+    const events = facts.map(({ event }) => event)
+    return {
+      input: factsInput({ path, task, events, log: lines.digest, ...(declare !== undefined && { declare }) }),
+      blobs: [lines, ...facts.flatMap(({ blobs = [] }) => blobs)],
+    }
+  })
+  if (!isLeftEmpty(leader.view, path)) return
+  const removal = requestOf()
+  // Somebody may have written there meanwhile: then it stays.
+  const version = contextAt(leader.view, configSetAddress(path))?.head.version
+  await leader.submit(preparation => prepareDeleteSet(preparation, removal, path, version, false))
+}
+
+/** A preview as people get it. One of what runs says whether that has drifted, and that is recorded. */
+export async function recordPreview(
+  leader: SealingLeader,
+  { path, order, id, stack }: { path: string; order: Order; id: string; stack: StackContext | undefined },
+  result: TaskResult,
+): Promise<EnginePreview> {
+  if (result.is === 'failed') return { path, unplanned: result.diagnostics.map(diagnosticText).join('; ') }
+  if (result.is !== 'planned') return { path, unplanned: 'its runner has answered with no plan' }
+  const { counts, changes, text } = result
+  const isDrifted = totalOf(counts) > 0
+  const isNews = isDrifted || stack?.trouble?.is === 'drifted'
+  if (isNews && stack?.task === null && order.inputs === stack.applied?.inputs)
+    await leader.submit(({ view }) => {
+      const { plan, blob } = planOf(view, path, id, result)
+      // An apply since the copy was taken has moved the state.
+      const isFresh = contextAt(view, stackAddress(path))?.tasks === stack.tasks
+      const events = isFresh ? [{ type: 'LOOKED', plan: isDrifted ? plan : null } as const] : []
+      return { input: factsInput({ path, task: null, events }), blobs: [blob] }
+    })
+  return { path, counts, changes, text }
+}
+
+function mirrored(state: string): Fact {
+  const blob = blobOf(Buffer.from(state))
+  const [, keyId = ''] = state.split('.', 2)
+  return {
+    event: { type: 'MIRRORED', state: { digest: blob.digest, keyId: keyId.slice(0, 16) } },
+    blobs: [blob],
+  }
+}
+
+function factOf(
+  preparation: Preparation,
+  request: JobRequest,
+  stack: StackContext,
+  result: TaskResult,
+): Fact {
+  const isPlan = stack.task?.do === 'plan'
+  if (result.is === 'done') return done(preparation, request, stack, result.outputs)
+  if (result.is === 'failed') return { event: { type: 'FAILED', diagnostics: result.diagnostics } }
+  if (result.is === 'cut-off' && !isPlan)
+    return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
+  if (result.is === 'planned' && isPlan) {
+    const { plan, blob } = planOf(preparation.view, stack.path, stack.task.id, result)
+    return { event: { type: 'PLANNED', plan }, blobs: [blob] }
+  }
+  return { event: { type: 'FAILED', diagnostics: [{ summary: 'its runner has answered another question' }] } }
+}
+
+function planOf(view: StateView, path: string, task: string, { counts, changes, text }: Planned) {
+  const blob = blobOf(encodeCanonical({ task, counts, changes, text } as unknown as CborValue))
+  const needed = totalOf(counts) === 0 ? 0 : approvalsAt(view, path)
+  const first = changes.slice(0, CHANGES_KEPT_MAX)
+  return { blob, plan: { task, digest: blob.digest, counts, changes: first, needed, approvals: [] } }
+}
+
+/** The outputs take the place of those before; entries that people added at the path stay. */
+function done(preparation: Preparation, request: JobRequest, stack: StackContext, bytes: Uint8Array): Fact {
+  const { path, order, outputs: before } = stack
+  try {
+    const outputs = entriesIn(bytes)
+    const head = declaredSet(preparation, path)
+    const kept = Object.entries(head.entries).filter(([key]) => !before.keys.includes(key))
+    const entries = { ...Object.fromEntries(kept), ...outputs }
+    const isDestroy = order?.to === 'destroy'
+    const { layered, groups } = relayered(preparation.view, stack, isDestroy ? [] : (order?.spec.for ?? []))
+    const set: ManifestDocument = { kind: 'ConfigSet', path, labels: head.labels, entries, origin: ORIGIN }
+    const { input, blobs = [] } = prepareApply(preparation, request, [
+      ...(isDestroy && head.deleted ? [] : [set]),
+      ...groups,
+    ])
+    const isNew = (input.body as unknown as DeclareBody).sets.length + groups.length > 0
+    const given: GivenOut = {
+      keys: Object.keys(outputs).sort(),
+      layered,
+      job: isNew ? request.id : before.job,
+    }
+    return {
+      event: { type: 'DONE', outputs: given, refused: null },
+      ...(isNew && { declare: input.body, blobs }),
+    }
+  } catch (thrown) {
+    if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+    return { event: { type: 'DONE', outputs: before, refused: thrown.message } }
+  }
+}
+
+function entriesIn(bytes: Uint8Array): Entries {
+  const outputs = decodeCanonical(bytes)
+  const isMap = typeof outputs === 'object' && outputs !== null && !Array.isArray(outputs)
+  const [problem] = isMap ? checkEntries(outputs as Entries) : [{ pointer: '/', message: 'expected a map' }]
+  if (problem === undefined) return outputs as Entries
+  throw new KonorError('KONOR_ENGINE_INVALID', `${problem.pointer} ${problem.message}`)
+}
+
+/**
+ * The groups that gain or lose the path. It comes first among their sets, so it overrides nothing that a program reads
+ * already. A group that listed the path itself keeps it.
+ */
+function relayered(view: StateView, { path, outputs }: StackContext, wanted: readonly string[]) {
+  const groups: GroupDocument[] = []
+  const layered: string[] = []
+  for (const name of new Set([...wanted, ...outputs.layered])) {
+    const group = groupNamed(view, name)
+    if (group === undefined) continue
+    const { policy, labels, absentAfter, processes } = group
+    const [has, wants] = [group.sets.includes(path), wanted.includes(name)]
+    if (wants && (!has || outputs.layered.includes(name))) layered.push(name)
+    const sets = wants ? [path, ...group.sets] : group.sets.filter(one => one !== path)
+    if (has === wants || sets.length === 0) continue
+    const traits = { ...(absentAfter !== undefined && { absentAfter }), ...(processes && { processes }) }
+    groups.push({ kind: 'Group', name, labels, sets, policy, ...traits, origin: ORIGIN })
+  }
+  return { groups, layered }
+}
+
+/** Whether a deployment is gone, and has left a ConfigSet without entries that no group lists. */
+function isLeftEmpty(view: StateView, path: string): boolean {
+  const head = contextAt(view, configSetAddress(path))?.head
+  const isEmpty = head !== undefined && !head.deleted && head.keys === 0
+  return isEmpty && view.get(stackAddress(path)) === undefined && groupsLayering(view, path).length === 0
+}
+
+function blobOf(bytes: Uint8Array): Blob {
+  return { digest: digestOfBytes(bytes), bytes }
+}

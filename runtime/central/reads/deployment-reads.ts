@@ -1,0 +1,248 @@
+import type { JobContext } from '../../../actors/job/context.ts'
+import { planText } from '../../../actors/stack/chart.ts'
+import type { StackContext } from '../../../actors/stack/context.ts'
+import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { CLUSTER, jobAddress, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { changesText, isLoss } from '../../../actors/vocabulary/engine-plan.ts'
+import type {
+  DeploymentAction,
+  DeploymentOutcome,
+  DeploymentState,
+  DeploymentView,
+  EnginePlanView,
+  OfferView,
+} from '../../control/deployment-views.ts'
+import type { DeploymentReads } from '../../control/reads.ts'
+import type { StepView } from '../../control/views.ts'
+import { declaredDocument } from '../../engine/documents-to-changes.ts'
+import type { PositionedState } from '../../engine/leader.ts'
+import { isOfferedTo } from '../../engine/orders.ts'
+import { approvalsAt, approvalsGiven, isUnknown } from '../../engine/routes/stacks.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { engineOf, type OfferSpec } from '../../kinds/offer/offer.ts'
+import type { Entries } from '../../manifest/manifest-document.ts'
+import { isoTime } from '../../ports/iso-time.ts'
+import type { DecodedBlobs } from './decoded-blobs.ts'
+import { livenessOf, notFound } from './look-up.ts'
+import { pageOf } from './page-of.ts'
+
+const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
+
+export function createDeploymentReads(standing: PositionedState, blobs: DecodedBlobs): DeploymentReads {
+  const stackAt = (path: string): ActorRecord<'stack'> => {
+    const record = standing.view.get(stackAddress(path))
+    if (record === undefined) throw notFound('deployment', path)
+    return record
+  }
+  const viewOf = async (record: ActorRecord<'stack'>): Promise<DeploymentView> => {
+    const { path, outputs } = contextOf(record)
+    const head = contextAt(standing.view, configSetAddress(path))?.head
+    const rest = deploymentView(standing.view, record)
+    const entries = head === undefined || head.deleted ? {} : ((await blobs.get(head.digest)) as Entries)
+    const given = Object.entries(entries).filter(([key]) => outputs.keys.includes(key))
+    return { ...rest, outputs: Object.fromEntries(given) }
+  }
+  return {
+    catalog(principal, page, search = '') {
+      const words = search.toLowerCase().split(/\s+/)
+      const items = catalogOf(standing.view, principal).filter(({ name, about }) =>
+        words.every(word => `${name} ${about}`.toLowerCase().includes(word)),
+      )
+      return pageOf({ items, keyOf: ({ name }) => name, view: one => one }, page)
+    },
+    offer(principal, name) {
+      const found = catalogOf(standing.view, principal).find(one => one.name === name)
+      if (found === undefined) throw notFound('offer', name, 'konor get catalog lists those for your teams')
+      return found
+    },
+    deployment: async path => viewOf(stackAt(path)),
+    async deployments(page, keep = () => true) {
+      const all = standing.view.list('stack').filter(record => keep(contextOf(record).path))
+      const { items, next } = pageOf(
+        { items: all, keyOf: record => contextOf(record).path, view: viewOf },
+        page,
+      )
+      return { items: await Promise.all(items), next }
+    },
+    async deploymentPlan(path) {
+      const { plan } = contextOf(stackAt(path))
+      if (plan === null)
+        throw notFound('plan', `of ${path}`, 'none is made yet, or the last one found nothing to do')
+      const { counts, changes, text } = (await blobs.get(plan.digest)) as unknown as EnginePlanView
+      return { path, digest: plan.digest, counts, changes, text }
+    },
+    async jobLog(id) {
+      const record = standing.view.get(jobAddress(id))
+      if (record === undefined) throw notFound('job', id, 'or it ended long ago and is in the audit only')
+      const parts = (contextOf(record).logs ?? []).map(async ({ digest, ...part }) => ({
+        ...part,
+        lines: (await blobs.get(digest))['lines'] as readonly string[],
+      }))
+      return { job: id, isEnded: isDone(record), parts: await Promise.all(parts) }
+    },
+  }
+}
+
+/** What a job has ordered, as outcomes and as steps. */
+export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], logs = [] }: JobContext) {
+  return stacks.map((path): { readonly outcome: DeploymentOutcome; readonly step: StepView } => {
+    const ended = stackOutcomes.find(one => one.path === path)
+    const record = ended === undefined ? view.get(stackAddress(path)) : undefined
+    const condition = record && conditionOf(view, record)
+    const reason = ended?.reason ?? (condition?.waitsFor && `waits for ${condition.waitsFor}`)
+    const rollout = ended?.rollout ?? undefined
+    const state = ended?.outcome ?? (condition?.needsPerson === true ? 'paused' : 'running')
+    const attempts = logs.filter(part => part.path === path && part.step === 'plan').length
+    return {
+      outcome: {
+        path,
+        outcome: ended?.outcome ?? 'pending',
+        ...(reason && { reason }),
+        ...(rollout && { rollout }),
+      },
+      step: {
+        id: `deploy-${path}`,
+        kind: 'deploy',
+        target: addressNamed('deployment', path),
+        state,
+        attempts,
+      },
+    }
+  })
+}
+
+/** Whether every order of a job that has not ended waits for a person. */
+export function areOrdersHeld(view: StateView, job: JobContext): boolean {
+  return ordersOfJob(view, job).every(({ step }) => step.state !== 'running')
+}
+
+/** What the first few open orders of a job wait for. */
+export function ordersText(view: StateView, job: JobContext): string {
+  const open = ordersOfJob(view, job).flatMap(({ outcome: { path, outcome, reason } }) =>
+    outcome === 'pending' ? `${path} ${reason}` : [],
+  )
+  return [...open.slice(0, 3), ...(open.length > 3 ? [`and ${open.length - 3} more`] : [])].join('; ')
+}
+
+function conditionOf(
+  view: StateView,
+  record: ActorRecord<'stack'>,
+): { readonly state: DeploymentState; readonly waitsFor?: string; readonly needsPerson: boolean } {
+  const stack = contextOf(record)
+  const { path, order, task, trouble } = stack
+  if (isUnknown(record)) return { state: 'unknown', waitsFor: unknownText(stack), needsPerson: true }
+  if (isIn(record, 'paused')) return { state: 'paused', waitsFor: gateText(view, stack), needsPerson: true }
+  if (task !== null) {
+    const state = order?.to === 'destroy' ? 'deleting' : 'changing'
+    const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
+    if (frozen)
+      return { state, waitsFor: `konor thaw: ${frozen.by} has frozen the cluster`, needsPerson: true }
+    return { state, waitsFor: runnerText(view, stack), needsPerson: false }
+  }
+  if (trouble === null) return { state: 'ready', needsPerson: false }
+  const next = trouble.is === 'drifted' ? 'puts it right' : 'plans anew'
+  const waitsFor = `a person: ${trouble.reason}; konor rollout retry ${path} ${next}`
+  return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
+}
+
+/** The order that an undo brings back: what runs, where something else is declared; else what ran before. */
+export function undoOrderOf({ declared, applied, previous }: StackContext) {
+  return applied !== null && applied.digest !== declared.digest ? applied : previous
+}
+
+function catalogOf(view: StateView, principal: string): readonly OfferView[] {
+  return view.list('offer').flatMap(record => {
+    const { name, head, spec: given } = contextOf(record)
+    const spec = given as unknown as OfferSpec
+    if (head.deleted || !isOfferedTo(view, principal, spec)) return []
+    const { about = '', owner, for: teams = ['everyone'], form = {} } = spec
+    const engines = [...new Set(spec.engines.map(one => engineOf(one).engine))]
+    const newest = { version: head.version, updatedAt: isoTime(head.atMs) }
+    return [{ name, about, ...(owner !== undefined && { owner }), for: teams, form, engines, ...newest }]
+  })
+}
+
+function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<DeploymentView, 'outputs'> {
+  const stack = contextOf(record)
+  const { path, declared, applied, plan, trouble, doubts, outputs, seenAtMs } = stack
+  const { spec, labels, offer, engine } = declared
+  const { state, waitsFor } = conditionOf(view, record)
+  const isHeld = state === 'ready' && applied?.digest !== declared.digest
+  const held = `what is declared was aborted, and what was ordered before runs: konor rollout retry ${path} tries it again, undo takes it back`
+  const head = contextAt(view, addressNamed('deployment', path))?.head
+  return {
+    path,
+    labels,
+    uses: spec.uses,
+    version: offer.version,
+    latest: declaredDocument(view, 'offer', spec.uses)?.head.version ?? offer.version,
+    with: spec.with ?? {},
+    for: spec.for ?? [],
+    share: spec.share ?? [],
+    ...(spec.prefix !== undefined && { prefix: spec.prefix }),
+    state,
+    ...(waitsFor !== undefined && { waitsFor }),
+    ...(isHeld && { held }),
+    actions: actionsOf(record),
+    engine,
+    on: stack.runner?.node ?? null,
+    plan: plan?.counts ?? NO_CHANGES,
+    ...(plan !== null && { planDigest: plan.digest }),
+    ...(state === 'failed' && trouble !== null && { diagnostics: trouble.diagnostics }),
+    ...(state === 'unknown' && { unknown: doubts.length > 0 ? doubts : (plan?.changes ?? []) }),
+    needs: [],
+    usedBy: [],
+    job: stack.job,
+    ...(outputs.job !== null && { rollout: outputs.job }),
+    ...(seenAtMs !== null && { seenAt: isoTime(seenAtMs) }),
+    by: declared.by,
+    updatedAt: isoTime(head?.atMs ?? 0),
+  }
+}
+
+function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {
+  const stack = contextOf(record)
+  const possible: Readonly<Record<DeploymentAction, boolean>> = {
+    promote: isIn(record, 'paused') || isUnknown(record),
+    abort: stack.order !== null,
+    retry: isIn(record, 'idle'),
+    undo: undoOrderOf(stack) !== null,
+  }
+  return (Object.keys(possible) as DeploymentAction[]).filter(action => possible[action])
+}
+
+function unknownText({ path, doubts, plan, runner, order }: StackContext): string {
+  const what =
+    doubts.length > 0
+      ? `the apply on ${runner?.node} was cut off, and nobody knows whether this happened: ${changesText(doubts)}`
+      : `${runner?.node} went away in the middle of an apply, which may still run; it was to ${plan && planText(plan)}`
+  const next = order === null ? 'retry' : 'promote'
+  return `a person who looks: ${what}. Take away by hand what is half made; then konor rollout ${next} ${path} plans anew`
+}
+
+function gateText(view: StateView, stack: StackContext): string {
+  const { path, plan } = stack
+  if (plan === null) return 'a publisher'
+  const losses = plan.counts.replace + plan.counts.destroy
+  const needed = approvalsAt(view, path)
+  const given = approvalsGiven(view, stack, plan.approvals)
+  const who =
+    needed === 0 ? 'a publisher' : `approval ${given + 1} of ${needed}, by a publisher who did not order it`
+  const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
+  return `${who}: the plan would ${what}; konor rollout promote ${path} goes on`
+}
+
+function runnerText(view: StateView, { order, task, runner, touched }: StackContext): string {
+  const engine = order?.engine
+  const node = runner === null ? undefined : view.get(nodeAddress(runner.node))
+  const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
+  if (task?.isAssigned === true) {
+    const doing = task.abortedBy === null ? task.do : 'stop'
+    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness}`}`
+  }
+  if (touched !== null && liveness !== 'removed')
+    return `${runner?.node}, which has its state and is ${liveness}, to take it with --engine ${engine}`
+  const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
+  return `an agent with --engine ${engine}${groups === undefined ? '' : ` in the group ${groups}`}; none has taken it`
+}

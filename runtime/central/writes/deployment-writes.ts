@@ -1,0 +1,233 @@
+import { posix } from 'node:path'
+import type { DeploymentSpec, Order, StackContext } from '../../../actors/stack/context.ts'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { EnginePreview } from '../../control/deployment-views.ts'
+import type { DiffView } from '../../control/reads.ts'
+import type { DeploymentWrites } from '../../control/writes.ts'
+import { declaredDocument, documentDigest } from '../../engine/documents-to-changes.ts'
+import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
+import type { Preparation, Prepared } from '../../engine/leader.ts'
+import { type OfferContent, plainOf } from '../../engine/orders.ts'
+import { type JobRequest, plainJob, prepareApply } from '../../engine/prepare-apply.ts'
+import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.ts'
+import { isUnknown } from '../../engine/routes/stacks.ts'
+import { hiddenAt, kept } from '../../governance/reader.ts'
+import { contextOf } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { engineOf, type OfferSpec } from '../../kinds/offer/offer.ts'
+import { OFFER_CLIMBS_MAX } from '../../links/runner-protocol.ts'
+import type { ManifestDocument, ManifestSource, PlainDocument } from '../../manifest/manifest-document.ts'
+import { undoOrderOf } from '../reads/deployment-reads.ts'
+import { notFound } from '../reads/look-up.ts'
+import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
+
+/** Plans that one diff asks for at a time: as many as a runner makes side by side. */
+const PREVIEWS_AT_ONCE = 8
+export const OFFER_FILES_MAX = 2_000
+export const OFFER_BYTES_MAX = 8 * 1024 * 1024
+
+export function deploymentWrites(context: WritesContext): DeploymentWrites {
+  const { leader, reads } = context
+  return {
+    async steerDeployment(path, action, caller, seen) {
+      const steer = async (what: string) => {
+        const body = {
+          path,
+          action: what,
+          ...(seen !== undefined && { seen }),
+          idempotency: idempotencyOf(caller),
+        }
+        const answer = await submitPlain(context, caller, 'steer-stack', body)
+        return reads.job((answer.body as { readonly job: string }).job)
+      }
+      if (action === 'promote' || action === 'abort') return steer(action)
+      const record = leader.view.get(stackAddress(path))
+      if (action === 'retry' && record !== undefined && isUnknown(record)) {
+        // To go on past what nobody knows is a publisher's word, whatever it is called.
+        if (contextOf(record).order !== null) return steer('promote')
+        await submitPlain(context, caller, 'steer-stack', { path, action: 'promote' })
+      }
+      const asked = jobRequest(context, caller, `deployment.${action}`)
+      return submitJob(context, asked, preparation =>
+        (action === 'retry' ? prepareRetry : prepareUndo)(preparation, asked, path),
+      )
+    },
+  }
+}
+
+/** The document stays until the engine says that the thing is gone. */
+export function prepareDestroy(
+  { view }: Preparation,
+  request: JobRequest,
+  path: string,
+  ifVersion?: number,
+): Prepared {
+  const { touched, declared } = stackNamed(view, request, path)
+  const found = declaredDocument(view, 'deployment', path)?.head.version ?? 0
+  if (ifVersion !== undefined && ifVersion !== found)
+    throw new KonorError(
+      'KONOR_ENGINE_VERSION_MOVED',
+      `deployment ${path} is at version ${found}, not ${ifVersion}`,
+      {
+        details: { expected: ifVersion, found },
+      },
+    )
+  return prepareOrder(request, path, {
+    ...(touched ?? declared),
+    by: request.caller.principal,
+    to: 'destroy',
+  })
+}
+
+/** Its author stays who declared it: a retry by somebody else does not let them approve their own change. */
+function prepareRetry(preparation: Preparation, request: JobRequest, path: string): Prepared {
+  const { declared, isDeleting, order } = stackNamed(preparation.view, request, path)
+  if (order !== null) {
+    const message = `job ${order.jobs[0]} is under way at ${path}: there is nothing to try again`
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
+  }
+  return isDeleting
+    ? prepareDestroy(preparation, request, path)
+    : prepareOrder(request, path, { ...declared, to: 'repair' })
+}
+
+/** Declares anew what was ordered before. Its plan goes through the gate like any other. */
+function prepareUndo(preparation: Preparation, request: JobRequest, path: string): Prepared {
+  const stack = stackNamed(preparation.view, request, path)
+  const order = undoOrderOf(stack)
+  if (order === null) {
+    const message = `nothing ran at ${path} before: konor delete deployment ${path} takes it away`
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
+  }
+  const { version } = order.offer
+  const spec = { ...order.spec, ...(version !== stack.applied?.offer.version && { version }) }
+  const document: PlainDocument = {
+    kind: 'Plain',
+    of: 'deployment',
+    name: path,
+    labels: order.labels,
+    spec: spec as unknown as PlainDocument['spec'],
+    refersTo: [],
+    origin: { file: 'undo', line: 1 },
+  }
+  return prepareApply(preparation, request, [document])
+}
+
+function prepareOrder(request: JobRequest, path: string, order: Order): Prepared {
+  const body: DeclareBody = {
+    job: { ...plainJob(request, 'deploy', [], []), stacks: [path] },
+    sets: [],
+    groups: [],
+    policies: [],
+    retry: [],
+    orders: [{ path, order: { ...order, jobs: [request.id] } }],
+    idempotency: idempotencyOf(request.caller),
+    action: request.action,
+  }
+  return { input: inputOf(request.caller, 'declare', body) }
+}
+
+function stackNamed(view: StateView, { caller }: JobRequest, path: string): StackContext {
+  if (hiddenAt(view, caller.principal, path)) throw kept(path)
+  const record = view.get(stackAddress(path))
+  if (record === undefined) throw notFound('deployment', path)
+  return contextOf(record)
+}
+
+export async function withEnginePlans(
+  { runners }: WritesContext,
+  diff: DiffView,
+  orders: readonly PlacedOrder[],
+  documents: readonly ManifestDocument[],
+): Promise<DiffView> {
+  if (runners === undefined || orders.length === 0) return diff
+  const deployments: EnginePreview[] = []
+  for (let from = 0; from < orders.length; from += PREVIEWS_AT_ONCE) {
+    const some = orders.slice(from, from + PREVIEWS_AT_ONCE).map(({ path, order }) => {
+      const coming = plainOf(documents, 'offer').find(one => documentDigest(one) === order.offer.digest)
+      return runners.preview(path, order, coming as OfferContent | undefined)
+    })
+    deployments.push(...(await Promise.all(some)))
+  }
+  // What could not be planned is not known to be the same.
+  const changed = diff.changed || deployments.some(one => 'unplanned' in one || one.changes.length > 0)
+  return { ...diff, changed, deployments }
+}
+
+/** What is valid in offers and deployments, and likely a mistake. */
+export function deploymentWarnings(
+  view: StateView,
+  documents: readonly ManifestDocument[],
+): readonly string[] {
+  const open = plainOf(documents, 'offer')
+    .filter(({ spec }) => (spec as unknown as OfferSpec).engines.some(({ runners }) => runners === undefined))
+    .map(
+      ({ name }) =>
+        `offer ${name} names no group as its runners: any node that says --engine may be given its work`,
+    )
+  const alike = plainOf(documents, 'deployment').flatMap(({ name: path, spec: given }) => {
+    const spec = given as unknown as DeploymentSpec
+    const isTwin = ({ path: at, declared: { spec: other } }: StackContext): boolean =>
+      at !== path &&
+      other.uses === spec.uses &&
+      other.prefix === spec.prefix &&
+      (other.for ?? []).some(group => spec.for?.includes(group))
+    if (!view.list('stack').some(record => isTwin(contextOf(record)))) return []
+    return [
+      `a group of ${path} has another ${spec.uses} already, whose outputs have the same names: give one a prefix`,
+    ]
+  })
+  return [...open, ...alike]
+}
+
+/** Offers with the files of their modules: those that came with their manifest, or that their `spec` holds. */
+export function withOfferFiles(
+  documents: readonly ManifestDocument[],
+  sources: readonly ManifestSource[],
+): readonly ManifestDocument[] {
+  return documents.map(document => {
+    if (document.kind !== 'Plain' || document.of !== 'offer') return document
+    const { files: inline, ...spec } = document.spec as unknown as OfferSpec
+    const beside = sources.find(({ file }) => file === document.origin.file)?.offers?.[document.name] ?? {}
+    const given = [
+      ...Object.entries(beside).map(([name, base64]) => [name, Buffer.from(base64, 'base64')] as const),
+      ...Object.entries(inline ?? {}).map(([name, text]) => [name, Buffer.from(text)] as const),
+    ]
+    const files = Object.fromEntries(
+      given.map(([name, bytes]) => [posix.normalize(name), Uint8Array.from(bytes)]),
+    )
+    refuseUnfitFiles(document, spec, files)
+    return { ...document, spec: spec as unknown as Readonly<Record<string, CborValue>>, files }
+  })
+}
+
+function refuseUnfitFiles(
+  { name, origin }: PlainDocument,
+  spec: OfferSpec,
+  files: Record<string, Uint8Array>,
+): void {
+  const refusal = (why: string) =>
+    new KonorError('KONOR_ENGINE_INVALID', `${origin.file}:${origin.line}: offer ${name} ${why}`, {
+      details: { offer: name },
+    })
+  const names = Object.keys(files)
+  const sizeBytes = Object.values(files).reduce((sum, { length }) => sum + length, 0)
+  if (names.length > OFFER_FILES_MAX || sizeBytes > OFFER_BYTES_MAX)
+    throw refusal(
+      `has ${names.length} files of ${sizeBytes} bytes: at most ${OFFER_FILES_MAX} of ${OFFER_BYTES_MAX}`,
+    )
+  const isAstray = (path: string): boolean =>
+    path.startsWith('/') || path.includes('\0') || `${path}/`.startsWith('../'.repeat(OFFER_CLIMBS_MAX + 1))
+  const astray = names.find(path => isAstray(path) || /(^|\/)\.{0,2}$/.test(path))
+  if (astray !== undefined)
+    throw refusal(`has a file ${JSON.stringify(astray)}: expected a path from its manifest`)
+  for (const module of spec.engines.map(one => engineOf(one).module).filter(one => !one.startsWith('/'))) {
+    const folder = posix.join(module, '/').replace(/^\.\/$/, '')
+    if (isAstray(folder) || !names.some(path => path.startsWith(folder)))
+      throw refusal(
+        `has no files in ${module}: konor apply -f sends the folder beside the manifest; otherwise give spec.files`,
+      )
+  }
+}

@@ -1,0 +1,113 @@
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type {
+  ChangeCounts,
+  Diagnostic,
+  EngineName,
+  ResourceChange,
+} from '../../actors/vocabulary/engine-plan.ts'
+
+/** An offer, as those see it who may order it. */
+export interface OfferView {
+  readonly name: string
+  readonly about: string
+  readonly owner?: string
+  readonly for: readonly string[]
+  /** JSON Schema 2020-12 of what people may choose. */
+  readonly form: Readonly<Record<string, CborValue>>
+  readonly engines: readonly EngineName[]
+  readonly version: number
+  readonly updatedAt: string
+}
+
+export const DEPLOYMENT_STATES = [
+  'ready',
+  'changing',
+  'paused',
+  'failed',
+  'unknown',
+  'drifted',
+  'deleting',
+] as const
+export type DeploymentState = (typeof DEPLOYMENT_STATES)[number]
+
+export const DEPLOYMENT_ACTIONS = ['promote', 'abort', 'retry', 'undo'] as const
+export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]
+
+export interface DeploymentView {
+  readonly path: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly uses: string
+  /** Of the offer: the one that it is pinned to, and the newest. */
+  readonly version: number
+  readonly latest: number
+  readonly with: Readonly<Record<string, CborValue>>
+  readonly for: readonly string[]
+  readonly share: readonly string[]
+  readonly prefix?: string
+  readonly state: DeploymentState
+  /** In a sentence: what has to happen next, and why. Left out when it is ready. */
+  readonly waitsFor?: string
+  /** What is declared was aborted, and what ran before still does: in a sentence. */
+  readonly held?: string
+  /** What its state allows now; whether the caller may is another matter. */
+  readonly actions: readonly DeploymentAction[]
+  readonly engine: EngineName
+  /** The node that runs its engine. */
+  readonly on: string | null
+  /** Entries of the ConfigSet at its path; sensitive ones are sealed. */
+  readonly outputs: Readonly<Record<string, CborValue>>
+  /** Of the newest plan; all 0 before the first, and after one that found nothing to do. */
+  readonly plan: ChangeCounts
+  /** A promotion that names it is refused when the plan is another by then. */
+  readonly planDigest?: Digest
+  /** Why it failed, in the engine's words. */
+  readonly diagnostics?: readonly Diagnostic[]
+  /** Changes of which nobody knows whether they happened. */
+  readonly unknown?: readonly ResourceChange[]
+  readonly needs: readonly string[]
+  readonly usedBy: readonly string[]
+  /** The newest job that was about it. */
+  readonly job: string
+  /** The job that rolls its newest outputs out. */
+  readonly rollout?: string
+  /** When its engine last said that all is as ordered. */
+  readonly seenAt?: string
+  readonly by: string
+  readonly updatedAt: string
+}
+
+/** An engine's own plan. */
+export interface EnginePlanView {
+  readonly path: string
+  readonly digest?: Digest
+  readonly counts: ChangeCounts
+  /** Losses first; at most a thousand. */
+  readonly changes: readonly ResourceChange[]
+  readonly text: string
+}
+
+/** In a diff: the plan that an engine would carry out, or why there is none to show. */
+export type EnginePreview = EnginePlanView | { readonly path: string; readonly unplanned: string }
+
+/** What a job does about one deployment. */
+export interface DeploymentOutcome {
+  readonly path: string
+  readonly outcome: 'pending' | 'succeeded' | 'failed' | 'cancelled'
+  readonly reason?: string
+  /** The job that rolls its outputs out, where they are new. */
+  readonly rollout?: string
+}
+
+/** What the engines of a job have said, without secrets. Each part only grows, and new parts come last. */
+export interface JobLogView {
+  readonly job: string
+  readonly isEnded: boolean
+  readonly parts: readonly {
+    readonly id: string
+    readonly path: string
+    readonly step: 'plan' | 'apply'
+    readonly on: string
+    readonly lines: readonly string[]
+  }[]
+}

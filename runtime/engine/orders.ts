@@ -1,0 +1,206 @@
+import { posix } from 'node:path'
+import type { DeploymentSpec, Order, StackContext } from '../../actors/stack/context.ts'
+import { addressNamed } from '../../actors/vocabulary/address.ts'
+import { stackAddress } from '../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { EVERYONE, isPerson, personOf } from '../governance/person.ts'
+import { hiddenAt, kept } from '../governance/reader.ts'
+import { contextAt } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { engineOf, type OfferSpec } from '../kinds/offer/offer.ts'
+import type { Entries, Labels, ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
+import { misfitsOf } from '../manifest/value-schema.ts'
+import { declaredDocument, documentContent, documentDigest } from './documents-to-changes.ts'
+import type { Preparation } from './leader.ts'
+import { groupNamed } from './lookups.ts'
+import type { PlacedOrder } from './routes/declare-body.ts'
+
+/** One version of an offer, as its blob holds it. */
+export interface OfferContent {
+  readonly spec: OfferSpec
+  readonly files?: Readonly<Record<string, Uint8Array>>
+}
+
+type OfferVersion = Order['offer'] & OfferContent
+
+/**
+ * What the Deployments among `documents` order, also those that are declared already: the same again is planned again,
+ * which finds drift. Throws what the person who orders has to mend.
+ */
+export function ordersOf(
+  preparation: Preparation,
+  { job, by }: { readonly job: string; readonly by: string },
+  documents: readonly ManifestDocument[],
+): readonly PlacedOrder[] {
+  return plainOf(documents, 'deployment').map(({ name: path, labels, spec: given }) => {
+    if (hiddenAt(preparation.view, by, path)) throw kept(path)
+    const spec = given as unknown as DeploymentSpec
+    const stack = contextAt(preparation.view, stackAddress(path))
+    const offer = offerFor(preparation, by, spec, stack, documents)
+    const { engine, module, runners } = engineFor(spec.uses, offer.spec, path, {
+      ...labelsAbove(preparation.view, path, documents),
+      ...labels,
+    })
+    refuseOtherMaker(stack, spec.uses, engine)
+    const values = valuesOf(spec, offer.spec.form ?? {})
+    const inputs = digestOf([offer.digest, engine, module, values])
+    const pin = { version: offer.version, digest: offer.digest }
+    const made = {
+      offer: pin,
+      engine,
+      module,
+      runners,
+      values,
+      inputs,
+      digest: digestOf([inputs, given, labels]),
+    }
+    return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made } }
+  })
+}
+
+/** A manifest of a group need not list what deployments gave it: to apply it again takes no address away. */
+export function withOutputsLayered(
+  view: StateView,
+  documents: readonly ManifestDocument[],
+): readonly ManifestDocument[] {
+  if (view.count('stack') === 0) return documents
+  return documents.map(document => {
+    if (document.kind !== 'Group') return document
+    const layered = (groupNamed(view, document.name)?.sets ?? []).filter(
+      path =>
+        !document.sets.includes(path) &&
+        contextAt(view, stackAddress(path))?.outputs.layered.includes(document.name),
+    )
+    return layered.length === 0 ? document : { ...document, sets: [...layered, ...document.sets] }
+  })
+}
+
+/** Whether the catalog of a principal has an offer. */
+export function isOfferedTo(
+  view: StateView,
+  principal: string,
+  { for: teams = [EVERYONE], owner }: OfferSpec,
+): boolean {
+  if (!isPerson(principal)) return true
+  const person = personOf(view, principal)
+  return person.isOperator || [...teams, owner ?? ''].some(team => person.teams.has(team))
+}
+
+export function offerIn(bytes: Uint8Array): OfferContent {
+  return decodeCanonical(bytes) as unknown as OfferContent
+}
+
+/** The version that is named; else the one that runs; else the newest. */
+function offerFor(
+  { view, blob }: Preparation,
+  by: string,
+  { uses, version: named }: DeploymentSpec,
+  stack: StackContext | undefined,
+  together: readonly ManifestDocument[],
+): OfferVersion {
+  const known = declaredDocument(view, 'offer', uses)
+  const coming = plainOf(together, 'offer').find(({ name }) => name === uses)
+  const spec = (coming ?? known)?.spec as OfferSpec | undefined
+  if (spec === undefined || !isOfferedTo(view, by, spec))
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `your catalog has no offer ${uses}: konor get catalog`, {
+      details: { offer: uses },
+    })
+  const { versions = [] } = contextAt(view, addressNamed('offer', uses)) ?? {}
+  const isNew = coming !== undefined && documentDigest(coming) !== known?.head.digest
+  const newest = (versions[0]?.version ?? 0) + Number(isNew)
+  const own = stack?.declared.spec.uses === uses ? [stack.applied, stack.previous, stack.declared] : []
+  const wanted = named ?? own[0]?.offer.version ?? newest
+  if (isNew && wanted === newest)
+    return {
+      ...(documentContent(coming) as unknown as OfferContent),
+      version: newest,
+      digest: documentDigest(coming),
+    }
+  const pins: readonly (Order['offer'] | undefined)[] = [
+    ...own.map(order => order?.offer),
+    ...versions.filter(({ deleted }) => !deleted),
+  ]
+  const digest: Digest | undefined = pins.find(one => one?.version === wanted)?.digest
+  if (digest !== undefined) return { ...offerIn(blob(digest)), version: wanted, digest }
+  throw invalid(
+    `offer ${uses} has no version ${wanted} that is still kept: its newest is ${newest}`,
+    '/spec/version',
+  )
+}
+
+function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: Labels) {
+  const choice = engines.find(({ where = {} }) =>
+    Object.entries(where).every(([name, value]) => labels[name] === value),
+  )
+  if (choice !== undefined) {
+    const { engine, module } = engineOf(choice)
+    return { engine, module: posix.normalize(module), runners: choice.runners ?? null }
+  }
+  const wanted = engines.map(({ where }) => JSON.stringify(where)).join(' or ')
+  const message = `offer ${uses} is made where the labels are ${wanted}; those of ${path} and its namespaces are ${JSON.stringify(labels)}`
+  throw invalid(message, '/metadata/labels')
+}
+
+/** Of the namespaces that a path is in; a nearer one overrides. */
+function labelsAbove(view: StateView, path: string, together: readonly ManifestDocument[]): Labels {
+  const parts = path.split('/')
+  const coming = plainOf(together, 'namespace')
+  const places = parts.map((_, index) => parts.slice(0, index + 1).join('/')).slice(1)
+  const all = places.map(
+    at => (coming.find(({ name }) => name === at) ?? declaredDocument(view, 'namespace', at))?.labels,
+  )
+  return Object.assign({}, ...all) as Labels
+}
+
+/** No engine reads the state of another, and another offer would take all that exists for its own. */
+function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine: string): void {
+  const made = stack?.touched ?? (stack?.task?.do === 'apply' ? stack.order : null) ?? null
+  if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
+  const message = `${stack.path} was made as ${made.spec.uses} by ${made.engine}, and cannot become ${uses} by ${engine}: delete it first, or choose another path`
+  throw invalid(message, '/spec/uses')
+}
+
+/** A field that the form does not have is refused unless the form says otherwise: it would reach the module. */
+function valuesOf({ uses, with: chosen = {} }: DeploymentSpec, form: Entries): Entries {
+  const values = withDefaults(form, chosen) as Entries
+  const isOpen = 'additionalProperties' in form || 'unevaluatedProperties' in form
+  const isPlain = !['allOf', 'anyOf', 'oneOf', 'if', '$ref', 'dependentSchemas'].some(word => word in form)
+  const closing = isOpen ? {} : { [isPlain ? 'additionalProperties' : 'unevaluatedProperties']: false }
+  const errors = misfitsOf({ type: 'object', properties: {}, ...form, ...closing }, values, {}).map(
+    problem => ({
+      ...problem,
+      pointer: `/spec/with${problem.pointer}`,
+    }),
+  )
+  const [first] = errors
+  if (first === undefined) return values
+  const message = `that does not fit the form of ${uses}: ${first.pointer} ${first.message}`
+  throw new KonorError('KONOR_ENGINE_INVALID', message, { errors, details: { offer: uses } })
+}
+
+function withDefaults(schema: CborValue, value: CborValue): CborValue {
+  const fields = isMap(schema) ? schema['properties'] : undefined
+  if (!isMap(value) || !isMap(fields)) return value
+  const filled = Object.entries(fields).flatMap(([name, field]) => {
+    const own = Object.hasOwn(value, name) ? value[name] : isMap(field) ? field['default'] : undefined
+    return own === undefined ? [] : [[name, withDefaults(field, own)] as const]
+  })
+  return { ...value, ...Object.fromEntries(filled) }
+}
+
+function isMap(value: CborValue | undefined): value is Entries {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+export function plainOf(documents: readonly ManifestDocument[], kind: string): readonly PlainDocument[] {
+  return documents.filter(
+    (document): document is PlainDocument => document.kind === 'Plain' && document.of === kind,
+  )
+}
+
+function invalid(message: string, pointer: string): KonorError {
+  return new KonorError('KONOR_ENGINE_INVALID', message, { errors: [{ pointer, message }] })
+}

@@ -1,0 +1,90 @@
+import { CHANGE_ACTIONS, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { DEPLOYMENT_ACTIONS, DEPLOYMENT_STATES } from '../../control/deployment-views.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  digest,
+  integer,
+  mapOf,
+  nullable,
+  object,
+  oneOf,
+  type Schema,
+  text,
+  time,
+} from '../../manifest/json-schema.ts'
+
+const texts = array(text())
+const counts = object(Object.fromEntries(CHANGE_ACTIONS.map(action => [action, integer])))
+const changes = array(object({ address: text(), action: oneOf(...CHANGE_ACTIONS) }, { why: text() }))
+const diagnostic = object(
+  { summary: text() },
+  { detail: text(), address: text(), file: text(), line: integer },
+)
+const enginePlan = object({ path: text(), counts, changes, text: text('as the engine shows it') }, { digest })
+
+export const enginePreview: Schema = {
+  anyOf: [enginePlan, object({ path: text(), unplanned: text('why there is no plan to show') })],
+}
+
+export const deploymentOutcome = object(
+  { path: text(), outcome: oneOf('pending', 'succeeded', 'failed', 'cancelled') },
+  { reason: text(), rollout: text('the job that rolls its outputs out') },
+)
+
+export const deploymentComponents: Readonly<Record<string, Schema>> = {
+  CatalogEntry: object(
+    {
+      name: text(),
+      about: text(),
+      for: texts,
+      form: mapOf(anyValue),
+      engines: array(oneOf(...ENGINES)),
+      version: integer,
+      updatedAt: time,
+    },
+    { owner: text() },
+  ),
+  Deployment: object(
+    {
+      path: text(),
+      labels: mapOf(text()),
+      uses: text(),
+      version: { ...integer, description: 'of the offer' },
+      latest: { ...integer, description: 'the newest version of the offer' },
+      with: mapOf(anyValue),
+      for: texts,
+      share: texts,
+      state: oneOf(...DEPLOYMENT_STATES),
+      actions: array(oneOf(...DEPLOYMENT_ACTIONS)),
+      engine: oneOf(...ENGINES),
+      on: nullable(text('the node that runs its engine')),
+      outputs: mapOf(anyValue),
+      plan: counts,
+      needs: texts,
+      usedBy: texts,
+      job: text(),
+      by: text(),
+      updatedAt: time,
+    },
+    {
+      prefix: text(),
+      waitsFor: text('what has to happen next, and why'),
+      held: text('what is declared was aborted, and what ran before still does'),
+      planDigest: digest,
+      diagnostics: array(diagnostic),
+      unknown: changes,
+      rollout: text('the job that rolls its newest outputs out'),
+      seenAt: { ...time, description: 'when its engine last said that all is as ordered' },
+    },
+  ),
+  EnginePlan: enginePlan,
+  JobLog: object({
+    job: text(),
+    isEnded: boolean,
+    parts: array(
+      object({ id: text(), path: text(), step: oneOf('plan', 'apply'), on: text(), lines: texts }),
+    ),
+  }),
+}

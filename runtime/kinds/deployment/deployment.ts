@@ -1,0 +1,50 @@
+import type { DeploymentSpec } from '../../../actors/stack/context.ts'
+import { array, closed, text } from '../../manifest/json-schema.ts'
+import { nameSchema } from '../../manifest/schemas.ts'
+import type { Kind } from '../kind.ts'
+import { plainKind } from '../plain-kind.ts'
+import { deploymentComponents } from './components.ts'
+
+const NAMES_MAX = 100
+/** Its stack keeps up to six orders in the state. */
+const CHOSEN_LENGTH_MAX = 32 * 1024
+
+const names = (description: string) => ({
+  ...array(nameSchema),
+  maxItems: NAMES_MAX,
+  uniqueItems: true,
+  description,
+})
+
+const { routes: _, ...declared } = plainKind<DeploymentSpec>({
+  kind: 'Deployment',
+  plural: 'deployments',
+  namedBy: 'path',
+  hasOwnView: true,
+  spec: closed(
+    { uses: { ...nameSchema, description: 'an offer of the catalog' } },
+    {
+      version: {
+        type: 'integer',
+        minimum: 1,
+        description: 'of the offer; default: the one that made it, or the newest',
+      },
+      with: { type: 'object', description: "what is chosen in the offer's form" },
+      for: names('groups whose processes get what it gives out'),
+      share: names('teams whose deployments may refer to it'),
+      prefix: { ...text('stands before the name of each output'), pattern: '^[A-Za-z][A-Za-z0-9_.-]{0,63}$' },
+    },
+  ),
+  check: ({ with: chosen = {} }) =>
+    JSON.stringify(chosen).length <= CHOSEN_LENGTH_MAX
+      ? []
+      : [{ pointer: '/spec/with', message: `expected at most ${CHOSEN_LENGTH_MAX} characters as JSON` }],
+  refersTo: ({ uses, for: groups = [] }) => [
+    ['offer', uses],
+    ...groups.map(group => ['group', group] as const),
+  ],
+  columns: [{ title: 'USES', cell: ({ uses }) => uses }],
+})
+
+/** One order from the catalog. Its document is plain; what becomes of it is the business of its stack. */
+export const deployment: Kind = { ...declared, components: deploymentComponents }

@@ -1,0 +1,94 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type EngineName, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
+import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
+import type { Problem } from '../../manifest/problems.ts'
+import { nameSchema } from '../../manifest/schemas.ts'
+import { plainKind } from '../plain-kind.ts'
+
+const ENGINES_MAX = 16
+const TEAMS_MAX = 100
+
+/** One way to make what is offered: `{ terraform: 'modules/rds' }`, and where it holds. */
+export type EngineChoice = Readonly<Partial<Record<EngineName, string>>> & {
+  readonly where?: Readonly<Record<string, string>>
+  readonly runners?: string
+}
+
+export interface OfferSpec {
+  readonly about?: string
+  readonly owner?: string
+  readonly for?: readonly string[]
+  readonly form?: Readonly<Record<string, CborValue>>
+  readonly engines: readonly EngineChoice[]
+  readonly files?: Readonly<Record<string, string>>
+}
+
+const folder = {
+  ...text('a folder beside this file, or an absolute one on the runner'),
+  minLength: 1,
+  maxLength: 1_024,
+}
+
+const choice = closed(
+  {},
+  {
+    where: { ...mapOf(text()), description: 'labels that the deployment or its namespaces must have' },
+    runners: { ...nameSchema, description: 'the group whose agents may run it' },
+    ...Object.fromEntries(ENGINES.map(name => [name, folder])),
+  },
+)
+
+/** What the platform team offers: a form of what people may choose, and the engines that make it. */
+export const offer = plainKind<OfferSpec>({
+  kind: 'Offer',
+  plural: 'offers',
+  namedBy: 'name',
+  spec: closed(
+    { engines: { ...array(choice), minItems: 1, maxItems: ENGINES_MAX, description: 'the first that fits' } },
+    {
+      about: { ...text('what it is, and where questions go'), maxLength: 4_096 },
+      owner: { ...nameSchema, description: 'the team that may change it' },
+      for: {
+        ...array(nameSchema),
+        maxItems: TEAMS_MAX,
+        description: 'teams whose catalog has it; default: everyone',
+      },
+      form: { type: 'object', description: 'a JSON Schema 2020-12 of what people may choose' },
+      files: { ...mapOf(text()), description: 'files by their paths, in place of those beside this file' },
+    },
+  ),
+  check: ({ engines, form = {} }, checks) => [
+    ...engines.flatMap((one, index): Problem[] =>
+      ENGINES.filter(name => name in one).length === 1
+        ? []
+        : [{ pointer: `/spec/engines/${index}`, message: `expected exactly one of ${ENGINES.join(', ')}` }],
+    ),
+    ...checks.schema(form, ['spec', 'form']),
+    ...secretFields(form, ['spec', 'form']),
+  ],
+  refersTo: ({ engines }) =>
+    engines.flatMap(({ runners }) => (runners === undefined ? [] : [['group', runners]])),
+  columns: [
+    { title: 'ENGINES', cell: ({ engines }) => engines.map(one => engineOf(one).engine).join(',') },
+    { title: 'OWNER', cell: ({ owner }) => owner },
+    { title: 'FOR', cell: ({ for: teams = ['everyone'] }) => teams.join(',') },
+  ],
+})
+
+export function engineOf(one: EngineChoice): { readonly engine: EngineName; readonly module: string } {
+  const engine = ENGINES.find(name => name in one) ?? 'script'
+  return { engine, module: one[engine] ?? '' }
+}
+
+/** What people choose is written down in plain, so a form must not ask for a secret. */
+function secretFields(schema: unknown, at: readonly Step[]): readonly Problem[] {
+  if (typeof schema !== 'object' || schema === null) return []
+  const { writeOnly, format } = schema as { writeOnly?: unknown; format?: unknown }
+  if (writeOnly === true || format === 'password') {
+    const message =
+      'asks for a secret, which would be kept in plain: let the module make it, or read it on the runner'
+    return [{ pointer: pointerOf(at), message }]
+  }
+  return Object.entries(schema).flatMap(([name, inner]) => secretFields(inner, [...at, name]))
+}

@@ -1,0 +1,26 @@
+import test from 'ava'
+import { LINK_CHUNK_BYTES } from './link.ts'
+import { LONG_MESSAGE_BYTES_MAX, LongMessages } from './long-messages.ts'
+
+test('long messages arrive whole and in order, one piece on its way at a time; a newer one replaces one that waits', t => {
+  const wire: (() => void)[] = []
+  const heard: Uint8Array[] = []
+  const from: LongMessages = new LongMessages(piece =>
+    wire.push(() => heard.push(...[to.take(piece) ?? []].flat())),
+  )
+  const to: LongMessages = new LongMessages(taken => wire.push(() => from.take(taken)))
+  const long = Buffer.alloc(2 * LINK_CHUNK_BYTES + 1, 'abc')
+  from.send('a', () => long)
+  from.send('b', () => Buffer.from('old'))
+  from.send('c', () => Buffer.alloc(0))
+  from.send('b', () => Buffer.from('new'))
+  while (wire.length === 1) wire.pop()?.()
+  t.deepEqual(heard, [long, Buffer.from('new'), Buffer.alloc(0)])
+})
+
+test('a message without an end is refused at its bound', t => {
+  const to = new LongMessages(() => undefined)
+  const piece = { t: 'piece', bytes: new Uint8Array(LINK_CHUNK_BYTES), isLast: false } as const
+  for (let sent = 0; sent < LONG_MESSAGE_BYTES_MAX; sent += LINK_CHUNK_BYTES) to.take(piece)
+  t.throws(() => to.take(piece), { code: 'KONOR_LINK_OVERSIZED' })
+})

@@ -1,0 +1,168 @@
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import {
+  CHANGE_ACTIONS,
+  type ChangeCounts,
+  type Diagnostic,
+  type EngineName,
+  ENGINES,
+  type ResourceChange,
+} from '../../actors/vocabulary/engine-plan.ts'
+import type { ValueKey } from '../sealing/value-key.ts'
+import { MessageFields } from './message-fields.ts'
+
+// What central and a runner, an agent with engines, say to each other. It travels as long messages.
+//
+// Both ways are level-triggered. On each new link the runner names its engines, central repeats the open tasks, and
+// the runner answers each with where it stands. A task is done once, however often it is said.
+
+/** Changes that a plan names, the losses first; the counts cover all. */
+export const PLAN_CHANGES_MAX = 1_000
+export const PLAN_TEXT_LENGTH_MAX = 512 * 1024
+export const DIAGNOSTICS_MAX = 10
+export const DIAGNOSTIC_LENGTH_MAX = 2_000
+export const LOG_LINES_MAX = 2_000
+export const LOG_LINE_LENGTH_MAX = 500
+export const OUTPUTS_BYTES_MAX = 1024 * 1024
+/** An engine's state, compressed and sealed. */
+export const STATE_LENGTH_MAX = 8 * 1024 * 1024
+/** How many folders above its manifest the files of an offer may lie. */
+export const OFFER_CLIMBS_MAX = 8
+const TEXT_LENGTH_MAX = 2_048
+
+export interface Task {
+  readonly id: string
+  readonly path: string
+  /** The job that first ordered it: a deployment that is ordered again after its deletion is another one. */
+  readonly born: string
+  /** Rises when the deployment moves to another runner. A runner's own state counts only under the same lease. */
+  readonly lease: number
+  /** `preview` plans on a copy, and leaves nothing. */
+  readonly do: 'plan' | 'apply' | 'preview'
+  /** Of `apply`: the task that made the plan. */
+  readonly planTask: string | null
+  readonly isDestroy: boolean
+  readonly engine: EngineName
+  /** The folder of the module among `files`, or an absolute one on the runner. */
+  readonly module: string
+  readonly files: Readonly<Record<string, Uint8Array>>
+  readonly values: Readonly<Record<string, CborValue>>
+  /** Stands before the name of each output. */
+  readonly prefix: string
+  /** Central's copy of the engine's state, sealed. */
+  readonly state: string | null
+  /** They open that copy; the last one seals. */
+  readonly stateKeys: readonly ValueKey[]
+  /** Seals sensitive outputs, as entries of the ConfigSet at `path`. */
+  readonly outputKey: ValueKey
+}
+
+export type TaskResult =
+  | {
+      readonly is: 'planned'
+      readonly counts: ChangeCounts
+      readonly changes: readonly ResourceChange[]
+      /** As the engine shows it to people. */
+      readonly text: string
+    }
+  /** It was applied, or there was nothing to do. `outputs` is a CBOR map, in which the sensitive ones are sealed. */
+  | { readonly is: 'done'; readonly outputs: Uint8Array }
+  | { readonly is: 'failed'; readonly diagnostics: readonly Diagnostic[] }
+  /** The apply did not come to its end. Of `unknown` nobody knows whether they happened; all else is in the state. */
+  | { readonly is: 'cut-off'; readonly unknown: readonly ResourceChange[] }
+
+export interface Progress {
+  readonly t: 'progress'
+  readonly task: string
+  readonly path: string
+  /** All lines of the task so far, without secrets. */
+  readonly log: readonly string[]
+  /** The engine's state, sealed, where central may not have it yet. */
+  readonly state?: string
+  readonly result?: TaskResult
+}
+
+export type ToRunner =
+  | { readonly t: 'task'; readonly task: Task }
+  | { readonly t: 'stop'; readonly task: string }
+export type FromRunner = { readonly t: 'engines'; readonly engines: readonly EngineName[] } | Progress
+
+export function encodeRunnerMessage(message: ToRunner | FromRunner): Uint8Array {
+  return encodeCanonical(message as unknown as CborValue)
+}
+
+/** A runner runs what central tells it to, so it has no reason to doubt the form. */
+export function decodeToRunner(bytes: Uint8Array): ToRunner {
+  return decodeCbor(bytes) as unknown as ToRunner
+}
+
+/** Undefined for a message of a later version. Throws `KONOR_LINK_MALFORMED`. */
+export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
+  const fields = new MessageFields(decodeCbor(bytes), '')
+  const t = fields.text('t', TEXT_LENGTH_MAX)
+  if (t === 'engines') {
+    const named = fields.list('engines', 64, item => item)
+    return { t, engines: ENGINES.filter(name => named.includes(name)) }
+  }
+  if (t !== 'progress') return undefined
+  return {
+    t,
+    task: fields.text('task', TEXT_LENGTH_MAX),
+    path: fields.text('path', TEXT_LENGTH_MAX),
+    log: fields.list('log', LOG_LINES_MAX, (line, at) =>
+      new MessageFields({ line }, at).text('line', LOG_LINE_LENGTH_MAX),
+    ),
+    ...(fields.has('state') && { state: fields.text('state', STATE_LENGTH_MAX) }),
+    ...(fields.has('result') && { result: fields.map('result', decodeResult) }),
+  }
+}
+
+function decodeResult(fields: MessageFields): TaskResult {
+  const is = fields.oneOf('is', ['planned', 'done', 'failed', 'cut-off'])
+  switch (is) {
+    case 'planned':
+      return {
+        is,
+        counts: fields.map('counts', counts => ({
+          add: counts.integer('add'),
+          change: counts.integer('change'),
+          replace: counts.integer('replace'),
+          destroy: counts.integer('destroy'),
+        })),
+        changes: fields.list('changes', PLAN_CHANGES_MAX, decodeChange),
+        text: fields.text('text', PLAN_TEXT_LENGTH_MAX),
+      }
+    case 'done':
+      return { is, outputs: fields.bytes('outputs', OUTPUTS_BYTES_MAX) }
+    case 'failed':
+      return { is, diagnostics: fields.list('diagnostics', DIAGNOSTICS_MAX, decodeDiagnostic) }
+    case 'cut-off':
+      return { is, unknown: fields.list('unknown', PLAN_CHANGES_MAX, decodeChange) }
+  }
+}
+
+function decodeChange(item: CborValue, at: string): ResourceChange {
+  const fields = new MessageFields(item, at)
+  return {
+    address: fields.text('address', DIAGNOSTIC_LENGTH_MAX),
+    action: fields.oneOf('action', CHANGE_ACTIONS),
+    ...textsOf(fields, ['why']),
+  }
+}
+
+function decodeDiagnostic(item: CborValue, at: string): Diagnostic {
+  const fields = new MessageFields(item, at)
+  return {
+    summary: fields.text('summary', DIAGNOSTIC_LENGTH_MAX),
+    ...textsOf(fields, ['detail', 'address', 'file']),
+    ...(fields.has('line') && { line: fields.integer('line') }),
+  }
+}
+
+function textsOf<Name extends string>(fields: MessageFields, names: readonly Name[]) {
+  const there = names.filter(name => fields.has(name))
+  return Object.fromEntries(there.map(name => [name, fields.text(name, DIAGNOSTIC_LENGTH_MAX)])) as Partial<
+    Record<Name, string>
+  >
+}

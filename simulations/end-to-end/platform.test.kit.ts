@@ -1,0 +1,83 @@
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ExecutionContext } from 'ava'
+import type { EngineName } from '../../actors/vocabulary/engine-plan.ts'
+import { MODULES, worldOf } from '../../agent/engines/modules.test.kit.ts'
+import { startCluster } from '../../runtime/cli/cluster.test.kit.ts'
+import type { DeploymentState, DeploymentView } from '../../runtime/control/deployment-views.ts'
+import type { JobView } from '../../runtime/control/views.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+
+export const DB = '/shop/orders-db'
+const HANG_MS = 150_000
+
+/** A central, the runner `r1` in the group `runners`, the group `shop`, and the offer `postgres`: all real processes. */
+export async function startPlatform(t: ExecutionContext, engine: EngineName) {
+  t.timeout(10 * 60_000)
+  const cluster = await startCluster(t)
+  const world = worldOf(t)
+  const central = await cluster.up()
+  const ask = async <Answer>(method: string, path: string, body?: object, key = cluster.key()) => {
+    const sent = body && { body: JSON.stringify(body) }
+    const headers = { 'x-api-key': key, ...(body && { 'content-type': 'application/json' }) }
+    const response = await cluster.call(`/api/v1/${path}`, { method, headers, ...sent })
+    return { status: response.status, ...((await response.json()) as Answer & { readonly detail?: string }) }
+  }
+  const apply = (kind: string, metadata: object, spec: object, key?: string, route = 'apply') =>
+    ask<JobView>('POST', route, { apiVersion: 'konorkestra/v1', kind, metadata, spec }, key)
+  await apply('ConfigSet', { path: '/base' }, { entries: { region: 'eu' } })
+  for (const name of ['runners', 'shop'])
+    await apply('Group', { name }, { sets: ['/base'], policy: 'eventual' })
+  const form = { properties: { world: { type: 'string' }, size: { enum: ['small', 'large'] }, note: {} } }
+  const offer = { form, engines: [{ [engine]: 'db' }], files: MODULES[engine] }
+  await apply('Offer', { name: 'postgres' }, offer)
+  const tokenOf = async (group: string) =>
+    (await ask<{ token: string }>('POST', `groups/${group}/tokens`, {})).token
+  const deployment = () => ask<DeploymentView>('GET', `deployments${DB}`)
+  const until = <Found extends object>(
+    what: string,
+    read: () => Promise<Found>,
+    holds: (found: Found) => boolean,
+  ) => {
+    let last: Found | undefined
+    const look = async () => holds((last = await read())) && last
+    return pollUntil(what, look, { timeoutMs: HANG_MS, onTimeout: () => JSON.stringify(last) })
+  }
+  const specOf = (chosen: object) => ({
+    uses: 'postgres',
+    with: { world: world.folder, ...chosen },
+    for: ['shop'],
+  })
+  return {
+    ...cluster,
+    central,
+    world,
+    offer,
+    ask,
+    apply,
+    tokenOf,
+    deployment,
+    until,
+    /** Without a group it starts again with what it has stored. */
+    runner: async (name = 'r1', group?: string) =>
+      cluster.agent(name, group && (await tokenOf(group)), ['--engine', engine]),
+    order: (chosen: object = {}, key?: string) => apply('Deployment', { path: DB }, specOf(chosen), key),
+    diff: (chosen: object = {}) => apply('Deployment', { path: DB }, specOf(chosen), undefined, 'diff'),
+    steer: (action: string, key?: string) =>
+      ask<JobView>('POST', `deployments${DB}/rollout/${action}`, {}, key),
+    inState: (state: DeploymentState) => until(`it is ${state}`, deployment, found => found.state === state),
+    ended: ({ id }: Pick<JobView, 'id'>) =>
+      until(
+        `job ${id} has ended`,
+        () => ask<JobView>('GET', `jobs/${id}`),
+        job => job.finishedAt !== undefined,
+      ),
+    write: (name: string, text: string): void => writeFileSync(join(cluster.home, name), text),
+  }
+}
+
+/** The files below a folder in which a text stands. */
+export function filesWith(folder: string, text: string): readonly string[] {
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(name => join(folder, name))
+  return files.filter(file => statSync(file).isFile() && readFileSync(file).includes(text))
+}
