@@ -1,4 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { DEPLOYMENT_STATES, type DeploymentView } from '../control/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../control/views.ts'
 import { isSpread } from '../kinds/group/spread.ts'
 
@@ -29,6 +30,7 @@ export function conditionOf(kind: string, wanted: string): Condition {
 const KNOWN: Readonly<Record<string, readonly string[]>> = {
   job: JOB_STATES,
   group: [...GROUP_STATES, 'committed', 'applied', 'revision=N'],
+  deployment: DEPLOYMENT_STATES,
   node: [...NODE_LIFECYCLES, ...NODE_LIVENESS],
 }
 
@@ -43,6 +45,10 @@ const OF_KIND: Readonly<Record<string, (text: string) => Condition | undefined>>
     if (text === 'steady') return view => yes(isSteady(view as GroupView))
     return GROUP_STATES.includes(text) ? view => yes((view as GroupView).state === text) : undefined
   },
+  deployment: text =>
+    DEPLOYMENT_STATES.some(state => state === text)
+      ? view => deploymentVerdict(view as DeploymentView, text)
+      : undefined,
   node(text) {
     if (NODE_LIVENESS.includes(text)) return view => yes((view as NodeView).liveness === text)
     return NODE_LIFECYCLES.includes(text) ? view => yes((view as NodeView).lifecycle === text) : undefined
@@ -81,6 +87,13 @@ function jobVerdict(state: string, wanted: string): ConditionState {
   const hasEnded = JOB_ENDS.includes(state)
   if (state === wanted || (wanted === 'ended' && hasEnded)) return 'holds'
   return hasEnded ? 'never' : 'not-yet'
+}
+
+/** An order that has failed or was aborted does not become ready: that takes a retry, which is another job. */
+function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: string): ConditionState {
+  if (wanted !== 'ready') return yes(state === wanted)
+  if (state === 'ready' && held === undefined) return 'holds'
+  return actions.includes('retry') ? 'never' : 'not-yet'
 }
 
 function yes(holds: boolean): ConditionState {

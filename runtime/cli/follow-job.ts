@@ -1,7 +1,9 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupOutcome, GroupView, JobState, JobView } from '../control/views.ts'
 import { spreadOf } from '../kinds/group/spread.ts'
+import { visibleText } from '../ports/printable-text.ts'
 import { type Client, patientClient } from './client/client.ts'
+import { RemoteError } from './client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
 import { oneOf } from './output/print.ts'
 import { createPatience } from './patience.ts'
@@ -34,14 +36,60 @@ export async function followJob(
   if (job.state === 'succeeded') {
     // It went through, and still some process may have refused it, or died of it.
     for (const outcome of job.groups) if (outcome.reason !== undefined) io.note(outcomeText(outcome))
+    // Outputs that stay the same name the job that rolled them out back then.
+    for (const { path, rollout } of job.deployments ?? [])
+      if (rollout !== undefined)
+        await followOutputs(session, client, { path, rollout }, ({ createdAt }) => createdAt >= job.createdAt)
     return job
   }
   if (fine === 'any-end') return job
+  throw failureOf(job)
+}
+
+/**
+ * Follows the job that rolls the outputs of a deployment out, and says how it ended. Throws when it did not succeed,
+ * unless that is old news: it had ended before, and is not `isNew`.
+ */
+export async function followOutputs(
+  session: Session,
+  client: Client,
+  { path, rollout }: { readonly path: string; readonly rollout: string },
+  isNew: (job: JobView) => boolean,
+): Promise<void> {
+  const { io } = session
+  const reads = patientClient(client, io, session.timeoutMs, true)
+  const found = await reads
+    .get<JobView>(`/api/v1/jobs/${encodeURIComponent(rollout)}`)
+    .catch((error: unknown) => {
+      if (error instanceof RemoteError && [403, 404].includes(error.problem.status)) return undefined
+      throw error
+    })
+  const what = `the outputs of ${path}`
+  if (found === undefined) return io.note(`${what} went out with job ${rollout}, which central does not show`)
+  const stopTelling = tellOnInterrupt(io, `${what} roll out by themselves: konor job show ${rollout}`)
+  const job = await untilEnded(session, client, found).finally(stopTelling)
+  io.progress(undefined)
+  const isOld = !isNew(found) && ENDED.has(found.state)
+  if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
+  const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
+  io.note(`${what}${isOld ? ' went out earlier' : ''}: job ${job.id} ${job.state}, ${groups}`)
+}
+
+function failureOf(job: JobView, lead = ''): KonorError {
   const failed = job.groups.filter(isBad)
-  const bad = failed.map(outcome => ({ message: outcomeText(outcome) }))
+  const orders = (job.deployments ?? []).filter(({ outcome }) => outcome !== 'succeeded')
+  const errors = [
+    ...failed.map(outcome => ({ message: outcomeText(outcome) })),
+    ...orders.map(order => ({
+      message: visibleText(`${order.path} ${order.outcome}: ${order.reason ?? ''}`),
+    })),
+  ]
   // The reason of a job sums up what its groups say one by one, if they say anything.
-  const reason = failed.every(outcome => outcome.reason === undefined) ? because(job.reason) : ''
-  throw new KonorError('KONOR_CLI_JOB_FAILED', `job ${job.id} ended ${job.state}${reason}`, { errors: bad })
+  const reason = [...failed, ...orders].every(one => one.reason === undefined) ? because(job.reason) : ''
+  const path = orders[0]?.path
+  const help = `\`konor describe deployment ${path}\` and \`konor job log ${job.id}\` say more. Order again, or \`konor rollout retry ${path}\`.`
+  const message = `${lead}job ${job.id} ended ${job.state}${reason}`
+  return new KonorError('KONOR_CLI_JOB_FAILED', message, { errors, ...(path !== undefined && { help }) })
 }
 
 /** The job when it has ended, however it did; what it does meanwhile goes to standard error. */
@@ -52,14 +100,20 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   const waiting = createWaiting(reads)
   let job = accepted
   let told = ''
+  let toldOrders: readonly string[] = []
   if (!ENDED.has(job.state)) await client.learnOthers()
   while (!ENDED.has(job.state)) {
     if (isOver(job)) {
       io.progress(undefined)
-      const byItself = job.needsPerson === true ? job.reason : 'it goes on by itself'
+      const byItself =
+        job.needsPerson === true ? job.reason : [...waitingOrders(job), 'it goes on by itself'].join('; ')
       const hint = isFrozen(job) ? job.reason : hintOf(job) || byItself
       throw new KonorError('KONOR_CLI_TIMED_OUT', `job ${job.id} is still ${job.state}; ${hint}`)
     }
+    // As lines that stay: a bar would cut the sentence off before it says what to do.
+    const orders = waitingOrders(job)
+    for (const order of orders) if (!toldOrders.includes(order)) io.note(order)
+    toldOrders = orders
     const line = await progressLine(reads, job, waiting, io.watched)
     if (io.watched) io.progress(line)
     else if (line !== told) io.note(line)
@@ -94,8 +148,16 @@ export function refuseThrough({ id, state }: JobView): void {
 /** Why a job stands still, and what somebody can do for it; nothing when it goes on by itself. */
 export function tellStanding(io: Session['io'], job: JobView): void {
   const hint = hintOf(job)
+  if (job.needsPerson === true) for (const order of waitingOrders(job)) io.note(order)
   if (hint === '' && !isFrozen(job)) return
   io.note(`job ${job.id} is ${job.state}${because(job.reason)}${hint === '' ? '' : `; ${hint}`}`)
+}
+
+/** For each open deployment of a job: `PATH waits for …`. */
+function waitingOrders({ deployments = [] }: JobView): readonly string[] {
+  return deployments.flatMap(({ path, outcome, reason }) =>
+    outcome === 'pending' && reason !== undefined ? [visibleText(`${path} ${reason}`)] : [],
+  )
 }
 
 async function progressLine(
@@ -110,7 +172,9 @@ async function progressLine(
   )
   const done = job.groups.filter(({ outcome }) => outcome !== 'pending').map(outcomeText)
   const hint = hintOf(job)
-  const head = `job ${job.id} ${job.state}${because(job.reason)}`
+  // While it only deploys, its reason is what `waitingOrders` says.
+  const isDeploying = open.length === 0 && waitingOrders(job).length > 0 && job.state !== 'queued'
+  const head = `job ${job.id} ${job.state}${isDeploying ? '' : because(job.reason)}`
   return [head, ...done, ...groups, ...(hint === '' ? [] : [hint])].join('  ')
 }
 

@@ -12,6 +12,8 @@ import type { Body } from './client/client.ts'
 import { readText, textOf } from './text-file.ts'
 
 const MANIFEST = /\.(ya?ml|json)$/i
+/** Manifests without this are not parsed here: central does that. */
+const OFFER = /\bkind["']?\s*:\s*["']?Offer\b/
 /** What other programs leave beside a person's files: Finder, locks of Emacs, the folders of a mounted ConfigMap. */
 const LEFTOVER = /^(\._|\.#|\.\.)/
 
@@ -26,9 +28,30 @@ export async function readManifests(named: readonly string[]): Promise<readonly 
   return sources
 }
 
-/** The body that carries them, so that errors can name file and line. */
+/** The body that carries them, so that errors can name file and line, and the modules of their offers. */
 export async function manifestBody(named: readonly string[]): Promise<Body> {
-  return { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources: await readManifests(named) }) }
+  const read = await readManifests(named)
+  const sources = read.some(({ text }) => OFFER.test(text)) ? await withOffers(read, named) : read
+  return { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources }) }
+}
+
+async function withOffers(
+  read: readonly ManifestSource[],
+  named: readonly string[],
+): Promise<readonly ManifestSource[]> {
+  const { isWithin, withModules } = await import('./offer-modules.ts')
+  const packed = read.map(source => (OFFER.test(source.text) ? withModules(source) : { source, folders: [] }))
+  const folders = packed.flatMap(one => one.folders)
+  // `-f catalog/` finds the YAML and JSON files of the modules below it, too.
+  const isOfModule = ({ file, text, offers }: ManifestSource): boolean =>
+    offers === undefined &&
+    !['stdin', ...named].includes(file) &&
+    !text.includes('konorkestra/') &&
+    folders.some(folder => isWithin(folder, file))
+  const sources = packed.map(({ source }) => source).filter(source => !isOfModule(source))
+  const files = sources.flatMap(({ offers = {} }) => Object.values(offers).flatMap(one => Object.values(one)))
+  refuseTooManyBytes([...sources, ...files.map(text => ({ text }))])
+  return sources
 }
 
 async function sourcesIn(name: string): Promise<readonly ManifestSource[]> {

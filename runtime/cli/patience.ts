@@ -6,13 +6,20 @@ import { isFrozen } from './output/tell-waiting.ts'
 export const STILL_MS_MAX = 15 * 60_000
 
 /** What may be followed: a job, a group, or something that only changes when somebody changes it. */
-type Followed = Partial<
-  Pick<JobView, 'needsPerson' | 'reason' | 'plan'> & Pick<GroupView, 'frozen' | 'rollout'>
-> & {
+type Followed = Partial<Pick<JobView, 'needsPerson' | 'reason'> & Pick<GroupView, 'frozen' | 'rollout'>> & {
   readonly state?: string
+  /** The plan of a deployment has no steps. */
+  readonly plan?: Partial<JobView['plan']>
 }
 
-const GOING: ReadonlySet<string | undefined> = new Set(['accepted', 'queued', 'running', 'rolling'])
+const GOING: ReadonlySet<string | undefined> = new Set([
+  'accepted',
+  'queued',
+  'running',
+  'rolling',
+  'changing',
+  'deleting',
+])
 
 /**
  * Answers at each look whether it was long enough: after `timeoutMs`, when somebody gave it. Otherwise what goes on by
@@ -34,6 +41,6 @@ export function createPatience(
 function goesOn({ state, needsPerson, frozen, rollout, reason, plan }: Followed = {}): boolean {
   if (isFrozen({ reason })) return false
   // One of its groups is paused, and others go on.
-  if (plan?.steps.some(step => step.state === 'running') === true && needsPerson !== true) return true
+  if (plan?.steps?.some(step => step.state === 'running') === true && needsPerson !== true) return true
   return GOING.has(state) && needsPerson !== true && rollout?.needsPerson !== true && frozen === undefined
 }

@@ -17,6 +17,7 @@ import { declareConfig } from './verbs/config.ts'
 import { declareContext } from './verbs/context.ts'
 import { declareDemo } from './verbs/demo.ts'
 import { declareDelete } from './verbs/delete.ts'
+import { declareDeploy } from './verbs/deploy.ts'
 import { declareDescribe } from './verbs/describe.ts'
 import { declareDiff } from './verbs/diff.ts'
 import { declareFreeze } from './verbs/freeze.ts'
@@ -60,6 +61,7 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareDelete,
     declareRequest,
   ],
+  'Order infrastructure:': [declareDeploy],
   'Look at what runs:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
   'Steer or stop a change:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
   'Use configuration on a node:': [declareRead, declareRun],

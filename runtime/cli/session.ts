@@ -6,7 +6,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isLoopback } from '../control/rest-terms.ts'
 import { nodeRandom } from '../ports/node/node-random.ts'
 import { type CliIo, createIo } from './cli-io.ts'
-import { type Client, createClient } from './client/client.ts'
+import { type Body, type Client, createClient } from './client/client.ts'
 import { STILL_MS_MAX } from './patience.ts'
 import { type OutputFormat, print, type Printable } from './output/print.ts'
 import { type Context, contextNamed, readContexts } from './settings/contexts.ts'
@@ -16,6 +16,8 @@ import type { SettingSection } from './settings/setting.ts'
 import { readWord } from './text-file.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
+/** Central waits five minutes for the plan of an engine. */
+const ENGINE_TIMEOUT_MS = 5 * 60_000 + REQUEST_TIMEOUT_MS
 
 /** What a verb works with: its settings, its terminal, and a central when it asks for one. */
 export interface Session {
@@ -26,7 +28,8 @@ export interface Session {
   readonly timeoutMs?: number | undefined
   /** How long a verb may take that waits for something which nobody decides on. */
   readonly followTimeoutMs: number
-  client(): Client
+  /** With `manifests` that may hold a Deployment, it waits as long as engines may take to plan them. */
+  client(manifests?: Body): Client
   /** Prints an answer in the wanted format. */
   print(printable: Printable): Promise<void>
 }
@@ -42,9 +45,11 @@ export async function openSession(command: Command): Promise<Session> {
     format,
     timeoutMs,
     followTimeoutMs: timeoutMs ?? STILL_MS_MAX,
-    client() {
+    client(manifests) {
       const { url, apiKey } = endpoint(settings)
-      const requestTimeoutMs = timeoutMs ?? REQUEST_TIMEOUT_MS
+      const requestTimeoutMs =
+        timeoutMs ??
+        (manifests?.text.includes('Deployment') === true ? ENGINE_TIMEOUT_MS : REQUEST_TIMEOUT_MS)
       const message = settings.text('message')
       return createClient({
         url,

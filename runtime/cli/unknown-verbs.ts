@@ -4,7 +4,7 @@ const LISTS = ['konor get KIND']
 const REMOVALS = ['konor delete KIND NAME', 'konor config rm PATH KEY', 'konor node remove NAME']
 const UNDOS = ['konor rollout undo GROUP', 'konor config undo PATH']
 const EDITS = ['konor config set PATH KEY=VALUE', 'konor apply -f FILE']
-const LOGS = ['konor watch', 'konor get audit', 'konor config history PATH']
+const LOGS = ['konor watch', 'konor get audit', 'konor config history PATH', 'konor job log ID']
 const JOINS = ['konor token create GROUP', 'konor agent --token TOKEN']
 
 /** Verbs of other tools, with the commands that do their work here. Words that are verbs below ours need no row. */
@@ -12,7 +12,7 @@ export const VERBS_OF_OTHER_TOOLS: ReadonlyMap<string, readonly string[]> = new 
   Object.entries({
     add: EDITS,
     create: ['konor apply -f FILE'],
-    deploy: ['konor apply -f FILE'],
+    destroy: ['konor delete deployment PATH'],
     edit: EDITS,
     events: ['konor watch'],
     init: ['konor up', 'konor demo'],

@@ -41,6 +41,8 @@ export interface DeploymentView {
   /** Of the offer: the one that it is pinned to, and the newest. */
   readonly version: number
   readonly latest: number
+  /** Its document names `version`. */
+  readonly pinned?: true
   readonly with: Readonly<Record<string, CborValue>>
   readonly for: readonly string[]
   readonly share: readonly string[]

@@ -4,4 +4,6 @@ export interface Column<Row> {
   readonly cell: (row: Row) => string | number | boolean | null | undefined
   /** Only with `-o wide`. */
   readonly wide?: boolean
+  /** Only where some row has a cell in it. */
+  readonly sparse?: boolean
 }

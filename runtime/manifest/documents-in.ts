@@ -40,6 +40,7 @@ function viewAsDocument(read: ReadDocument): readonly ReadDocument[] {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return [read]
   if ('kind' in value) return ['apiVersion' in value || !('updatedAt' in value) ? read : plain(read, value)]
   if (isText(value['path']) && isWhole(value)) return [configSet(read, value, value['items'] as Fields[])]
+  if (isText(value['path']) && isText(value['uses']) && 'latest' in value) return [deployment(read, value)]
   if (!isText(value['name'])) return [read]
   if (Array.isArray(value['sets']) && 'committed' in value)
     return [named(read, 'Group', value, ['sets', 'policy', 'absentAfter', 'processes'])]
@@ -88,6 +89,32 @@ function plain(read: ReadDocument, view: Fields): ReadDocument {
     value: { apiVersion: API_VERSION, kind: kind ?? null, metadata, spec },
     lineOf: pointer => read.lineOf(pointerOf(stepsOf(pointer).slice(1))),
   }
+}
+
+function deployment(read: ReadDocument, view: Fields): ReadDocument {
+  const version = view['pinned'] === true ? view['version'] : undefined
+  return {
+    value: deploymentDocument({ ...view, version }) as ReadValue,
+    lineOf: pointer => read.lineOf(pointerOf(stepsOf(pointer).slice(1))),
+  }
+}
+
+type OrderField = 'path' | 'labels' | 'uses' | 'version' | 'with' | 'for' | 'share' | 'prefix'
+
+/** The document of a Deployment from the fields of its view, without those that are empty. */
+export function deploymentDocument(view: Readonly<Partial<Record<OrderField, unknown>>>): object {
+  const said = (...fields: readonly OrderField[]): object =>
+    Object.fromEntries(fields.flatMap(field => (isEmpty(view[field]) ? [] : [[field, view[field]]])))
+  return {
+    apiVersion: API_VERSION,
+    kind: 'Deployment',
+    metadata: said('path', 'labels'),
+    spec: said('uses', 'version', 'with', 'for', 'share', 'prefix'),
+  }
+}
+
+function isEmpty(value: unknown): boolean {
+  return typeof value === 'object' ? Object.keys(value ?? {}).length === 0 : (value ?? '') === ''
 }
 
 function named(read: ReadDocument, kind: string, view: Fields, fields: readonly string[]): ReadDocument {

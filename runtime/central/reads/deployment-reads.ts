@@ -177,6 +177,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     uses: spec.uses,
     version: offer.version,
     latest: declaredDocument(view, 'offer', spec.uses)?.head.version ?? offer.version,
+    ...(spec.version !== undefined && { pinned: true as const }),
     with: spec.with ?? {},
     for: spec.for ?? [],
     share: spec.share ?? [],

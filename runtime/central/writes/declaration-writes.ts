@@ -19,7 +19,13 @@ import { hiddenFrom, kept } from '../../governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
 import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
 import { proveDocuments } from '../../prover/prove-documents.ts'
-import { deploymentWarnings, prepareDestroy, withEnginePlans, withOfferFiles } from './deployment-writes.ts'
+import {
+  deploymentWarnings,
+  prepareDestroy,
+  withEnginePlans,
+  withOfferFiles,
+  withoutEnginePlans,
+} from './deployment-writes.ts'
 import { previewOf } from './preview.ts'
 import { refuseUnfit, refuseUsed } from './refusals.ts'
 import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
@@ -152,7 +158,9 @@ function dryRunWrites(
     ]
     // An engine's plan runs code with the cloud's keys: it is made for people who may order.
     const planned =
-      shownTo === principal ? await withEnginePlans(context, preview.diff, orders, documents) : preview.diff
+      shownTo === principal
+        ? await withEnginePlans(context, preview.diff, orders, documents)
+        : withoutEnginePlans(preview.diff, orders)
     const diff = await withPlainSecrets(planned)
     if (broken.length === 0) return { ...preview, diff }
     return { ...preview, diff: { ...diff, warnings: [...(diff.warnings ?? []), ...broken] } }

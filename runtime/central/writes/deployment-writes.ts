@@ -16,7 +16,7 @@ import { isUnknown } from '../../engine/routes/stacks.ts'
 import { hiddenAt, kept } from '../../governance/reader.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { engineOf, type OfferSpec } from '../../kinds/offer/offer.ts'
+import { engineOf, OFFER_BYTES_MAX, OFFER_FILES_MAX, type OfferSpec } from '../../kinds/offer/offer.ts'
 import { OFFER_CLIMBS_MAX } from '../../links/runner-protocol.ts'
 import type { ManifestDocument, ManifestSource, PlainDocument } from '../../manifest/manifest-document.ts'
 import { undoOrderOf } from '../reads/deployment-reads.ts'
@@ -25,8 +25,6 @@ import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes
 
 /** Plans that one diff asks for at a time: as many as a runner makes side by side. */
 const PREVIEWS_AT_ONCE = 8
-export const OFFER_FILES_MAX = 2_000
-export const OFFER_BYTES_MAX = 8 * 1024 * 1024
 
 export function deploymentWrites(context: WritesContext): DeploymentWrites {
   const { leader, reads } = context
@@ -154,6 +152,13 @@ export async function withEnginePlans(
   // What could not be planned is not known to be the same.
   const changed = diff.changed || deployments.some(one => 'unplanned' in one || one.changes.length > 0)
   return { ...diff, changed, deployments }
+}
+
+/** For a caller that may only read: its diff must not say that nothing differs. */
+export function withoutEnginePlans(diff: DiffView, orders: readonly PlacedOrder[]): DiffView {
+  if (orders.length === 0) return diff
+  const unplanned = 'an engine plans only for people who may order, and this key only reads'
+  return { ...diff, changed: true, deployments: orders.map(({ path }) => ({ path, unplanned })) }
 }
 
 /** What is valid in offers and deployments, and likely a mistake. */

@@ -42,3 +42,13 @@ const EXIT_OF_STATUS: Readonly<Record<number, number>> = {
   503: 6,
   504: 7,
 }
+
+/** What is read, or undefined where there is no such thing. */
+export async function unlessMissing<View>(read: Promise<View>): Promise<View | undefined> {
+  try {
+    return await read
+  } catch (error) {
+    if (error instanceof RemoteError && error.problem.status === 404) return undefined
+    throw error
+  }
+}

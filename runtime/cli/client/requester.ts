@@ -114,7 +114,9 @@ async function attempt(
     try {
       return await request()
     } catch (error) {
-      if (signal?.aborted === true) throw timedOut(centrals.url, error)
+      // `fetch` has a timeout of its own, five minutes, and no other central would answer sooner.
+      if (signal?.aborted === true || causeCode(error) === 'UND_ERR_HEADERS_TIMEOUT')
+        throw timedOut(centrals.url, error)
       if (!wasReset && causeCode(error) === 'ECONNRESET') wasReset = true
       else if (others-- > 0) centrals.moveOn(asked)
       else throw unreachable(centrals.names, error)

@@ -3,10 +3,12 @@ import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 import type { AppView, CentralView, GossipMemberView } from '../../control/fleet-views.ts'
 import type { ApiKeyView } from '../../control/access-views.ts'
+import type { DeploymentOutcome } from '../../control/deployment-views.ts'
 import type {
   ActorDetailView,
   ActorView,
   AuditView,
+  GroupOutcome,
   JobView,
   NodeView,
   StepView,
@@ -67,6 +69,7 @@ export const jobColumns: readonly Column<JobView>[] = [
   { title: 'KIND', cell: job => job.kind },
   { title: 'STATE', cell: job => job.state },
   { title: 'GROUPS', cell: job => outcomesText(job.groups) },
+  { title: 'DEPLOYMENTS', cell: ({ deployments }) => deployments && outcomesText(deployments), sparse: true },
   { title: 'REASON', cell: job => job.reason, wide: true },
   { title: 'BY', cell: job => job.by, wide: true },
   { title: 'TRACE', cell: job => job.traceId, wide: true },
@@ -156,13 +159,15 @@ function platformText({ os, arch }: Readonly<Record<string, string>>): string {
 /** Groups that the cell of a job names. A wide job would make every line of its table as long as all its names. */
 const OUTCOMES_NAMED_MAX = 20
 
+type Outcome = GroupOutcome | DeploymentOutcome
+
 /** `web:committed,db:failed`. Of more groups than are named, those that did not commit come first. */
-function outcomesText(groups: JobView['groups']): string {
+function outcomesText(groups: readonly Outcome[]): string {
   const more = groups.length - OUTCOMES_NAMED_MAX
-  const isWell = ({ outcome }: JobView['groups'][number]): number =>
-    Number(outcome === 'committed' || outcome === 'unchanged')
+  const isWell = ({ outcome }: Outcome): number =>
+    Number(outcome === 'committed' || outcome === 'unchanged' || outcome === 'succeeded')
   const named =
     more <= 0 ? groups : groups.toSorted((a, b) => isWell(a) - isWell(b)).slice(0, OUTCOMES_NAMED_MAX)
-  const text = named.map(({ group, outcome }) => `${group}:${outcome}`).join(',')
+  const text = named.map(one => `${'group' in one ? one.group : one.path}:${one.outcome}`).join(',')
   return more <= 0 ? text : `${text},+${more}`
 }

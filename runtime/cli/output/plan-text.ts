@@ -5,6 +5,7 @@ import type { Client } from '../client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import type { Session } from '../session.ts'
 import { linesOf, tellChanges } from './change-text.ts'
+import { previewText } from './deployment-text.ts'
 
 /**
  * What a plan does, for a person: which versions it declares, and which group comes to which revision, how. Changed
@@ -34,7 +35,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
     ...groups.map(groupText),
     ...staying.map(group => `group/${group} stays as it is`),
   ]
-  return lines.map(line => `${line}\n`).join('')
+  return [...lines.map(line => `${line}\n`), ...(diff?.deployments ?? []).map(previewText)].join('')
 }
 
 /** Every group has `sets`, and every policy `uses` or a `machine`: only a new one gains that and loses nothing. */
@@ -66,10 +67,11 @@ const NODES_NAMED_MAX = 10
 export async function tellPlan(
   { io }: Pick<Session, 'io'>,
   client: Pick<Client, 'get'>,
-  { groups, changed, hidden = [] }: DiffView,
+  { groups, changed, hidden = [], deployments = [] }: DiffView,
 ): Promise<void> {
   const moving = groups.filter(({ changes }) => changes.length > 0)
-  if (moving.length + hidden.length === 0)
+  // What a deployment gives out is known after its apply.
+  if (moving.length + hidden.length === 0 && (!changed || deployments.length === 0))
     io.note(changed ? 'no process gets another value' : 'nothing would change')
   // Colours follow standard output, and this goes to standard error.
   const colours = io.watched ? { paint: io.paint } : {}

@@ -82,7 +82,9 @@ export function renderTable<Row>(
   isWide: boolean,
   below: (row: Row) => readonly string[] = () => [],
 ): string {
-  const shown = columns.filter(column => isWide || column.wide !== true)
+  const shown = columns
+    .filter(column => isWide || column.wide !== true)
+    .filter(({ sparse, cell }) => sparse !== true || rows.some(row => cell(row) !== undefined))
   const cells = rows.map(row => shown.map(column => cellText(column.cell(row))))
   const lines = [shown.map(({ title }) => title), ...cells]
   const widths = shown.map((_, index) => Math.max(...lines.map(line => line[index]?.length ?? 0)))

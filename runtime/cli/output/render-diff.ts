@@ -7,6 +7,7 @@ import type { EntryDiff } from '../../control/views.ts'
 import { visibleText } from '../../ports/printable-text.ts'
 import type { CliIo } from '../cli-io.ts'
 import { type Paint, textDiffLines } from './change-text.ts'
+import { mayChange, previewText } from './deployment-text.ts'
 
 type Io = Pick<CliIo, 'paint' | 'covered'>
 
@@ -40,8 +41,10 @@ export function renderDiff(diff: DiffView, io: Io): string {
       group => `group/${group} layers paths that are kept from you: what changes there is not shown\n`,
     ),
   ].filter(part => part !== '')
-  if (parts.length > 0) return parts.join('')
-  return diff.changed ? 'only metadata differs\n' : 'nothing differs\n'
+  const { deployments = [] } = diff
+  const plans = deployments.map(previewText).join('')
+  if (parts.length > 0 || deployments.some(mayChange)) return parts.join('') + plans
+  return plans + (diff.changed ? 'only metadata differs\n' : 'nothing differs\n')
 }
 
 /** Names that a sentence lists; JSON has all. */

@@ -20,9 +20,11 @@ export function isFrozen({ reason }: { readonly reason?: string | undefined }): 
   return /\bfrozen( since |$)/.test(reason ?? '')
 }
 
-/** What somebody can do for a paused job; empty for others. */
+/** What somebody can do for the paused groups of a job. The reason of a deployment says that itself. */
 export function hintOf({ plan: { steps } }: JobView): string {
-  const paused = steps.filter(({ state }) => state === 'paused').map(({ target }) => groupOf(target))
+  const paused = steps
+    .filter(({ state, kind }) => state === 'paused' && kind !== 'deploy')
+    .map(({ target }) => groupOf(target))
   const ways = paused
     .slice(0, GROUPS_HINTED_MAX)
     .map(name => `konor rollout resume ${name}; or give up with: konor rollout abort ${name}`)

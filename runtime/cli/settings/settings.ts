@@ -62,7 +62,7 @@ export const SETTINGS: readonly Setting[] = [
     section: 'client',
     type: 'duration',
     value: 'duration',
-    help: 'How long to wait, as in 90s or 10m. Unless given: 30s for a request; a rollout is followed to its end, or for 15m where only a person lets it go on.',
+    help: 'How long to wait, as in 90s or 10m. Unless given: 30s for a request, 5m for an engine’s plan; a rollout is followed to its end, or for 15m where only a person lets it go on.',
   },
   {
     name: 'message',

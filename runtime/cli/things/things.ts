@@ -1,5 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { AlertView, VitalsView } from '../../control/analytics-views.ts'
+import type { DeploymentOutcome } from '../../control/deployment-views.ts'
 import type {
   ActorAtView,
   ActorDetailView,
@@ -28,6 +29,7 @@ import { listOf, type Printable } from '../output/print.ts'
 import type { Client } from '../client/client.ts'
 import { apps } from './apps.ts'
 import { configSets } from './config-sets.ts'
+import { catalog, deployments } from './deployments.ts'
 import { type Thing, thing, type ThingVerb } from './thing.ts'
 import { description, NEWEST } from './describe-view.ts'
 
@@ -79,6 +81,13 @@ const outcomeColumns: readonly Column<JobView['groups'][number]>[] = [
   { title: 'REASON', cell: outcome => outcome.reason },
 ]
 
+const orderColumns: readonly Column<DeploymentOutcome>[] = [
+  { title: 'PATH', cell: ({ path }) => path },
+  { title: 'OUTCOME', cell: ({ outcome }) => outcome },
+  { title: 'ROLLOUT', cell: ({ rollout }) => rollout },
+  { title: 'REASON', cell: ({ reason }) => reason },
+]
+
 const jobs = thing(
   {
     singular: 'job',
@@ -88,6 +97,7 @@ const jobs = thing(
     parts: [
       tableOf('Steps', (job: JobView) => job.plan.steps, stepColumns),
       tableOf('Groups', (job: JobView) => job.groups, outcomeColumns),
+      tableOf('Deployments', (job: JobView) => job.deployments ?? [], orderColumns),
     ],
   },
   ['get', 'describe', 'wait'],
@@ -114,10 +124,12 @@ const tokens = thing(
 
 /** Everything that verbs can name: what is declared, in the order of its kinds, then what came of it. */
 export function thingsOf(kinds: readonly Kind[]): readonly Thing[] {
-  const declared = kinds.map(kind =>
-    kind.singular === configSets.singular ? configSets : thing(kind, ['get', 'describe', 'delete', 'wait']),
+  const declared = kinds.map(
+    kind =>
+      [configSets, deployments].find(({ singular }) => singular === kind.singular) ??
+      thing(kind, ['get', 'describe', 'delete', 'wait']),
   )
-  return [...declared, nodes, apps, jobs, actors, alerts, audit, tokens]
+  return [...declared, catalog, nodes, apps, jobs, actors, alerts, audit, tokens]
 }
 
 /** The things that a verb takes. */

@@ -1,10 +1,12 @@
 import type { Command } from 'commander'
 import type { DiffView, PlanView } from '../../control/reads.ts'
 import type { JobView } from '../../control/views.ts'
+import type { Body } from '../client/client.ts'
+import type { Query } from '../client/requester.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { finishWrite } from '../follow-job.ts'
 import { renderDiff } from '../output/render-diff.ts'
-import { openSession } from '../session.ts'
+import { openSession, type Session } from '../session.ts'
 import { teach } from '../verb.ts'
 import { findHeld, refuseHeld, tellHeld } from '../output/held-text.ts'
 import { tellWarnings } from '../cli-io.ts'
@@ -22,7 +24,9 @@ export function declareApply(program: Command): void {
   const verb = program
     .command('apply')
     .summary('declare manifests as one job')
-    .description('Declares ConfigSets, Groups and Policies, atomically, and rolls out what changed.')
+    .description(
+      'Declares what the manifests hold, atomically, and rolls out what changed. The modules of an Offer are sent along.',
+    )
     .addOption(fileOption())
     .option(
       '--wait',
@@ -40,28 +44,18 @@ export function declareApply(program: Command): void {
       const client = session.client()
       const body = await manifestBody(options.file)
       const query = {
-        dryRun: options.dryRun,
         plan: options.plan?.replace(/^plan\//, ''),
         onFailure: options.onFailure,
         supersede: options.supersede,
       }
       if (options.dryRun === true) {
-        const dry = await client.write<{ plan: PlanView; diff: DiffView }>('POST', '/api/v1/apply', {
-          body,
-          query,
-        })
-        await session.print({
-          data: dry,
-          names: [`plan/${dry.plan.digest}`],
-          text: () => `${renderDiff(dry.diff, session.io)}plan ${dry.plan.digest}\n`,
-        })
-        tellWarnings(session.io, dry.diff)
+        await dryRun(session, body, query)
         return session.io.note('nothing was changed; apply exactly this with: konor apply -f … --plan DIGEST')
       }
       const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
       tellWarnings(session.io, job)
       const isQuiet = session.settings.isOn('quiet') && options.wait !== true
-      const held = isQuiet ? [] : await findHeld(client, job, body)
+      const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, body)
       if (options.wait !== true) tellHeld(session, held)
       await finishWrite(session, client, job, options)
       if (options.wait === true) await refuseHeld(session, client, held)
@@ -74,4 +68,18 @@ export function declareApply(program: Command): void {
     ],
     next: 'konor rollout status GROUP, or konor get jobs.',
   })
+}
+
+/** Prints what an apply of `body` would change; throws what would refuse it. */
+export async function dryRun(session: Session, body: Body, query: Query): Promise<void> {
+  const dry = await session.client(body).write<{ plan: PlanView; diff: DiffView }>('POST', '/api/v1/apply', {
+    body,
+    query: { ...query, dryRun: true },
+  })
+  await session.print({
+    data: dry,
+    names: [`plan/${dry.plan.digest}`],
+    text: () => `${renderDiff(dry.diff, session.io)}plan ${dry.plan.digest}\n`,
+  })
+  tellWarnings(session.io, dry.diff)
 }

@@ -22,7 +22,7 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
       `Deletes one ${names.slice(0, -1).join(', ')} or ${names.at(-1)}. What something else needs is refused: a ConfigSet that a group lists, a group that has nodes, a Namespace that alone says who may change what.`,
     )
     .argument('<kind>', names.join(' | '))
-    .argument('<name>', 'its name; of a configset its path')
+    .argument('<name>', 'its name; of a configset or deployment its path')
     .option(
       '--force',
       'what is in use, too: processes lose what a ConfigSet or a group holds, a Namespace leaves its paths to every key',
@@ -37,6 +37,10 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
         query: { force: FORCED.has(thing.singular) ? options.force : undefined },
       })
       if (job !== undefined) {
+        if (job.deployments !== undefined && job.finishedAt === undefined && options.wait !== true)
+          session.io.note(
+            `nothing is destroyed until a publisher promotes the plan: konor rollout status ${name}`,
+          )
         await finishWrite(session, client, job, options)
         return
       }
@@ -49,6 +53,7 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
     examples: [
       ['konor delete group payments-old --wait', 'a group, when no node needs it any more'],
       ['konor delete configset /teams/payments/old', 'a whole ConfigSet'],
+      ['konor delete deployment /shop/orders-db', 'destroy what it made, once a publisher promotes that'],
     ],
     next: 'konor get KIND.',
   })

@@ -15,7 +15,7 @@ export function declareDescribe(program: Command, parts: ProgramParts): void {
       'Shows one thing with all that belongs to it: nodes and revisions of a group, steps of a job.',
     )
     .argument('<kind>', names.join(' | '))
-    .argument('<name>', 'its name; of a configset its path, of an actor its address')
+    .argument('<name>', 'its name; of a configset or deployment its path, of an actor its address')
     .option('--at <seq>', 'of an actor: as it was after this record')
     .action(async (kindName: string, name: string, options: { readonly at?: string }, command: Command) => {
       const session = await openSession(command)
@@ -32,6 +32,8 @@ export function declareDescribe(program: Command, parts: ProgramParts): void {
     examples: [
       ['konor describe group payments-prod', 'its nodes, revisions and what is held back'],
       ['konor describe job 01J…', 'each step with its attempts and errors'],
+      ['konor describe catalog postgres', 'what may be chosen in an order'],
+      ['konor describe deployment /shop/orders-db', 'what it gives out, and what it waits for'],
       ['konor describe actor group/payments-prod --at 4200', 'what it knew after record 4200'],
     ],
     next: 'konor rollout status GROUP follows what still moves.',

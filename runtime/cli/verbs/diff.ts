@@ -2,44 +2,86 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { FleetDiffView } from '../../control/fleet-views.ts'
+import type { DeploymentView } from '../../control/deployment-views.ts'
+import { deploymentDocument } from '../../manifest/documents-in.ts'
+import { jsonBody } from '../client/client.ts'
+import { mayChange, previewText } from '../output/deployment-text.ts'
+import { deployments } from '../things/deployments.ts'
 import { ExitWith } from '../run-program.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
+import { offerWords, teach } from '../verb.ts'
 import { tellWarnings } from '../cli-io.ts'
+
+interface DiffOptions {
+  readonly file?: readonly string[]
+}
 
 export function declareDiff(program: Command): void {
   const verb = program
     .command('diff')
     .summary('what manifests would change')
     .description(
-      'Shows what applying the manifests would change; without -f, what restored or copied data would change on the nodes. Exit 0: nothing; 1: something, or not known of every node.',
+      'Shows what applying the manifests would change, with the plans of engines; without -f, what restored or copied data would change on the nodes. Exit 0: nothing; 1: something, or not known of every node or deployment.',
     )
     .addOption(fileOption().makeOptionMandatory(false))
-    .action(async (options: { readonly file?: readonly string[] }, command: Command) => {
-      const session = await openSession(command)
-      if (options.file === undefined) return diffFleet(session)
-      const diff = await session
-        .client()
-        .write<DiffView>('POST', '/api/v1/diff', { body: await manifestBody(options.file) })
-      const names = [
-        ...diff.sets.map(({ path }) => `configset${path}`),
-        ...(diff.documents ?? []).map(({ address }) => address),
-        ...diff.groups.map(({ group }) => `group/${group}`),
-      ]
-      await session.print({ data: diff, names, text: () => renderDiff(diff, session.io) })
-      tellWarnings(session.io, diff)
-      if (diff.changed) throw new ExitWith(1)
-    })
+    .argument('[kind]', 'deployment: plan what is declared at a path, which finds drift')
+    .argument('[path]', 'of that deployment')
+    .action(
+      async (kind: string | undefined, path: string | undefined, options: DiffOptions, command: Command) => {
+        const session = await openSession(command)
+        if (kind !== undefined) {
+          if (kind === 'deployment' && path !== undefined && options.file === undefined)
+            return diffDeployment(session, path)
+          throw new KonorError(
+            'KONOR_CLI_USAGE',
+            'expected konor diff -f FILE, or konor diff deployment PATH',
+          )
+        }
+        if (options.file === undefined) return diffFleet(session)
+        const body = await manifestBody(options.file)
+        const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
+        const names = [
+          ...diff.sets.map(({ path }) => `configset${path}`),
+          ...(diff.documents ?? []).map(({ address }) => address),
+          ...diff.groups.map(({ group }) => `group/${group}`),
+          ...(diff.deployments ?? []).filter(mayChange).map(({ path }) => `deployment${path}`),
+        ]
+        await session.print({
+          data: diff,
+          names: [...new Set(names)],
+          text: () => renderDiff(diff, session.io),
+        })
+        tellWarnings(session.io, diff)
+        if (diff.changed) throw new ExitWith(1)
+      },
+    )
+  offerWords(verb, ['deployment'])
   teach(verb, {
     examples: [
       ['konor diff -f payments.yaml', 'one file'],
+      ['konor diff deployment /shop/orders-db', 'whether it is still as it was ordered'],
       ['konor diff', 'after a restore: against what the nodes run'],
       ['konor diff -f manifests/ && echo up to date', 'in a script'],
     ],
     next: 'konor apply -f FILE --wait.',
   })
+}
+
+async function diffDeployment(session: Session, path: string): Promise<void> {
+  const view = await session.client().get<DeploymentView>(deployments.route(path))
+  const body = jsonBody(deploymentDocument(view))
+  const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
+  // The document names its version here, which is no difference: only the engine's plan counts.
+  const [preview = { path: view.path, unplanned: 'central has asked no engine' }] = diff.deployments ?? []
+  const changed = mayChange(preview)
+  await session.print({
+    data: { changed, sets: [], groups: [], deployments: [preview] },
+    names: changed ? [`deployment${view.path}`] : [],
+    text: () => previewText(preview),
+  })
+  if (changed) throw new ExitWith(1)
 }
 
 async function diffFleet(session: Session): Promise<void> {

@@ -6,6 +6,11 @@ import { takenBy, thingNamed } from '../things/things.ts'
 
 type Filter = Readonly<Partial<Record<'actor' | 'resource' | 'action' | 'from' | 'to', string>>>
 
+const NOTHING: Readonly<Record<string, string>> = {
+  audit: 'nothing matches',
+  catalog: 'nothing is offered to your teams yet',
+}
+
 export function declareGet(program: Command, parts: ProgramParts): void {
   const things = takenBy('get', parts.things)
   const names = things.map(({ plural }) => plural)
@@ -14,7 +19,7 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .summary('list things, or show one')
     .description(`Lists ${names.slice(0, -1).join(', ')} or ${names.at(-1)}, or shows one by its name.`)
     .argument('<kind>', names.join(' | '))
-    .argument('[name]', 'its name; of a configset its path, of an actor its address')
+    .argument('[name]', 'its name; of a configset or deployment its path, of an actor its address')
     .option('--actor <who>', 'of the audit: what this one did, as in key/ana')
     .option('--resource <address>', 'of the audit: what happened to it, as in group/payments-prod')
     .option('--action <action>', 'of the audit: as in config.change')
@@ -35,7 +40,7 @@ export function declareGet(program: Command, parts: ProgramParts): void {
           : await thing.one(client, name)
       await session.print(found)
       if (found.names.length > 0) return
-      session.io.note(thing.singular === 'audit' ? 'nothing matches' : `there are no ${thing.plural} yet`)
+      session.io.note(NOTHING[thing.singular] ?? `there are no ${thing.plural} yet`)
     })
   offerWords(verb, names)
   teach(verb, {
@@ -43,6 +48,7 @@ export function declareGet(program: Command, parts: ProgramParts): void {
       ['konor get groups', 'all groups with their state'],
       ['konor get nodes -o wide', 'with versions, platforms and health'],
       ['konor get group payments-prod -o json', 'one, as data'],
+      ['konor get catalog', 'what your teams may order'],
       ['konor get jobs -o name', 'names for a script'],
       ['konor get audit --actor key/ana --from 2026-01-31T00:00:00Z', 'what she did since then'],
     ],

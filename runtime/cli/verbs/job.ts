@@ -8,11 +8,13 @@ import { jobColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
 import { teach } from '../verb.ts'
+import { declareJobLog } from './job-log.ts'
 
 export function declareJob(program: Command): void {
-  const job = program.command('job').summary('show, cancel or retry a job')
+  const job = program.command('job').summary('show, cancel or retry a job, or read its log')
   job.description('Every change is a job; its id was printed when it was accepted.')
   declareShow(job)
+  declareJobLog(job)
   declareCancel(job)
   declareRetry(job)
   teach(job, {

@@ -14,8 +14,8 @@ export function declarePlan(program: Command): void {
     .addOption(fileOption())
     .action(async (options: { readonly file: readonly string[] }, command: Command) => {
       const session = await openSession(command)
-      const client = session.client()
       const body = await manifestBody(options.file)
+      const client = session.client(body)
       const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body })
       const isQuiet = session.settings.isOn('quiet')
       const needsDiff = !isQuiet || session.format === 'table'

@@ -3,10 +3,12 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { RolloutAction } from '../../control/writes.ts'
 import type { JobView } from '../../control/views.ts'
 import { jsonBody } from '../client/client.ts'
+import { followDeployment } from '../follow-deployment.ts'
 import { finishWrite, refuseThrough } from '../follow-job.ts'
 import { followRollout } from '../follow-rollout.ts'
 import { refuseDegraded, watchRetry } from '../node-answers.ts'
-import { openSession } from '../session.ts'
+import { openSession, type Session } from '../session.ts'
+import { deployments } from '../things/deployments.ts'
 import { teach } from '../verb.ts'
 import { watchUndo } from '../output/tell-undo.ts'
 
@@ -18,9 +20,21 @@ const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   retry: 'try again what was rejected, quarantined or held back',
 }
 
+const GROUP_OR_PATH = 'its name, or the path of a deployment'
+
+interface SteerOptions {
+  readonly wait?: boolean
+  readonly plan?: string
+  readonly to?: string
+}
+
 export function declareRollout(program: Command): void {
-  const rollout = program.command('rollout').summary('watch and steer the rollout of a group')
-  rollout.description('Controls never wait behind the rollout that they control.')
+  const rollout = program
+    .command('rollout')
+    .summary('watch and steer the rollout of a group, or a deployment')
+  rollout.description(
+    'Controls never wait behind the rollout that they control. A name with a first slash is the path of a deployment.',
+  )
   declareStatus(rollout)
   for (const [action, summary] of Object.entries(ACTIONS))
     declareAction(rollout, action as RolloutAction, summary)
@@ -40,17 +54,23 @@ function declareStatus(rollout: Command): void {
   const status = rollout
     .command('status')
     .summary('follow the rollout to its end; exit 8 when the newest change did not stay')
-    .argument('<group>', 'its name')
+    .description(
+      'Follows the rollout to its end; exit 8 when the newest change did not stay. Of a deployment whose plan waits at the gate it shows that plan, and ends with 1.',
+    )
+    .argument('<group>', GROUP_OR_PATH)
     .option('--no-follow', 'say how it is now, and end')
     .option('--watch', 'follow it as a tree of its waves and nodes')
     .action(async (group: string, options: StatusOptions, command: Command) => {
       const session = await openSession(command)
+      if (isDeployment(group))
+        return followDeployment(session, session.client(), group, options.follow || options.watch === true)
       await followRollout(session, session.client(), group, options)
     })
   teach(status, {
     examples: [
       ['konor rollout status payments-prod', 'follow it'],
       ['konor rollout status payments-prod --watch', 'its waves and nodes'],
+      ['konor rollout status /shop/orders-db', 'a deployment, and what its plan would lose'],
       ['konor rollout status payments-prod --no-follow -o json', 'how it is now, as data'],
     ],
     next: 'konor rollout undo GROUP goes back to the revision before.',
@@ -61,10 +81,16 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
   const verb = rollout
     .command(action)
     .summary(summary)
-    .argument('<group>', 'its name')
+    .argument('<group>', action === 'pause' || action === 'resume' ? 'its name' : GROUP_OR_PATH)
     .option('--wait', 'follow the job to its end')
-    .action(async (group: string, options: { readonly wait?: boolean }, command: Command) => {
+    .action(async (group: string, options: SteerOptions, command: Command) => {
       const session = await openSession(command)
+      if (isDeployment(group)) return steerDeployment(session, group, action, options)
+      if (options.plan !== undefined)
+        throw new KonorError(
+          'KONOR_CLI_USAGE',
+          `--plan names the plan of a deployment, and ${group} is no path`,
+        )
       const client = session.client()
       const isRetried = action === 'retry' && options.wait === true
       const answers = isRetried ? await watchRetry(session, client, group) : undefined
@@ -78,6 +104,8 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
       await answers?.(ended)
       if (action === 'abort') refuseThrough(ended)
     })
+  if (action === 'promote')
+    verb.option('--plan <digest>', 'of a deployment: refuse unless this is the plan at the gate')
   teach(verb, {
     examples: [[`konor rollout ${action} payments-prod`, summary]],
     next: 'konor rollout status GROUP.',
@@ -91,25 +119,24 @@ function declareUndo(rollout: Command): void {
     .description(
       'Goes back to what the group had before. Said twice, the second takes the first back, as with kubectl: --to goes further back.',
     )
-    .argument('<group>', 'its name')
+    .argument('<group>', GROUP_OR_PATH)
     .option('--to <revision>', 'the revision to restore; the one before, unless given')
     .option('--wait', 'follow the job to its end')
-    .action(
-      async (group: string, options: { readonly to?: string; readonly wait?: boolean }, command: Command) => {
-        const session = await openSession(command)
-        const client = session.client()
-        const tell = options.to === undefined ? await watchUndo(session, client, group) : undefined
-        const body = jsonBody(options.to === undefined ? {} : { to: revisionOf(options.to) })
-        const job = await client.write<JobView>(
-          'POST',
-          `/api/v1/groups/${encodeURIComponent(group)}/rollback`,
-          { body },
-        )
-        await finishWrite(session, client, job, options)
-        await tell?.(job)
-        if (options.wait === true) await refuseDegraded(client, group)
-      },
-    )
+    .action(async (group: string, options: SteerOptions, command: Command) => {
+      const session = await openSession(command)
+      if (isDeployment(group)) return steerDeployment(session, group, 'undo', options)
+      const client = session.client()
+      const tell = options.to === undefined ? await watchUndo(session, client, group) : undefined
+      const body = jsonBody(options.to === undefined ? {} : { to: revisionOf(options.to) })
+      const job = await client.write<JobView>(
+        'POST',
+        `/api/v1/groups/${encodeURIComponent(group)}/rollback`,
+        { body },
+      )
+      await finishWrite(session, client, job, options)
+      await tell?.(job)
+      if (options.wait === true) await refuseDegraded(client, group)
+    })
   teach(undo, {
     examples: [
       ['konor rollout undo payments-prod --wait', 'one step back'],
@@ -117,6 +144,34 @@ function declareUndo(rollout: Command): void {
     ],
     next: 'konor describe group GROUP shows what is held back until somebody touches it.',
   })
+}
+
+/** No name of a group has a slash. */
+function isDeployment(name: string): boolean {
+  return name.startsWith('/')
+}
+
+async function steerDeployment(
+  session: Session,
+  path: string,
+  action: RolloutAction | 'undo',
+  options: SteerOptions,
+): Promise<void> {
+  if (action === 'pause' || action === 'resume')
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `${action} takes a group; a deployment has promote, abort, retry and undo`,
+    )
+  if (options.to !== undefined)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      '--to: a deployment goes back to the order before, and no further',
+    )
+  const client = session.client()
+  const route = `${deployments.route(path)}/${action === 'undo' ? 'rollback' : `rollout/${action}`}`
+  const job = await client.write<JobView>('POST', route, { body: jsonBody({ plan: options.plan }) })
+  const ended = await finishWrite(session, client, job, options, action === 'abort' ? 'any-end' : 'success')
+  if (action === 'abort') refuseThrough(ended)
 }
 
 function revisionOf(text: string): number {

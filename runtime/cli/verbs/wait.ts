@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { patientClient } from '../client/client.ts'
-import { RemoteError } from '../client/remote-error.ts'
+import { unlessMissing } from '../client/remote-error.ts'
 import { conditionOf, type ConditionState } from '../condition.ts'
 import { ExitWith } from '../run-program.ts'
 import type { GroupView } from '../../control/views.ts'
@@ -22,10 +22,10 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
     .description(
       'Waits until the condition holds. Exit 0: it holds; 1: it never will (the job ended otherwise); 7: timed out.',
     )
-    .argument('<thing>', 'KIND/NAME, such as job/ID, group/NAME, node/NAME')
+    .argument('<thing>', 'KIND/NAME, such as job/ID, group/NAME, node/NAME, deployment/PATH')
     .requiredOption(
       '--for <condition>',
-      'a state (succeeded, steady, operating, alive …), applied, revision=N, exists or deleted',
+      'a state (succeeded, steady, ready, operating, alive …), applied, revision=N, exists or deleted',
     )
     .action(async (thing: string, options: { readonly for: string }, command: Command) => {
       const session = await openSession(command)
@@ -41,7 +41,7 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
         `nobody waits for ${thing} any more; it goes on by itself`,
       )
       const verdict = await poll(session, thing, options.for, async () => {
-        const view = await viewOf(() => client.get<unknown>(route))
+        const view = await unlessMissing(client.get<unknown>(route))
         const verdict = condition(view)
         why(view, verdict)
         return { verdict, view }
@@ -59,21 +59,25 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
     examples: [
       ['konor wait job/01J… --for=succeeded --timeout 5m', 'in a pipeline'],
       ['konor wait group/payments-prod --for=revision=12', 'until it committed revision 12 or a later one'],
+      ['konor wait deployment/shop/orders-db --for=ready', 'until its engine is through'],
       ['konor wait node/n7 --for=operating', 'until a node has joined and is in step'],
     ],
     next: 'konor describe KIND NAME, when it does not come true.',
   })
 }
 
-type Why = Partial<Record<'state' | 'reason' | 'frozen', string>> & Pick<GroupView, 'wentBack'>
+type Why = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &
+  Pick<GroupView, 'wentBack'> & { readonly held?: unknown }
 
 /** Tells why something does not come true, each reason once: what it says of itself, and a freeze that holds it up. */
 function createWhy({ io, settings }: Session, thing: string) {
   let told = ''
   return (view: unknown, verdict: ConditionState): void => {
     if (settings.isOn('quiet')) return
-    const { state, reason, frozen, wentBack } = (view ?? {}) as Why
-    const own = frozen ?? (wentBack === undefined ? reason : wentBackText(wentBack))
+    const { state, reason, frozen, wentBack, waitsFor, held } = (view ?? {}) as Why
+    // Of a deployment. The `held` of a group is a list.
+    const ordered = typeof held === 'string' ? held : waitsFor && `waits for ${waitsFor}`
+    const own = frozen ?? ordered ?? (wentBack === undefined ? reason : wentBackText(wentBack))
     const isTold = verdict === 'holds' ? wentBack !== undefined : own !== undefined || verdict === 'never'
     const text = isTold ? [state, own].filter(Boolean).join(': ') : ''
     if (text !== '' && text !== told) io.note(`${thing} ${text}`)
@@ -95,15 +99,5 @@ async function poll(
     if (isOver(view as Parameters<typeof isOver>[0]))
       throw new KonorError('KONOR_CLI_TIMED_OUT', `${thing} is not ${condition} yet`)
     await sleep(POLL_MS)
-  }
-}
-
-/** What there is, or undefined where there is nothing (yet). */
-async function viewOf<View>(get: () => Promise<View>): Promise<View | undefined> {
-  try {
-    return await get()
-  } catch (error) {
-    if (error instanceof RemoteError && error.problem.status === 404) return undefined
-    throw error
   }
 }

@@ -69,6 +69,7 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       updatedAt: time,
     },
     {
+      pinned: { ...boolean, description: 'its document names `version`' },
       prefix: text(),
       waitsFor: text('what has to happen next, and why'),
       held: text('what is declared was aborted, and what ran before still does'),

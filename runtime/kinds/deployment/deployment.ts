@@ -1,7 +1,9 @@
 import type { DeploymentSpec } from '../../../actors/stack/context.ts'
+import type { DeploymentView } from '../../control/deployment-views.ts'
 import { array, closed, text } from '../../manifest/json-schema.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
-import type { Kind } from '../kind.ts'
+import type { Column } from '../column.ts'
+import { defineKind } from '../kind.ts'
 import { plainKind } from '../plain-kind.ts'
 import { deploymentComponents } from './components.ts'
 
@@ -43,8 +45,29 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
     ['offer', uses],
     ...groups.map(group => ['group', group] as const),
   ],
-  columns: [{ title: 'USES', cell: ({ uses }) => uses }],
+  columns: [],
 })
 
+const columns: readonly Column<DeploymentView>[] = [
+  { title: 'PATH', cell: ({ path }) => path },
+  { title: 'STATE', cell: ({ state, held }) => (held === undefined ? state : `${state} (held)`) },
+  { title: 'USES', cell: ({ uses }) => uses },
+  {
+    title: 'VERSION',
+    cell: ({ version, latest }) => (latest > version ? `${version} (newest ${latest})` : version),
+  },
+  { title: 'ON', cell: ({ on }) => on },
+  { title: 'ENGINE', cell: ({ engine }) => engine, wide: true },
+  { title: 'FOR', cell: view => view.for.join(','), wide: true },
+  { title: 'JOB', cell: ({ job }) => job, wide: true },
+  { title: 'SEEN', cell: ({ seenAt }) => seenAt, wide: true },
+  { title: 'WAITS FOR', cell: ({ waitsFor }) => waitsFor },
+]
+
 /** One order from the catalog. Its document is plain; what becomes of it is the business of its stack. */
-export const deployment: Kind = { ...declared, components: deploymentComponents }
+export const deployment = defineKind<DeploymentView>({
+  ...declared,
+  components: deploymentComponents,
+  columns,
+  parts: [],
+})

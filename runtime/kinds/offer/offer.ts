@@ -8,6 +8,9 @@ import { plainKind } from '../plain-kind.ts'
 
 const ENGINES_MAX = 16
 const TEAMS_MAX = 100
+/** Of all modules of one offer. */
+export const OFFER_FILES_MAX = 2_000
+export const OFFER_BYTES_MAX = 8 * 1024 * 1024
 
 /** One way to make what is offered: `{ terraform: 'modules/rds' }`, and where it holds. */
 export type EngineChoice = Readonly<Partial<Record<EngineName, string>>> & {

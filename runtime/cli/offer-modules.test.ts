@@ -1,0 +1,73 @@
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { OFFER_BYTES_MAX } from '../kinds/offer/offer.ts'
+import type { ManifestSource } from '../manifest/manifest-document.ts'
+import { manifestBody } from './manifest-files.ts'
+
+const offerText = (spec = ''): string => `apiVersion: konorkestra/v1
+kind: Offer
+metadata: { name: db }
+spec: { engines: [{ terraform: ./modules/rds/ }, { script: /opt/on-the-runner }]${spec} }
+`
+
+function folderWith(t: ExecutionContext, files: Readonly<Record<string, string | Buffer>>): string {
+  const folder = tempDir(t)
+  for (const [name, content] of Object.entries({ 'db.yaml': offerText(), ...files })) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), content)
+  }
+  return folder
+}
+
+async function sent(path: string): Promise<readonly ManifestSource[]> {
+  return JSON.parse((await manifestBody([path])).text).sources
+}
+
+test('an offer brings its module and those that it calls, and no state, however it was saved', async t => {
+  const folder = folderWith(t, {
+    'db.yaml': Buffer.from(`\uFEFF${offerText()}`, 'utf16le'),
+    'modules/rds/main.tf': `module "net" {\n  # source = "../old"\n  source = "../net"\n}
+resource "x" "y" {\n  source = "../unused"\n}`,
+    'modules/rds/policy.json': '{}',
+    'modules/rds/terraform.tfstate.backup': 'secret',
+    'modules/rds/.terraform/modules/modules.json': '{}',
+    'modules/rds/.git/HEAD': '',
+    'modules/net/main.tf.json':
+      '{ "module": { "back": { "source": "../rds" }, "tags": { "source": "../../tags" } } }',
+    'modules/unused/main.tf': '',
+    'tags/logo': Buffer.from([0, 255]),
+  })
+  symlinkSync('../../tags/logo', join(folder, 'modules/rds/logo'))
+  const [source, ...others] = await sent(folder)
+  t.deepEqual(others, [], 'the JSON files of a module are no manifests')
+  const files = source?.offers?.['db'] ?? {}
+  t.deepEqual(Object.keys(files).sort(), [
+    'modules/net/main.tf.json',
+    'modules/rds/logo',
+    'modules/rds/main.tf',
+    'modules/rds/policy.json',
+    'tags/logo',
+  ])
+  t.is(files['modules/rds/logo'], 'AP8=')
+})
+
+test('a missing folder, a link that leaves, and too much are refused by name', async t => {
+  await t.throwsAsync(sent(folderWith(t, {})), {
+    message: /db\.yaml:1: offer db names the folder .*modules\/rds/,
+  })
+  const linked = folderWith(t, { 'modules/rds/main.tf': '', key: 'secret' })
+  symlinkSync('../../key', join(linked, 'modules/rds/key'))
+  await t.throwsAsync(sent(linked), { message: /link that leaves .*modules\/rds\/key/ })
+  const large = folderWith(t, { 'modules/rds/dump': Buffer.alloc(OFFER_BYTES_MAX + 1) })
+  await t.throwsAsync(sent(large), { message: /more than 8 MiB with the folder .*modules\/rds/ })
+})
+
+test('manifests that need no folder are sent as they were', async t => {
+  const inline = offerText(', files: { modules/rds/main.tf: "" }')
+  for (const text of [inline, 'kind: Group\n', 'kind: Offer\nspec: [']) {
+    const file = join(folderWith(t, { 'db.yaml': text }), 'db.yaml')
+    t.deepEqual(await sent(file), [{ file, text }])
+  }
+})

@@ -1,0 +1,88 @@
+import {
+  CHANGE_ACTIONS,
+  type Diagnostic,
+  isLoss,
+  type ResourceChange,
+} from '../../../actors/vocabulary/engine-plan.ts'
+import type { DeploymentView, EnginePlanView, EnginePreview } from '../../control/deployment-views.ts'
+import { visibleText } from '../../ports/printable-text.ts'
+
+/** What an engine would do, in its own words. What was not planned is never shown as unchanged. */
+export function previewText(preview: EnginePreview): string {
+  const name = `deployment${preview.path}`
+  if ('unplanned' in preview)
+    return block(`${name}: not planned, so what would change is not known`, [preview.unplanned])
+  if (preview.changes.length === 0) return `${name}: its engine would change no resource\n`
+  return planText(`${name}: its engine would`, preview)
+}
+
+export function mayChange(preview: EnginePreview): boolean {
+  return 'unplanned' in preview || preview.changes.length > 0
+}
+
+/** Whether a plan waits for a publisher. An apply that was aborted half way is `paused` too. */
+export function isAtGate({ state, actions }: DeploymentView): boolean {
+  return state === 'paused' && actions.includes('promote')
+}
+
+/** Why a deployment is not ready, and what a person needs to decide how it goes on. */
+export function troubleText(view: DeploymentView, plan: EnginePlanView | undefined): string {
+  const { waitsFor, held, diagnostics = [], unknown = [] } = view
+  return [
+    plan === undefined ? '' : newestPlanText(view, plan),
+    block('Errors of its engine', diagnostics.flatMap(diagnosticLines)),
+    block('Not known whether this happened', unknown.map(changeLine)),
+    block('Waits for', waitsFor === undefined ? [] : [waitsFor]),
+    block('Held', held === undefined ? [] : [held]),
+  ]
+    .filter(part => part !== '')
+    .join('\n')
+}
+
+function newestPlanText(view: DeploymentView, plan: EnginePlanView): string {
+  if (isAtGate(view)) return planText(`The plan at the gate, ${shortDigest(plan)}, would`, plan)
+  if (view.state === 'drifted') return planText('To put it right, its engine would', plan)
+  return block(`Newest plan: ${countsText(plan)}`, plan.changes.map(changeLine))
+}
+
+/** Enough of its digest for `konor rollout promote --plan`. */
+export function shortDigest({ digest }: EnginePlanView): string {
+  return digest?.slice(0, 12) ?? ''
+}
+
+/** The losses come last, where a long plan does not scroll them away. */
+function planText(title: string, plan: EnginePlanView): string {
+  const { counts, changes, text } = plan
+  const losses = changes.filter(isLoss).map(changeLine)
+  const more = counts.replace + counts.destroy - losses.length
+  const said = text.trim() === '' ? changes.map(changeLine) : [text.replace(/^\n+/, '').trimEnd()]
+  return (
+    block(`${title} ${countsText(plan)}`, said) +
+    block('Would be lost', [...losses, ...(more > 0 ? [`and ${more} more`] : [])])
+  )
+}
+
+function countsText({ counts }: EnginePlanView): string {
+  const some = CHANGE_ACTIONS.filter(action => counts[action] > 0)
+  return some.map(action => `${action} ${counts[action]}`).join(', ') || 'change no resource'
+}
+
+function changeLine({ action, address, why }: ResourceChange): string {
+  return `${action} ${address}${why ? ` (${why})` : ''}`
+}
+
+function diagnosticLines({ file, line, address, summary, detail }: Diagnostic): readonly string[] {
+  const place = file === undefined || line === undefined ? file : `${file}:${line}`
+  const head = [place, address, summary].filter(Boolean).join(': ')
+  return [head, ...(detail ? [indented(detail.trimEnd())] : [])]
+}
+
+/** Lines below a title; nothing without lines. They may be an engine's, so none of them can steer a terminal. */
+export function block(title: string, lines: readonly string[]): string {
+  if (lines.length === 0) return ''
+  return visibleText(`${title}\n${indented(lines.join('\n').replaceAll('\r\n', '\n'))}\n`)
+}
+
+function indented(text: string): string {
+  return text.replaceAll(/^(?=.)/gm, '  ')
+}

@@ -1,0 +1,96 @@
+import type { DeploymentView, EnginePlanView, OfferView } from '../../control/deployment-views.ts'
+import type { Column } from '../../kinds/column.ts'
+import { deployment } from '../../kinds/deployment/deployment.ts'
+import type { Client } from '../client/client.ts'
+import { unlessMissing } from '../client/remote-error.ts'
+import { fieldColumns, fieldsOf } from '../offer-form.ts'
+import { coveredEntries, entryColumns } from '../output/columns.ts'
+import { block, troubleText } from '../output/deployment-text.ts'
+import { renderTable, titledTable } from '../output/print.ts'
+import { type Thing, thing } from './thing.ts'
+
+/** A description has sentences below its row, not in it. */
+export const deploymentRowColumns = deployment.columns.filter(({ title }) => title !== 'WAITS FOR')
+
+/** The newest plan of a deployment's engine, where there is one. */
+export async function enginePlanOf(
+  client: Pick<Client, 'get'>,
+  { path, planDigest }: DeploymentView,
+): Promise<EnginePlanView | undefined> {
+  if (planDigest === undefined) return undefined
+  return unlessMissing(client.get<EnginePlanView>(`/api/v1/engine-plans/${encodeURIComponent(path)}`))
+}
+
+export const deployments: Thing = {
+  ...thing(deployment, ['get', 'describe', 'delete', 'wait']),
+  async describe(client, path) {
+    const view = await client.get<DeploymentView>(deployments.route(path))
+    const enginePlan = await enginePlanOf(client, view)
+    const rowsOf = (entries: object) => Object.entries(entries).map(([key, value]) => ({ key, value }))
+    const outputs = rowsOf(view.outputs)
+    const text = (isWide: boolean, isCovered: boolean): string =>
+      [
+        renderTable([view], deploymentRowColumns, isWide),
+        titledTable('Chosen', rowsOf(view.with), entryColumns, isWide),
+        titledTable('Outputs', isCovered ? coveredEntries(outputs) : outputs, entryColumns, isWide),
+        block('Order', orderLines(view)),
+        troubleText(view, enginePlan),
+      ]
+        .filter(part => part !== '')
+        .join('\n')
+    return { data: { ...view, enginePlan }, names: [`deployment${view.path}`], text }
+  },
+}
+
+function orderLines(view: DeploymentView): readonly string[] {
+  const facts = {
+    by: view.by,
+    engine: view.engine,
+    for: view.for.join(', '),
+    share: view.share.join(', '),
+    prefix: view.prefix,
+    labels: Object.entries(view.labels)
+      .map(pair => pair.join('='))
+      .join(', '),
+    job: `${view.job} (konor job log ${view.job})`,
+    'job of its outputs': view.rollout,
+    'last seen as ordered': view.seenAt,
+  }
+  return Object.entries(facts).flatMap(([name, value]) => (value ? [`${name}: ${value}`] : []))
+}
+
+const offerColumns: readonly Column<OfferView>[] = [
+  { title: 'NAME', cell: ({ name }) => name },
+  { title: 'VERSION', cell: ({ version }) => version },
+  { title: 'OWNER', cell: ({ owner }) => owner },
+  { title: 'ENGINES', cell: ({ engines }) => engines.join(','), wide: true },
+  { title: 'FOR', cell: offer => offer.for.join(','), wide: true },
+]
+
+const catalogShape = {
+  singular: 'catalog',
+  plural: 'catalog',
+  columns: [...offerColumns, { title: 'ABOUT', cell: ({ about }: OfferView) => about.split('\n')[0] }],
+  nameOf: ({ name }: OfferView) => name,
+}
+
+/** The offers that the caller may order. */
+export const catalog: Thing = {
+  ...thing(catalogShape, ['get', 'describe']),
+  async describe(client, name) {
+    const offer = await client.get<OfferView>(catalog.route(name))
+    const fields = fieldsOf(offer.form)
+    const needed = fields.filter(({ isRequired, shape }) => isRequired && shape.default === undefined)
+    const words = ['konor deploy', name, 'PATH', ...needed.map(field => `${field.name}=…`), '--for GROUP']
+    const text = (isWide: boolean): string =>
+      [
+        renderTable([offer], offerColumns, isWide),
+        block('About', offer.about === '' ? [] : [offer.about.trimEnd()]),
+        titledTable('Form', fields, fieldColumns, isWide) || block('Form', ['it names no fields']),
+        block('Order it with', [words.join(' ')]),
+      ]
+        .filter(part => part !== '')
+        .join('\n')
+    return { data: offer, names: [`catalog/${name}`], text }
+  },
+}

@@ -1,0 +1,111 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import type { DeploymentView, OfferView } from '../../control/deployment-views.ts'
+import type { JobView } from '../../control/views.ts'
+import { deploymentDocument } from '../../manifest/documents-in.ts'
+import { tellWarnings } from '../cli-io.ts'
+import { jsonBody } from '../client/client.ts'
+import { unlessMissing } from '../client/remote-error.ts'
+import { finishWrite } from '../follow-job.ts'
+import { chosenIn } from '../offer-form.ts'
+import { openSession } from '../session.ts'
+import { catalog, deployments } from '../things/deployments.ts'
+import { typedEntries, versionIn } from '../typed-entries.ts'
+import { teach } from '../verb.ts'
+import { dryRun } from './apply.ts'
+
+interface DeployOptions {
+  readonly for?: readonly string[]
+  readonly share?: readonly string[]
+  readonly label?: readonly string[]
+  readonly prefix?: string
+  readonly offerVersion?: string
+  readonly dryRun?: boolean
+  readonly wait?: boolean
+}
+
+export function declareDeploy(program: Command): void {
+  const verb = program
+    .command('deploy')
+    .summary('order something from the catalog')
+    .description(
+      "Orders an offer at a path, or changes that order. Give all that you choose each time; groups, teams, prefix, labels and a pinned version stay unless given, and '' takes groups, teams or prefix away. With -o yaml it prints the document instead.",
+    )
+    .argument('<offer>', 'as konor get catalog lists it')
+    .argument('<path>', 'of the deployment, and of the ConfigSet with its outputs')
+    .argument('[entries...]', "KEY=VALUE for the fields of the offer's form")
+    .option('--for <group...>', 'groups whose processes get what it gives out')
+    .option('--prefix <text>', 'stands before the name of each output')
+    .option('--share <team...>', 'teams that it is shared with')
+    .option('--label <name=value>', 'a label; repeatable', (one: string, before: string[] | undefined) => [
+      ...(before ?? []),
+      one,
+    ])
+    .option('--offer-version <version>', 'pin this version of the offer: a number, or latest')
+    .option('--dry-run', "only show the engine's plan, or what would refuse the order")
+    .option('--wait', 'follow it, and then the rollout of its outputs; exit 8 when either does not succeed')
+    .action(deploy)
+  teach(verb, {
+    examples: [
+      ['konor deploy postgres /shop/orders-db size=small --for shop --wait', 'a database for a group'],
+      ['konor deploy postgres /shop/orders-db size=large --dry-run', 'what that would do'],
+      ['konor deploy postgres /shop/orders-db size=small -o yaml', 'as a document for Git'],
+    ],
+    next: 'konor describe deployment PATH.',
+  })
+}
+
+async function deploy(
+  uses: string,
+  path: string,
+  entries: readonly string[],
+  options: DeployOptions,
+  command: Command,
+): Promise<void> {
+  const session = await openSession(command)
+  const { io } = session
+  if (!isPath(path))
+    throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(path)}: expected a path, as in /shop/orders-db`)
+  const client = session.client()
+  const offer = await client.get<OfferView>(catalog.route(uses))
+  const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
+  // `--for shop size=small`: the flag takes all words behind it, and no name has a `=`.
+  const strays = [...(options.for ?? []), ...(options.share ?? [])].filter(word => word.includes('='))
+  const chosen = chosenIn(offer.form, [...entries, ...strays])
+  const document = deploymentDocument({
+    path,
+    labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },
+    uses,
+    version: pinOf(options.offerVersion, offer, before),
+    with: chosen,
+    for: namesIn(options.for) ?? before?.for,
+    share: namesIn(options.share) ?? before?.share,
+    prefix: options.prefix ?? before?.prefix,
+  })
+  for (const [key, value] of Object.entries(before?.with ?? {}))
+    if (!Object.hasOwn(chosen, key))
+      io.note(`warning: ${key}=${JSON.stringify(value)} was chosen before, and is not in this order`)
+  if (session.format === 'yaml') {
+    await session.print({ data: document, names: [], text: () => '' })
+    return io.note('nothing was ordered; order this with: konor apply -f FILE')
+  }
+  const body = jsonBody(document)
+  if (options.dryRun === true) {
+    await dryRun(session, body, {})
+    return io.note('nothing was ordered')
+  }
+  const job = await client.write<JobView>('POST', '/api/v1/apply', { body })
+  tellWarnings(io, job)
+  await finishWrite(session, client, job, options)
+}
+
+function namesIn(words: readonly string[] | undefined): readonly string[] | undefined {
+  const names = words?.filter(word => !word.includes('=')).flatMap(word => word.split(','))
+  return names === undefined || names.length === 0 ? undefined : [...new Set(names.filter(Boolean))]
+}
+
+function pinOf(given: string | undefined, offer: OfferView, before?: DeploymentView): number | undefined {
+  if (given !== undefined) return given === 'latest' ? offer.version : versionIn('--offer-version', given)
+  return before?.pinned === true && before.uses === offer.name ? before.version : undefined
+}
