@@ -1,0 +1,42 @@
+import test from 'ava'
+import { DB, startOffering } from './deployments.test.kit.ts'
+
+test('a deployment that fails, drifts, is held back and is deleted says so at each verb', async t => {
+  const { cluster, konor, order, startRunner, world } = await startOffering(t)
+  t.regex(await konor(0, 'describe catalog postgres'), /size +small \| large/)
+  t.regex(await konor(0, `${order} --dry-run`), /not planned.*\n {2}no agent with --engine script/)
+  await startRunner()
+
+  world.set('fail')
+  const traits = '--for payments --share devs --prefix db- --label env=test --offer-version latest'
+  t.regex(await konor(8, `${order} ${traits} --wait`), /no room in eu-1/)
+  t.regex(await konor(8, `rollout status ${DB}`), /Errors of its engine[^]*no room in eu-1/)
+  world.unset('fail')
+  await konor(0, `rollout retry ${DB} --wait`)
+  t.regex(await konor(0, `${order} --wait`), /went out earlier/)
+  t.regex(await konor(0, `${order} -o yaml`), /env: test[^]*version: 1[^]*payments[^]*devs[^]*prefix: db-/)
+  const printed = await konor(0, 'get deployments -o yaml')
+  t.regex(await konor(0, 'diff -f -', printed), /nothing differs/)
+  const { key } = JSON.parse((await cluster.konor(['key', 'create', 'ci', '--read-only', '-o', 'json'])).out)
+  const read = await cluster.konor(['diff', '-f', '-'], { input: printed, env: { KONOR_API_KEY: key } })
+  t.is(read.code, 1)
+  t.regex(read.out, /not planned/)
+
+  world.set('tampered')
+  t.regex(await konor(1, `diff deployment ${DB}`), /would change 1/)
+  t.regex(await konor(1, `wait deployment${DB} --for=ready`), /drifted/)
+  await konor(0, `rollout retry ${DB} --wait`)
+
+  await konor(0, `${order} size=large`)
+  await konor(0, `wait deployment${DB} --for=paused`)
+  await konor(4, `rollout promote ${DB} --plan 00000000`)
+  await konor(0, `rollout abort ${DB} --wait`)
+  t.regex(await konor(1, `wait deployment${DB} --for=ready`), /what is declared was aborted/)
+  await konor(0, `rollout undo ${DB} --wait`)
+
+  await konor(0, `delete deployment ${DB}`)
+  t.regex(await konor(1, `rollout status ${DB}`), /Would be lost\n {2}destroy/)
+  await konor(0, `rollout promote ${DB} --wait`)
+  await konor(0, `wait deployment${DB} --for=deleted`)
+  t.is(world.effects().at(-1), 'destroyed')
+})
