@@ -12,10 +12,12 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeRandom } from '../../ports/node/node-random.ts'
 import { type Client, createClient, jsonBody } from '../client/client.ts'
 import { sleep } from '../sleep.ts'
+import { demoOffer } from './demo-offer.ts'
 import { type DemoProcess, startDemoProcess } from './demo-process.ts'
 
 export const DEMO_GROUP = 'checkout'
 const AGENTS = ['node-a', 'node-b', 'node-c'] as const
+export const DEMO_RUNNER = AGENTS[0]
 const PROCESSES = ['checkout', 'payments'] as const
 const HTTP_PORT = 7600
 const LINK_PORT = 7601
@@ -132,6 +134,7 @@ class DemoHost implements DemoCluster {
     for (const node of AGENTS) {
       const data = join(this.#directory.path, node)
       const args = ['agent', '--data', data, '--socket', this.#socketOf(node), '--name', node]
+      if (node === DEMO_RUNNER) args.push('--engine', 'script')
       this.#processes.push(this.#konor(node, args, { KONOR_TOKEN: token }))
     }
     await this.#until('every node is operating', () => allOperating(this.client))
@@ -177,7 +180,7 @@ class DemoHost implements DemoCluster {
   }
 }
 
-/** The first manifests: two layers and a policy. */
+/** The first manifests: two layers, a policy, and an offer. */
 function demoManifests(values: Readonly<Record<string, unknown>>): string {
   return [
     {
@@ -196,6 +199,7 @@ function demoManifests(values: Readonly<Record<string, unknown>>): string {
       metadata: { name: DEMO_GROUP },
       spec: { sets: ['/environments/demo', '/teams/payments'], policy: 'careful' },
     },
+    demoOffer(DEMO_GROUP),
   ]
     .map(document => JSON.stringify({ apiVersion: 'konorkestra/v1', ...document }))
     .join('\n---\n')

@@ -1,11 +1,19 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupView, JobView } from '../../control/views.ts'
+import { deploymentDocument } from '../../manifest/documents-in.ts'
 import type { CliIo } from '../cli-io.ts'
 import { sleep } from '../sleep.ts'
 import { heldText } from '../output/held-text.ts'
 import { jsonBody } from '../client/client.ts'
 import { signInLink } from '../open-inspector.ts'
-import { DEMO_GROUP, type DemoCluster, type DemoReading, startDemoCluster } from './demo-cluster.ts'
+import {
+  DEMO_GROUP,
+  DEMO_RUNNER,
+  type DemoCluster,
+  type DemoReading,
+  startDemoCluster,
+} from './demo-cluster.ts'
+import { DEMO_ADDRESS, DEMO_DEPLOYMENT, DEMO_OFFER } from './demo-offer.ts'
 
 const SETTLE_TRIES_MAX = 200
 const SETTLE_POLL_MS = 50
@@ -20,8 +28,9 @@ export interface DemoOptions {
 }
 
 /**
- * The first thing that anybody runs: a change that rolls to one node and then to all three, and a bad one that the
- * first refuses, so that no other ever hears of it. Throws `KONOR_CLI_DEMO_FAILED` when the story goes another way.
+ * The first thing that anybody runs: a change that rolls to one node and then to all three, a bad one that the
+ * first refuses, so that no other ever hears of it, and an order whose address reaches every process.
+ * Throws `KONOR_CLI_DEMO_FAILED` when the story goes another way.
  */
 export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<void> {
   let changed = false
@@ -89,6 +98,25 @@ async function tell(cluster: DemoCluster, io: CliIo): Promise<void> {
   show(cluster, io)
   for (const held of group.held) say(io, `   ${heldText(held)}`)
   expect(bad.state === 'failed', 'the bad change should have failed')
+
+  await order(cluster, io)
+}
+
+async function order(cluster: DemoCluster, io: CliIo): Promise<void> {
+  const line = `konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=small --for ${DEMO_GROUP}`
+  say(io, `\n${io.paint('bold', '4. A database is ordered.')}  ${line}`)
+  const wanted = { path: DEMO_DEPLOYMENT, uses: DEMO_OFFER, with: { size: 'small' }, for: [DEMO_GROUP] }
+  const job = await cluster.client.write<JobView>('POST', '/api/v1/apply', {
+    body: jsonBody(deploymentDocument(wanted)),
+    headers: { prefer: `wait=${WAIT_SECONDS}` },
+  })
+  expect(job.state === 'succeeded', 'the order should have succeeded')
+  say(
+    io,
+    `   job ${job.id} ${job.state}: a script on ${DEMO_RUNNER} made a stand-in, whose address rolls like any change`,
+  )
+  await settled(cluster, values => DEMO_ADDRESS in values)
+  show(cluster, io)
 }
 
 async function put(cluster: DemoCluster, key: string, value: string | number): Promise<JobView> {
@@ -129,6 +157,7 @@ ${io.paint('bold', 'It goes on running.')} The API is at ${cluster.url}/api/v1 (
   npx konor get nodes
   npx konor config set /teams/payments rate-limit=75
   npx konor describe group ${DEMO_GROUP}
+  npx konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=large --dry-run
   npx konor ui
   npx konor read ${DEMO_GROUP} --socket ${cluster.socket}
 
@@ -183,7 +212,8 @@ function drawBoard(sightings: Iterable<DemoReading>, io: CliIo): string {
     const state = stale ? io.paint('yellow', '~ stale') : mark(event, io)
     const who = `${node.padEnd(8)} ${process.padEnd(9)}`
     const what = `rev ${String(revision).padEnd(3)} ${provider.padEnd(8)} limit ${limit.padEnd(5)}`
-    return `  ${who} ${what} ${state}`
+    const address = DEMO_ADDRESS in values ? ` ${String(values[DEMO_ADDRESS])}  ` : ''
+    return `  ${who} ${what}${address} ${state}`
   })
   return `${lines.join('\n')}\n`
 }

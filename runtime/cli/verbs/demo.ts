@@ -10,8 +10,8 @@ export function declareDemo(program: Command): void {
     .command('demo')
     .summary('a whole small cluster on this machine')
     .description(
-      'Starts a central, three agents and six sample processes on loopback, rolls a change and a bad one, and goes on ' +
-        'until Ctrl-C. All data is temporary.',
+      'Starts a central, three agents and six sample processes on loopback, rolls a change and a bad one, orders ' +
+        'a stand-in for a database, and goes on until Ctrl-C. All data is temporary.',
     )
     .option('--once', 'end after the story: exit 0 when it went as it should')
     .action(async (options: { readonly once?: boolean }, command: Command) => {
