@@ -8,6 +8,8 @@ export const INSPECTOR_SECTIONS = [
   { title: 'Nodes', path: '/nodes', key: 'n' },
   { title: 'Config', path: '/config', key: 'c' },
   { title: 'Requests', path: '/requests', key: 'r' },
+  { title: 'Catalog', path: '/catalog', key: 't' },
+  { title: 'Deployments', path: '/deployments', key: 'd' },
   { title: 'Apps', path: '/apps', key: 's' },
   { title: 'Jobs', path: '/jobs', key: 'j' },
   { title: 'Policies', path: '/policies', key: 'p' },

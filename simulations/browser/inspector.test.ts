@@ -21,6 +21,8 @@ const PAGES = [
   '/config/web',
   '/jobs',
   '/requests',
+  '/catalog',
+  '/deployments',
   '/policies',
   '/policies/gradual',
   '/actors',

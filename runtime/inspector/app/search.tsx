@@ -16,6 +16,8 @@ const SOURCES = [
   { kind: 'group', path: '/groups', name: 'name', href: '/groups/' },
   { kind: 'node', path: '/nodes', name: 'name', href: '/nodes/' },
   { kind: 'ConfigSet', path: '/config/', name: 'path', href: '/config' },
+  { kind: 'offer', path: '/catalog', name: 'name', href: '/catalog/' },
+  { kind: 'deployment', path: '/deployments', name: 'path', href: '/deployments' },
   { kind: 'policy', path: '/policies', name: 'name', href: '/policies/' },
 ] as const
 const SHOWN_MAX = 12

@@ -3,7 +3,13 @@ export interface ProblemBody {
   readonly title?: string
   readonly detail?: string
   readonly code?: string
-  readonly errors?: readonly { readonly pointer?: string; readonly message: string }[]
+  readonly errors?: readonly Fault[]
+}
+
+/** One mistake in what was sent, and where in the document it is. */
+export interface Fault {
+  readonly pointer?: string
+  readonly message: string
 }
 
 /** A refusal, or no answer at all: then `status` is 0. */
@@ -11,18 +17,24 @@ export class Problem extends Error {
   readonly status: number
   readonly code: string
   readonly errors: readonly string[]
+  readonly faults: readonly Fault[]
 
   constructor(status: number, { title, detail, code = '', errors = [] }: ProblemBody) {
     super(detail ?? title ?? 'central does not answer')
     this.status = status
     this.code = code
     this.errors = errors.map(({ message }) => message)
+    this.faults = errors
   }
 
   /** Central is away, not refusing: the same question has an answer later. */
   get isAway(): boolean {
     return this.status === 0 || this.status >= 500
   }
+}
+
+export function problemOf(thrown: unknown): Problem {
+  return thrown instanceof Problem ? thrown : new Problem(0, { title: String(thrown) })
 }
 
 const BASE = '/api/v1'

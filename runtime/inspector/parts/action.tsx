@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { Problem } from '../data/api.ts'
+import { type Problem, problemOf } from '../data/api.ts'
 import { useMoment } from '../data/moment.ts'
 import { session } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
@@ -75,7 +75,7 @@ function leaveFocus(button: HTMLElement | null): void {
 }
 
 /** The past cannot be changed, and not everybody may change the present. */
-function useHindrance(unless: string | undefined): string | undefined {
+export function useHindrance(unless: string | undefined): string | undefined {
   const moment = useMoment()
   const who = useStore(session)
   if (moment.seq !== undefined) return 'this is the past'
@@ -100,7 +100,7 @@ function Confirmation({
       await act()
       close()
     } catch (thrown) {
-      setProblem(thrown instanceof Problem ? thrown : new Problem(0, { title: String(thrown) }))
+      setProblem(problemOf(thrown))
     }
     setUnderWay(false)
   }
@@ -133,13 +133,13 @@ function capital(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1)
 }
 
-/** A command or an id, with a button that copies it. */
-function Copyable({ text }: { readonly text: string }) {
-  const [isCopied, setCopied] = useState(false)
+/** A command, an id or a document, with a button that copies it. */
+export function Copyable({ text, name = text }: { readonly text: string; readonly name?: string }) {
+  const [copied, setCopied] = useState<string>()
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(text)
-      setCopied(true)
+      setCopied(text)
     } catch {
       // Over plain HTTP from another machine browsers have no clipboard: the text can be selected.
     }
@@ -147,8 +147,8 @@ function Copyable({ text }: { readonly text: string }) {
   return (
     <p class="copyable">
       <code>{text}</code>
-      <button type="button" onClick={copy} aria-label={`copy: ${text}`}>
-        {isCopied ? 'copied' : 'copy'}
+      <button type="button" onClick={copy} aria-label={`copy: ${name}`}>
+        {copied === text ? 'copied' : 'copy'}
       </button>
     </p>
   )

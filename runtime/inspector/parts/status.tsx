@@ -14,7 +14,10 @@ const TONES: Readonly<Record<string, Tone>> = {
   accepted: 'good',
   approved: 'good',
   published: 'good',
+  ready: 'good',
   activated: 'busy',
+  changing: 'busy',
+  deleting: 'busy',
   deploying: 'busy',
   queued: 'busy',
   reacting: 'busy',
@@ -58,8 +61,14 @@ export function toneOf(word: string): Tone {
   return TONES[word] ?? 'quiet'
 }
 
-export function Status({ is, detail }: { readonly is: string; readonly detail?: string | undefined }) {
-  const tone = toneOf(is)
+interface StatusProps {
+  readonly is: string
+  readonly detail?: string | undefined
+  /** For a word that weighs more here than elsewhere. */
+  readonly tone?: Tone | undefined
+}
+
+export function Status({ is, detail, tone = toneOf(is) }: StatusProps) {
   return (
     <span class={`status ${tone}`} title={detail}>
       <svg viewBox="0 0 16 16" aria-hidden="true">

@@ -152,7 +152,7 @@ const WRITTEN_AFTER_MS = 300
  * A text that somebody types, kept in the address, so that going back and links find it again. `others`: parameters
  * that change with it.
  */
-function useAddressText(
+export function useAddressText(
   name: string,
   others: Readonly<Record<string, string | null>>,
 ): readonly [string, (text: string) => void] {

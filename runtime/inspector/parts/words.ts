@@ -65,3 +65,13 @@ export function pathHref(path: string): string {
 export function commitText(commit: string | null): string {
   return commit === null ? 'nothing' : commit.slice(0, 12)
 }
+
+/** The page of an offer; central has the offer itself at the same path. */
+export function offerHref(name: string): string {
+  return `/catalog/${encodeURIComponent(name)}`
+}
+
+/** The page of a deployment; central has the deployment itself at the same path. */
+export function deploymentHref(path: string): string {
+  return `/deployments/${path.replace(/^\//, '').split('/').map(encodeURIComponent).join('/')}`
+}

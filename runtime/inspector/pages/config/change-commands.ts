@@ -55,7 +55,7 @@ function pairsOf(set: Change['set']): readonly string[] | undefined {
 }
 
 /** The command line takes JSON for what it says, and `@FILE` for the text of a file. */
-function isReadOtherwise(text: string): boolean {
+export function isReadOtherwise(text: string): boolean {
   if (text.startsWith('@')) return true
   try {
     JSON.parse(text)
@@ -66,19 +66,19 @@ function isReadOtherwise(text: string): boolean {
 }
 
 /** Such a number the command line leaves as text, since it may be an id. */
-function isInexact(value: unknown): boolean {
+export function isInexact(value: unknown): boolean {
   return Number.isInteger(value) && !Number.isSafeInteger(value)
 }
 
 /** With `-` in front the key would be an option, and a backslash behind it would belong to the `=`. */
-function isPlainKey(key: string): boolean {
+export function isPlainKey(key: string): boolean {
   return !key.startsWith('-') && !key.endsWith('\\')
 }
 
-function isShort(words: readonly string[]): boolean {
+export function isShort(words: readonly string[]): boolean {
   return words.join(' ').length <= LENGTH_MAX
 }
 
-function quoted(word: string): string {
+export function quoted(word: string): string {
   return /^[\w./:@%+,=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }

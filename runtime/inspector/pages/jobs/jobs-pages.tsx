@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import type { DeploymentOutcome } from '../../../control/deployment-views.ts'
 import type { DiffView, PlanView } from '../../../control/reads.ts'
 import type { GroupOutcome, GroupView, JobView, RevisionView, StepView } from '../../../control/views.ts'
 import type { Plan } from '../../../planner/plan.ts'
@@ -12,9 +13,10 @@ import { JsonView } from '../../parts/json-view.tsx'
 import { LongTable, Table } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { addressHref, namesText } from '../../parts/words.ts'
+import { addressHref, deploymentHref, namesText } from '../../parts/words.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
+import { JobLog } from './job-log.tsx'
 import { PlanGraph } from './plan-graph.tsx'
 
 export function JobsPage() {
@@ -42,7 +44,7 @@ export function JobsPage() {
                   </span>
                 ),
               },
-              { title: 'Groups', cell: ({ groups }) => namesText(groups.map(({ group }) => group)) },
+              { title: 'For', cell: job => namesText(targetsOf(job)) },
               { title: 'By', cell: ({ by }) => by },
               { title: 'When', cell: ({ createdAt }) => <Time at={createdAt} /> },
             ]}
@@ -53,8 +55,13 @@ export function JobsPage() {
   )
 }
 
-function wordsOf({ id, kind, state, groups, reason = '', by }: JobView): string {
-  return [id, kind, state, ...groups.map(({ group }) => group), reason, by].join(' ')
+/** The groups and the deployments that a job is about. */
+export function targetsOf({ groups, deployments = [] }: JobView): readonly string[] {
+  return [...groups.map(({ group }) => group), ...deployments.map(({ path }) => path)]
+}
+
+function wordsOf(job: JobView): string {
+  return [job.id, job.kind, job.state, ...targetsOf(job), job.reason ?? '', job.by].join(' ')
 }
 
 const ENDED = new Set(['succeeded', 'failed', 'cancelled'])
@@ -85,34 +92,60 @@ export function JobPage({ id }: { readonly id: string }) {
             )}
             {!ENDED.has(found.state) && <Rollouts job={found} />}
             <JobActions job={found} path={path} />
-            <Panel title="Groups">
-              <Table
-                caption="What became of it in each group"
-                empty="It concerns no group."
-                keyOf={({ group }) => group}
-                rows={found.groups}
-                columns={[
-                  {
-                    title: 'Group',
-                    cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
-                  },
-                  {
-                    title: 'Revision',
-                    cell: ({ undone, revision }) => undone ?? revision ?? '',
-                    isNumber: true,
-                  },
-                  { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
-                  { title: 'Why', cell: ({ reason }) => reason },
-                ]}
-              />
-            </Panel>
+            {found.deployments !== undefined && <Deployments outcomes={found.deployments} />}
+            {(found.groups.length > 0 || found.deployments === undefined) && (
+              <Panel title="Groups">
+                <Table
+                  caption="What became of it in each group"
+                  empty="It concerns no group."
+                  keyOf={({ group }) => group}
+                  rows={found.groups}
+                  columns={[
+                    {
+                      title: 'Group',
+                      cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
+                    },
+                    {
+                      title: 'Revision',
+                      cell: ({ undone, revision }) => undone ?? revision ?? '',
+                      isNumber: true,
+                    },
+                    { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
+                    { title: 'Why', cell: ({ reason }) => reason },
+                  ]}
+                />
+              </Panel>
+            )}
             <JobChanges job={found} />
+            {found.deployments !== undefined && <JobLog job={id} />}
             <Steps steps={found.plan.steps} />
             {found.plan.digest !== null && <PlanPanel path={path} steps={found.plan.steps} />}
           </>
         )}
       </Loaded>
     </>
+  )
+}
+
+function Deployments({ outcomes }: { readonly outcomes: readonly DeploymentOutcome[] }) {
+  return (
+    <Panel title="Deployments">
+      <Table
+        caption="What became of each deployment"
+        empty="They are at paths that you may not see."
+        keyOf={({ path }) => path}
+        rows={outcomes}
+        columns={[
+          { title: 'Deployment', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
+          { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
+          { title: 'Why', cell: ({ reason }) => <Reason text={reason} /> },
+          {
+            title: 'Outputs',
+            cell: ({ rollout }) => rollout !== undefined && <a href={`/jobs/${rollout}`}>their rollout</a>,
+          },
+        ]}
+      />
+    </Panel>
   )
 }
 
@@ -136,9 +169,15 @@ function Rollout({ job, name }: { readonly job: string; readonly name: string })
   return data?.rollout?.job === job ? <RolloutCard group={data} isLinked /> : null
 }
 
-function JobActions({ job: { id, state, groups }, path }: { readonly job: JobView; readonly path: string }) {
+function JobActions({ job, path }: { readonly job: JobView; readonly path: string }) {
+  const { id, state, groups, deployments } = job
   const isEnded = ENDED.has(state)
   const names = namesText(groups.map(({ group }) => group))
+  const effects = [
+    names !== '' && `${names} go back to what they have committed.`,
+    deployments &&
+      'What it has ordered is given up: an apply that has begun is stopped, and what that has made stays.',
+  ].filter(Boolean)
   return (
     <div class="actions">
       <Action
@@ -147,7 +186,7 @@ function JobActions({ job: { id, state, groups }, path }: { readonly job: JobVie
         isGrave
         unless={isEnded ? `it has ${state} already` : undefined}
         command={`konor job cancel ${id} --abort`}
-        effect={names === '' ? 'Nothing of it is done.' : `${names} go back to what they have committed.`}
+        effect={effects.join(' ') || 'Nothing of it is done.'}
         act={() => send('POST', `${path}/cancel`, { body: { mode: 'abort-and-observe' } })}
       />
       <Action
@@ -155,7 +194,7 @@ function JobActions({ job: { id, state, groups }, path }: { readonly job: JobVie
         object="this job"
         unless={state === 'failed' ? undefined : 'only a failed job can be retried'}
         command={`konor job retry ${id}`}
-        effect={`What it wanted is rolled out again to ${names}.`}
+        effect={`What it wanted is tried again for ${namesText(targetsOf(job))}.`}
         act={async () => {
           // This job stays failed: what comes of it is told on the page of the new one.
           const retried = await send<JobView>('POST', `${path}/retry`)

@@ -8,6 +8,8 @@ import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { namesText, plural } from '../../parts/words.ts'
 import { ToReview } from '../requests/requests-pages.tsx'
+import { OpenDeployments } from '../deployments/deployments-page.tsx'
+import { targetsOf } from '../jobs/jobs-pages.tsx'
 import { Held } from '../groups/truths.tsx'
 import { isOpen, isRolling } from '../groups/is-open.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
@@ -33,6 +35,7 @@ export function OverviewPage() {
         }
       />
       <Loaded of={groups}>{({ items, next }) => <Rollouts groups={items} isAll={next === null} />}</Loaded>
+      <OpenDeployments />
       <div class="columns uneven">
         <Fleet />
         <Changes />
@@ -154,14 +157,7 @@ function Changes() {
             rows={items}
             columns={[
               { title: 'Job', cell: ({ id, kind }) => <a href={`/jobs/${id}`}>{kind}</a> },
-              {
-                title: 'Groups',
-                cell: ({ groups }) =>
-                  namesText(
-                    groups.map(({ group }) => group),
-                    2,
-                  ),
-              },
+              { title: 'For', cell: job => namesText(targetsOf(job), 2) },
               {
                 title: 'Is',
                 cell: ({ state, reason }) => (

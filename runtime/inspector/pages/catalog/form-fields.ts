@@ -1,0 +1,77 @@
+import { valueOf } from '../config/typed-value.ts'
+
+type Json = Readonly<Record<string, unknown>>
+
+/** One field of an offer's form. Whether its value fits is for central to say. */
+export interface Field {
+  readonly name: string
+  readonly title: string
+  readonly about: string | undefined
+  readonly kind: 'choice' | 'text' | 'number' | 'JSON'
+  readonly choices: readonly unknown[]
+  readonly isRequired: boolean
+  /** What central fills in when the field is left empty. */
+  readonly fallback: unknown
+}
+
+/** Keywords of a form that allow no fields but those of `properties`. */
+const PLAIN = new Set(['$schema', '$defs', 'type', 'title', 'description', 'properties', 'required'])
+
+/** `chosen`: what a deployment has already. A value that the field could not show is edited as JSON. */
+export function fieldsOf(form: Json, chosen: Json): readonly Field[] {
+  const required = Array.isArray(form['required']) ? form['required'] : []
+  return Object.entries(mapOf(form['properties'])).map(([name, given]) => {
+    const schema = mapOf(given)
+    const listed = schema['type'] === 'boolean' ? [true, false] : []
+    const choices: readonly unknown[] = Array.isArray(schema['enum']) ? schema['enum'] : listed
+    return {
+      name,
+      title: textIn(schema['title']) ?? name,
+      about: textIn(schema['description']),
+      kind: kindOf(schema['type'], choices, Object.hasOwn(chosen, name) ? chosen[name] : undefined),
+      choices,
+      isRequired: required.includes(name) && schema['default'] === undefined,
+      fallback: schema['default'],
+    }
+  })
+}
+
+function kindOf(type: unknown, choices: readonly unknown[], value: unknown): Field['kind'] {
+  const isNew = value === undefined
+  if (choices.length > 0)
+    return isNew || choices.some(one => JSON.stringify(one) === JSON.stringify(value)) ? 'choice' : 'JSON'
+  if (type === 'number' || type === 'integer') return isNew || typeof value === 'number' ? 'number' : 'JSON'
+  return type === 'string' && (isNew || (typeof value === 'string' && /^.+$/.test(value))) ? 'text' : 'JSON'
+}
+
+/** What is chosen beside the fields; undefined where there is nothing, and the form has no room for it. */
+export function furtherOf(form: Json, chosen: Json): Json | undefined {
+  const known = mapOf(form['properties'])
+  const further = Object.entries(chosen).filter(([name]) => !Object.hasOwn(known, name))
+  const isOpen = Object.entries(form).some(([word, value]) => !PLAIN.has(word) && value !== false)
+  return isOpen || further.length > 0 ? Object.fromEntries(further) : undefined
+}
+
+/** What stands in a field for a value; empty for none. */
+export function textOf({ kind }: Field, value: unknown): string {
+  if (value === undefined) return ''
+  return kind === 'text' && typeof value === 'string' ? value : JSON.stringify(value)
+}
+
+/** The value of what is typed, or what is wrong with it. An empty field has none. */
+export function readField({ kind }: Field, text: string): ReturnType<typeof valueOf> {
+  if (kind === 'text' ? text === '' : text.trim() === '') return { value: undefined }
+  return valueOf({ type: kind === 'choice' ? 'JSON' : kind, text })
+}
+
+export function isMap(value: unknown): value is Json {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function mapOf(value: unknown): Json {
+  return isMap(value) ? value : {}
+}
+
+function textIn(value: unknown): string | undefined {
+  return typeof value === 'string' ? value : undefined
+}

@@ -1,0 +1,132 @@
+import type { ComponentChildren } from 'preact'
+import { useId } from 'preact/hooks'
+import type { GroupView } from '../../../control/views.ts'
+import { useAll } from '../../app/list.ts'
+import { valueText } from '../../parts/words.ts'
+import { type Field, textOf } from './form-fields.ts'
+
+interface Tied {
+  readonly id: string
+  readonly 'aria-describedby': string
+  readonly 'aria-invalid': boolean
+  readonly 'aria-required': boolean
+}
+
+interface LabelledProps {
+  readonly title: string
+  readonly about?: ComponentChildren
+  readonly isRequired?: boolean
+  readonly faults: readonly string[]
+  readonly children: (tied: Tied) => ComponentChildren
+}
+
+/** A control with its name, its explanation and what is wrong with it, tied together for screen readers. */
+export function Labelled({ title, about, isRequired = false, faults, children }: LabelledProps) {
+  const id = useId()
+  return (
+    <div class="field">
+      <span>
+        <label for={id}>{title}</label> {isRequired && <span class="quiet">required</span>}
+      </span>
+      {children({
+        id,
+        'aria-describedby': `${id}-about`,
+        'aria-invalid': faults.length > 0,
+        'aria-required': isRequired,
+      })}
+      <div id={`${id}-about`}>
+        {faults.map(fault => (
+          <p class="bad" key={fault}>
+            {fault}
+          </p>
+        ))}
+        {about !== undefined && <p class="quiet">{about}</p>}
+      </div>
+    </div>
+  )
+}
+
+interface FieldInputProps {
+  readonly field: Field
+  readonly text: string
+  readonly faults: readonly string[]
+  readonly edit: (text: string) => void
+}
+
+export function FieldInput({ field, text, faults, edit }: FieldInputProps) {
+  const { title, kind, choices, isRequired, fallback } = field
+  const about = kind === 'JSON' ? `${field.about ?? ''} As JSON.` : field.about
+  const placeholder = fallback === undefined ? undefined : `default: ${valueText(fallback)}`
+  const onInput = ({ currentTarget }: { readonly currentTarget: { readonly value: string } }): void =>
+    edit(currentTarget.value)
+  const typed = { value: text, placeholder, onInput, autocomplete: 'off', spellcheck: false }
+  return (
+    <Labelled {...{ title, about, isRequired, faults }}>
+      {tied => {
+        if (kind === 'JSON') return <textarea {...tied} {...typed} rows={3} />
+        if (kind !== 'choice')
+          return (
+            <input
+              {...tied}
+              {...typed}
+              autocapitalize="off"
+              class={kind === 'number' ? 'short' : undefined}
+            />
+          )
+        return (
+          <select {...tied} value={text} onInput={onInput}>
+            <option value="">{placeholder ?? 'not chosen'}</option>
+            {choices.map(choice => (
+              <option key={textOf(field, choice)} value={textOf(field, choice)}>
+                {valueText(choice)}
+              </option>
+            ))}
+          </select>
+        )
+      }}
+    </Labelled>
+  )
+}
+
+interface GroupsInputProps {
+  readonly chosen: readonly string[]
+  readonly faults: readonly string[]
+  readonly choose: (groups: readonly string[]) => void
+}
+
+export function GroupsInput({ chosen, faults, choose }: GroupsInputProps) {
+  const groups = useAll<GroupView>('/groups')
+  const names = [...new Set([...(groups.data?.items ?? []).map(({ name }) => name), ...chosen])]
+  return (
+    <fieldset class="field">
+      <legend>Groups</legend>
+      <div class="choices">
+        {names.map(name => (
+          <label key={name}>
+            <input
+              type="checkbox"
+              checked={chosen.includes(name)}
+              onChange={({ currentTarget: { checked } }) =>
+                choose(checked ? [...chosen, name] : chosen.filter(one => one !== name))
+              }
+            />
+            {name}
+          </label>
+        ))}
+      </div>
+      <div>
+        {faults.map(fault => (
+          <p class="bad" key={fault}>
+            {fault}
+          </p>
+        ))}
+        <p class="quiet">
+          {groups.problem?.message ??
+            (groups.data?.items.length === 0
+              ? 'There is none yet that could get its outputs.'
+              : 'Their processes get its outputs.')}
+        </p>
+      </div>
+    </fieldset>
+  )
+}

@@ -1,0 +1,158 @@
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { DeploymentView, OfferView } from '../../../control/deployment-views.ts'
+import type { Problem } from '../../data/api.ts'
+import { useUnsent } from '../../data/unsent.ts'
+import { ProblemNotice } from '../../parts/panel.tsx'
+import { type Field, fieldsOf, furtherOf } from './form-fields.ts'
+import { FieldInput, GroupsInput, Labelled } from './inputs.tsx'
+import { OrderReview } from './order-review.tsx'
+import { type Draft, draftOf, FURTHER, orderCommand, orderOf, placeOf, pointerTo } from './order.ts'
+
+const PATH = '/metadata/path'
+const GROUPS = '/spec/for'
+const PREFIX = '/spec/prefix'
+/** What the fields of the order itself have in common. */
+const OWN = { name: '', kind: 'text', choices: [], isRequired: false, fallback: undefined } as const
+
+interface OrderFormProps {
+  readonly offer: OfferView
+  /** The deployment that is changed, as it was when the form was opened. */
+  readonly before?: DeploymentView
+}
+
+/** The form of an offer: empty for a new order, filled in for a change. */
+export function OrderForm({ offer: newest, before }: OrderFormProps) {
+  // A field must not turn into another one while somebody types.
+  const [offer] = useState(newest)
+  const fields = fieldsOf(offer.form, before?.with ?? {})
+  const further = furtherOf(offer.form, before?.with ?? {})
+  const [first] = useState(() => draftOf(offer.form, fields, before))
+  const [draft, setDraft] = useState(first)
+  const [refusal, setRefusal] = useState<Problem>()
+  useUnsent(draft !== first)
+  const form = useRef<HTMLDivElement>(null)
+  useEffect(() => form.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [refusal])
+
+  const { order, unreadable } = orderOf(offer.name, fields, draft, before)
+  const isReadable = unreadable.length === 0
+  const command = isReadable ? orderCommand(order, fields, before) : undefined
+  const places = [
+    ...fields.map(({ name }) => pointerTo(name)),
+    ...(further === undefined ? [] : [FURTHER]),
+    ...(before === undefined ? [PATH] : []),
+    GROUPS,
+    PREFIX,
+  ]
+  const faults = [...unreadable, ...(refusal?.faults ?? [])]
+  const faultsAt = (place: string): readonly string[] =>
+    faults.filter(fault => placeOf(fault, places) === place).map(({ message }) => message)
+  const change = (part: Partial<Draft>): void => setDraft(now => ({ ...now, ...part }))
+  return (
+    <div class="columns">
+      <div class="order" ref={form} role="form" aria-label={`Order of ${offer.name}`}>
+        {newest.version !== offer.version && (
+          <p class="note warn" role="status">
+            This is the form of version {offer.version}, and the offer has version {newest.version} by now:
+            load the page again for its form.
+          </p>
+        )}
+        <Inputs {...{ offer, before, fields, draft, faultsAt, change }} hasFurther={further !== undefined} />
+      </div>
+      <OrderReview {...{ order, command, before, isReadable }} refuse={setRefusal}>
+        {refusal !== undefined && <Refusal problem={refusal} places={places} />}
+      </OrderReview>
+    </div>
+  )
+}
+
+interface InputsProps {
+  readonly offer: OfferView
+  readonly before: DeploymentView | undefined
+  readonly fields: readonly Field[]
+  readonly hasFurther: boolean
+  readonly draft: Draft
+  readonly faultsAt: (place: string) => readonly string[]
+  readonly change: (part: Partial<Draft>) => void
+}
+
+function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change }: InputsProps) {
+  return (
+    <>
+      {before === undefined && (
+        <FieldInput
+          field={{
+            ...OWN,
+            title: 'Path',
+            isRequired: true,
+            about: `Such as /shop/staging/${offer.name}: its name, and that of the ConfigSet with its outputs.`,
+          }}
+          text={draft.path}
+          faults={faultsAt(PATH)}
+          edit={path => change({ path })}
+        />
+      )}
+      {before !== undefined && before.version !== offer.version && (
+        <Labelled
+          title="Version of the offer"
+          faults={[]}
+          about={`The fields below are those of version ${offer.version}.`}
+        >
+          {tied => (
+            <select
+              {...tied}
+              value={draft.version}
+              onInput={event => change({ version: Number(event.currentTarget.value) })}
+            >
+              <option value={before.version}>stay at {before.version}</option>
+              <option value={offer.version}>move to {offer.version}</option>
+            </select>
+          )}
+        </Labelled>
+      )}
+      {fields.map(field => (
+        <FieldInput
+          key={field.name}
+          field={field}
+          text={draft.texts.get(field.name) ?? ''}
+          faults={faultsAt(pointerTo(field.name))}
+          edit={text => change({ texts: new Map(draft.texts).set(field.name, text) })}
+        />
+      ))}
+      {hasFurther && (
+        <FieldInput
+          field={{
+            ...OWN,
+            kind: 'JSON',
+            title: 'Further values',
+            about: 'An object of what has no field above.',
+          }}
+          text={draft.further}
+          faults={faultsAt(FURTHER)}
+          edit={further => change({ further })}
+        />
+      )}
+      <GroupsInput chosen={draft.groups} faults={faultsAt(GROUPS)} choose={groups => change({ groups })} />
+      <FieldInput
+        field={{
+          ...OWN,
+          title: 'Prefix',
+          about: 'Stands before the name of each output, for a group that has two deployments.',
+        }}
+        text={draft.prefix}
+        faults={faultsAt(PREFIX)}
+        edit={prefix => change({ prefix })}
+      />
+    </>
+  )
+}
+
+/** What stands at its field is not said twice. */
+function Refusal({ problem, places }: { readonly problem: Problem; readonly places: readonly string[] }) {
+  const others = problem.faults.filter(fault => placeOf(fault, places) === undefined)
+  const isAtFields = others.length < problem.faults.length
+  const message = isAtFields ? 'Central refuses this order: see the marked fields.' : problem.message
+  const errors = others
+    .filter(fault => !message.includes(fault.message))
+    .map(fault => `${fault.pointer ?? ''} ${fault.message}`)
+  return <ProblemNotice problem={{ message, errors }} />
+}

@@ -1,0 +1,196 @@
+import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import type { DeploymentView } from '../../../control/deployment-views.ts'
+import type { DiffView } from '../../../control/reads.ts'
+import type { JobView } from '../../../control/views.ts'
+import { useAll } from '../../app/list.ts'
+import { go } from '../../app/route.ts'
+import { getJson, Problem, problemOf, send } from '../../data/api.ts'
+import { createStore } from '../../data/store.ts'
+import { Action, Copyable, useHindrance } from '../../parts/action.tsx'
+import { EntryChanges } from '../../parts/diff.tsx'
+import { deploymentHref, namesText } from '../../parts/words.ts'
+import { EnginePlan } from '../deployments/engine-plan.tsx'
+import type { Order } from './order.ts'
+
+/** The job of the last order from this page. Its warnings come with the answer alone, and the next page shows them. */
+export const lastOrdered = createStore<JobView | undefined>(undefined)
+
+interface OrderReviewProps {
+  readonly order: Order
+  readonly command: string | undefined
+  readonly before: DeploymentView | undefined
+  readonly isReadable: boolean
+  readonly refuse: (problem: Problem | undefined) => void
+  /** What central said against the order. */
+  readonly children: ComponentChildren
+}
+
+/** The plan of an order, the button that sends it, and the same order for a shell and for Git. */
+export function OrderReview({ order, command, before, isReadable, refuse, children }: OrderReviewProps) {
+  const { path } = order.metadata
+  const { uses, for: groups = [] } = order.spec
+  const there = useAll<DeploymentView>('/deployments').data?.items.find(one => one.path === path)
+  const [agreed, setAgreed] = useState(before)
+  const isOther = there !== undefined && there.updatedAt !== agreed?.updatedAt
+  const incomplete = path === '' ? 'it has no path yet' : isReadable ? undefined : 'a field cannot be read'
+  const taken = before === undefined ? `${path} is taken` : 'somebody changed it meanwhile'
+  const preview = usePreview(order, refuse)
+  const noPlan = useHindrance(incomplete)
+  const place = async (): Promise<void> => {
+    try {
+      await refuseUnseen(path, agreed)
+      lastOrdered.set(await send<JobView>('POST', '/apply', { body: order }))
+      go(deploymentHref(path))
+      window.scrollTo(0, 0)
+    } catch (thrown) {
+      refuse(problemOf(thrown))
+    }
+  }
+  return (
+    <section aria-label="The order">
+      {isOther && <InTheWay there={there} agree={before && (() => setAgreed(there))} />}
+      {children}
+      <div class="actions">
+        <button
+          type="button"
+          aria-disabled={noPlan !== undefined || preview.isAsking}
+          title={noPlan}
+          onClick={() =>
+            noPlan === undefined
+              ? preview.ask()
+              : refuse(new Problem(0, { title: `No plan can be made: ${noPlan}.` }))
+          }
+        >
+          Show the plan
+        </button>
+        <Action
+          verb="order"
+          object={`${uses} at ${path}`}
+          unless={incomplete ?? (isOther ? taken : undefined)}
+          command={command}
+          effect={
+            <p>
+              Its engine plans it anew and applies that plan; one that destroys or replaces anything waits for
+              a person.{' '}
+              {groups.length === 0 ? 'No group gets its outputs.' : `Its outputs go to ${namesText(groups)}.`}
+            </p>
+          }
+          act={place}
+        />
+      </div>
+      <div role="status">
+        {preview.isAsking && <p class="quiet">Its engine is making the plan …</p>}
+        {preview.diff !== undefined && <Preview diff={preview.diff} isChange={before !== undefined} />}
+      </div>
+      {command !== undefined && (
+        <>
+          <h3>As a command</h3>
+          <Copyable text={command} />
+        </>
+      )}
+      {isReadable && <AsYaml order={order} />}
+    </section>
+  )
+}
+
+interface InTheWayProps {
+  readonly there: DeploymentView
+  /** Left out for a new order, which never takes the place of another. */
+  readonly agree: (() => void) | undefined
+}
+
+function InTheWay({ there, agree }: InTheWayProps) {
+  if (agree === undefined)
+    return (
+      <p class="note warn" role="status">
+        {there.path} is a deployment of {there.uses} already, by {there.by}. Choose another path, or{' '}
+        <a href={`${deploymentHref(there.path)}?change=1`}>change that one</a>.
+      </p>
+    )
+  return (
+    <div class="note warn" role="status">
+      <p>
+        Since you began, {there.by} has changed it to <code>{JSON.stringify(there.with)}</code> for{' '}
+        {namesText(there.for) || 'no group'}, and your order would undo that.
+      </p>
+      <button type="button" onClick={agree}>
+        Put mine in its place
+      </button>
+    </div>
+  )
+}
+
+/** The list that the page shows may be seconds old, or cut. */
+async function refuseUnseen(path: string, agreed: DeploymentView | undefined): Promise<void> {
+  const now = await getJson<DeploymentView>(deploymentHref(path)).catch((thrown: unknown) => {
+    // A path that is none is refused by the order itself, at its field.
+    if (thrown instanceof Problem && (thrown.status === 404 || thrown.status === 400)) return undefined
+    throw thrown
+  })
+  if (now !== undefined && now.updatedAt !== agreed?.updatedAt)
+    throw new Problem(409, {
+      title: `${now.by} has ordered something at ${path} meanwhile: nothing was sent.`,
+    })
+}
+
+/** A plan is shown only beside the order that it was made for. */
+function usePreview(order: Order, refuse: OrderReviewProps['refuse']) {
+  const of = JSON.stringify(order)
+  const [asked, setAsked] = useState<{ readonly of: string; readonly diff?: DiffView }>()
+  const isAsking = asked?.of === of && asked.diff === undefined
+  const ask = async (): Promise<void> => {
+    if (isAsking) return
+    const question = { of }
+    setAsked(question)
+    refuse(undefined)
+    try {
+      const diff = await send<DiffView>('POST', '/diff', { body: order })
+      setAsked(now => (now === question ? { of, diff } : now))
+    } catch (thrown) {
+      setAsked(now => (now === question ? undefined : now))
+      refuse(problemOf(thrown))
+    }
+  }
+  return { ask, isAsking, diff: asked?.of === of ? asked.diff : undefined }
+}
+
+function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChange: boolean }) {
+  const [plan] = diff.deployments ?? []
+  const changes = (diff.documents ?? []).flatMap(one => one.changes)
+  return (
+    <section class="review">
+      <h3>The plan</h3>
+      {plan === undefined || 'unplanned' in plan ? (
+        <p class="note warn">There is no plan to show: {plan?.unplanned ?? 'central has asked no engine'}.</p>
+      ) : (
+        <EnginePlan plan={plan} />
+      )}
+      {diff.warnings?.map(warning => (
+        <p class="note warn" key={warning}>
+          {warning}
+        </p>
+      ))}
+      {isChange && changes.length > 0 && (
+        <>
+          <h3>What changes in the order</h3>
+          <EntryChanges changes={changes} />
+        </>
+      )}
+    </section>
+  )
+}
+
+function AsYaml({ order }: { readonly order: Order }) {
+  const [yaml, setYaml] = useState<{ stringify(value: unknown): string }>()
+  // Loaded here, since no other page needs its 30 kB. Until then it is JSON, which is YAML too.
+  useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
+  return (
+    <>
+      <h3>
+        As YAML, for Git and <code>konor apply -f</code>
+      </h3>
+      <Copyable name="the YAML" text={yaml?.stringify(order) ?? JSON.stringify(order, null, 2)} />
+    </>
+  )
+}

@@ -1,0 +1,196 @@
+import { Fragment } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Diagnostic } from '../../../../actors/vocabulary/engine-plan.ts'
+import type { DeploymentView, EnginePlanView, OfferView } from '../../../control/deployment-views.ts'
+import type { JobView } from '../../../control/views.ts'
+import { useRoute } from '../../app/route.ts'
+import { useResource } from '../../data/resource.ts'
+import { useStore } from '../../data/store.ts'
+import { Value } from '../../parts/covered.tsx'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Reason, Status } from '../../parts/status.tsx'
+import { Table } from '../../parts/table.tsx'
+import { Time } from '../../parts/time.tsx'
+import { addressHref, deploymentHref, offerHref, pathHref } from '../../parts/words.ts'
+import { OrderForm } from '../catalog/order-form.tsx'
+import { lastOrdered } from '../catalog/order-review.tsx'
+import { JobLog } from '../jobs/job-log.tsx'
+import { DeploymentActions } from './deployment-actions.tsx'
+import { DeploymentStatus, isUnderWay, OfferVersion, sentenceOf } from './deployments-page.tsx'
+import { EnginePlan, Resources } from './engine-plan.tsx'
+
+interface Of {
+  readonly of: DeploymentView
+}
+
+export function DeploymentPage({ path }: { readonly path: string }) {
+  const deployment = useResource<DeploymentView>(deploymentHref(path), { isMoving: isUnderWay })
+  const isChanging = useRoute().query.has('change')
+  const { data, problem } = deployment
+  if (data !== undefined && problem?.status === 404)
+    return (
+      <>
+        <Heading title={path} kind="deployment" />
+        <p role="status">
+          It is deleted. <a href={`/jobs/${data.job}`}>Its last job</a> has the log.
+        </p>
+      </>
+    )
+  return (
+    <>
+      <Heading title={path} kind="deployment" aside={<a href={addressHref(`stack${path}`)}>its actor</a>}>
+        {data !== undefined && <DeploymentStatus of={data} />}
+      </Heading>
+      <Loaded of={deployment}>
+        {found => (isChanging ? <Change of={found} /> : <Details of={found} />)}
+      </Loaded>
+    </>
+  )
+}
+
+function Change({ of }: Of) {
+  const [before] = useState(of)
+  const offer = useResource<OfferView>(offerHref(before.uses))
+  return (
+    <Panel title="Change" aside={<a href={deploymentHref(of.path)}>leave it as it is</a>}>
+      <Loaded of={offer}>{found => <OrderForm offer={found} before={before} />}</Loaded>
+    </Panel>
+  )
+}
+
+function Details({ of }: Of) {
+  const { path, state, planDigest, diagnostics = [], unknown, job } = of
+  const asked = useResource<EnginePlanView>(planDigest && `/engine-plans${path}`)
+  // The two answers come apart: a plan is shown, and promoted, only beside the state that it belongs to.
+  const plan = asked.data?.digest === planDigest ? asked.data : undefined
+  const ordered = useStore(lastOrdered)
+  const tone = isUnderWay(of) ? 'busy' : state === 'failed' || state === 'unknown' ? 'bad' : 'warn'
+  return (
+    <>
+      <Facts of={of} />
+      <div role="status">
+        {sentenceOf(of) !== '' && (
+          <p class={`note ${tone}`}>
+            <Reason text={sentenceOf(of)} />
+          </p>
+        )}
+      </div>
+      {ordered?.id === job &&
+        ordered.warnings?.map(warning => (
+          <p class="note warn" key={warning}>
+            {warning}
+          </p>
+        ))}
+      <DeploymentActions deployment={of} plan={plan} />
+      {diagnostics.length > 0 && <Diagnostics diagnostics={diagnostics} />}
+      {unknown !== undefined && (
+        <Panel title="Nobody knows whether this happened">
+          <Resources changes={unknown} />
+        </Panel>
+      )}
+      {planDigest !== undefined && of.actions.includes('abort') && (
+        <Panel title="Plan" aside={<code>{planDigest.slice(0, 12)}</code>}>
+          <Loaded of={{ ...asked, data: plan }}>{found => <EnginePlan plan={found} />}</Loaded>
+        </Panel>
+      )}
+      <div class="columns">
+        <Outputs of={of} />
+        <Panel title="Chosen">
+          <Values caption="Chosen values" values={of.with} empty="Nothing: the defaults of the form hold." />
+        </Panel>
+      </div>
+      {plan !== undefined && !of.actions.includes('abort') && (
+        <Panel title="Last plan" aside={<code>{plan.digest?.slice(0, 12)}</code>}>
+          <EnginePlan plan={plan} />
+        </Panel>
+      )}
+      <JobLog job={job} path={path} aside={<a href={`/jobs/${job}`}>its job</a>} />
+    </>
+  )
+}
+
+function Facts({ of }: Of) {
+  const { by, updatedAt, engine, on, seenAt } = of
+  return (
+    <>
+      <p>
+        <OfferVersion of={of} />, ordered by {by}, <Time at={updatedAt} />.
+      </p>
+      <p>
+        Its engine is {engine}
+        {on !== null && (
+          <>
+            {' '}
+            on <a href={`/nodes/${encodeURIComponent(on)}`}>{on}</a>
+          </>
+        )}
+        ; last seen as ordered: <Time at={seenAt} />.
+      </p>
+    </>
+  )
+}
+
+function Diagnostics({ diagnostics }: { readonly diagnostics: readonly Diagnostic[] }) {
+  return (
+    <Panel title="Why it failed">
+      <ul class="plain">
+        {diagnostics.map(({ summary, detail, address, file, line }, at) => (
+          <li key={at}>
+            <p class="reason">
+              <strong>{summary}</strong>{' '}
+              {file !== undefined && <code>{line === undefined ? file : `${file}:${line}`}</code>}{' '}
+              {address !== undefined && <code class="quiet">{address}</code>}
+            </p>
+            {detail !== undefined && detail !== '' && <pre class="engine-text wrapped">{detail}</pre>}
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  )
+}
+
+function Outputs({ of: { path, outputs, for: groups, rollout } }: Of) {
+  const isAny = Object.keys(outputs).length > 0
+  const job = useResource<JobView>(rollout && `/jobs/${rollout}`).data
+  return (
+    <Panel title="Outputs" aside={isAny && <a href={pathHref(path)}>its ConfigSet</a>}>
+      <Values caption="Outputs" values={outputs} empty="It has given out nothing." />
+      <p>
+        {groups.length === 0 ? 'Its outputs are for no group' : 'Its outputs are for '}
+        {groups.map((group, at) => (
+          <Fragment key={group}>
+            {at > 0 && ', '}
+            <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>
+          </Fragment>
+        ))}
+        .{' '}
+        {rollout !== undefined && (
+          <>
+            <a href={`/jobs/${rollout}`}>Their rollout</a> {job !== undefined && <Status is={job.state} />}{' '}
+            <Reason text={job?.reason} />
+          </>
+        )}
+      </p>
+    </Panel>
+  )
+}
+
+interface ValuesProps {
+  readonly caption: string
+  readonly values: Readonly<Record<string, unknown>>
+  readonly empty: string
+}
+
+function Values({ caption, values, empty }: ValuesProps) {
+  return (
+    <Table
+      {...{ caption, empty }}
+      rows={Object.entries(values)}
+      keyOf={([name]) => name}
+      columns={[
+        { title: 'Name', cell: ([name]) => <code>{name}</code> },
+        { title: 'Value', cell: ([name, value]) => <Value {...{ name, value }} /> },
+      ]}
+    />
+  )
+}

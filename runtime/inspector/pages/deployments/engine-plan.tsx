@@ -1,0 +1,66 @@
+import { CHANGE_ACTIONS, isLoss, type ResourceChange } from '../../../../actors/vocabulary/engine-plan.ts'
+import type { EnginePlanView } from '../../../control/deployment-views.ts'
+import { plural } from '../../parts/words.ts'
+
+/** An engine's plan: what would be lost, the other changes, and its own text. */
+export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
+  const others = plan.changes.filter(change => !isLoss(change))
+  return (
+    <>
+      <p>{countsText(plan)}</p>
+      <Losses plan={plan} />
+      <Resources changes={others} count={plan.counts.add + plan.counts.change} />
+      {plan.text !== '' && (
+        <details class="own-words">
+          <summary>In the engine's own words</summary>
+          <pre class="engine-text" tabIndex={0} role="group" aria-label="The engine's plan">
+            {plan.text}
+          </pre>
+        </details>
+      )}
+    </>
+  )
+}
+
+export function countsText({ counts }: EnginePlanView): string {
+  const some = CHANGE_ACTIONS.filter(action => counts[action] > 0)
+  return some.length === 0
+    ? 'Its engine finds nothing to do.'
+    : `${some.map(action => `${counts[action]} to ${action}`).join(', ')}.`
+}
+
+export function Losses({ plan: { changes, counts } }: { readonly plan: EnginePlanView }) {
+  const count = counts.replace + counts.destroy
+  if (count === 0) return null
+  return (
+    <div class="note bad">
+      <p>
+        <strong>
+          This plan ends {plural(count, 'resource')}, with all that is in {count === 1 ? 'it' : 'them'}:
+        </strong>
+      </p>
+      <Resources changes={changes.filter(isLoss)} count={count} />
+    </div>
+  )
+}
+
+interface ResourcesProps {
+  readonly changes: readonly ResourceChange[]
+  /** How many there are, where central names the first ones alone. */
+  readonly count?: number
+}
+
+export function Resources({ changes, count = changes.length }: ResourcesProps) {
+  if (count === 0) return null
+  return (
+    <ul class="resources">
+      {changes.map(({ action, address, why }) => (
+        <li key={`${action} ${address}`}>
+          {action} <code>{address}</code>
+          {why !== undefined && `: ${why}`}
+        </li>
+      ))}
+      {count > changes.length && <li>{plural(count - changes.length, 'more', 'more')}, not listed here</li>}
+    </ul>
+  )
+}

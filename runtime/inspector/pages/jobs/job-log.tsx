@@ -1,0 +1,72 @@
+import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import type { JobLogView } from '../../../control/deployment-views.ts'
+import { useResource } from '../../data/resource.ts'
+import { OnlyNow } from '../../parts/action.tsx'
+import { Loaded, Panel } from '../../parts/panel.tsx'
+
+/** So near to its end a reader counts as following the log. */
+const NEAR_END_PX = 24
+
+interface JobLogProps {
+  readonly job: string
+  /** Shows only the parts about this deployment. */
+  readonly path?: string
+  readonly aside?: ComponentChildren
+}
+
+/** What the engines of a job have said. */
+export function JobLog({ job, path, aside }: JobLogProps) {
+  return (
+    <Panel title="Log" aside={aside}>
+      <OnlyNow what="Logs are kept">
+        <Parts job={job} only={path} />
+      </OnlyNow>
+    </Panel>
+  )
+}
+
+/** Asked for again and again: a stream of its own would take one of the six connections of a browser in each tab. */
+function Parts({ job, only }: { readonly job: string; readonly only: string | undefined }) {
+  const log = useResource<JobLogView>(`/jobs/${encodeURIComponent(job)}/log`, {
+    isMoving: ({ isEnded }) => !isEnded,
+  })
+  return (
+    <Loaded of={log}>
+      {({ parts, isEnded }) => {
+        const shown = parts.filter(({ path, lines }) => path === (only ?? path) && lines.length > 0)
+        if (shown.length === 0)
+          return <p class="quiet">No engine has said anything{isEnded ? '' : ' yet'}.</p>
+        return shown.map(({ id, path, step, on, lines }) => (
+          <Part key={id} title={`${step} ${only === undefined ? `of ${path} ` : ''}on ${on}`} lines={lines} />
+        ))
+      }}
+    </Loaded>
+  )
+}
+
+/** It follows new lines until somebody scrolls up. */
+function Part({ title, lines }: { readonly title: string; readonly lines: readonly string[] }) {
+  const box = useRef<HTMLPreElement>(null)
+  const isFollowing = useRef(true)
+  useLayoutEffect(() => {
+    if (isFollowing.current) box.current?.scrollTo({ top: box.current.scrollHeight })
+  }, [lines.length])
+  return (
+    <>
+      <h3 class="reason">{title}</h3>
+      <pre
+        ref={box}
+        class="engine-text wrapped log"
+        tabIndex={0}
+        role="group"
+        aria-label={title}
+        onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
+          isFollowing.current = scrollHeight - scrollTop - clientHeight < NEAR_END_PX
+        }}
+      >
+        {lines.join('\n')}
+      </pre>
+    </>
+  )
+}

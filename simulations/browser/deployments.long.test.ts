@@ -1,0 +1,82 @@
+import { PASSWORD } from '../../agent/engines/modules.test.kit.ts'
+import { DB, startPlatform } from '../end-to-end/platform.test.kit.ts'
+import { testWith } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+
+const FORM = {
+  required: ['world'],
+  properties: {
+    world: { type: 'string' },
+    size: { enum: ['small', 'large'], default: 'small' },
+    replicas: { type: 'integer', minimum: 1 },
+  },
+}
+const HANG_MS = 120_000
+
+const testInBrowser = await testWith('chromium')
+
+testInBrowser(
+  'somebody orders by the form, and promotes the replacement that they read',
+  async (t, chromium) => {
+    const platform = await startPlatform(t, 'script')
+    const { world, url, key } = platform
+    await platform.apply('Offer', { name: 'postgres' }, { ...platform.offer, form: FORM })
+    await platform.runner('r1', 'runners')
+    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    const { page } = person
+    page.setDefaultTimeout(HANG_MS)
+    const field = (name: string) => page.getByLabel(name, { exact: true })
+    const button = (name: string) => page.getByRole('button', { name, exact: true })
+
+    // A refusal stands at its fields.
+    await person.goTo('/catalog')
+    await page.getByRole('link', { name: 'postgres' }).click()
+    await field('Path').fill(DB)
+    await field('replicas').fill('0')
+    await person.does('Order')
+    for (const name of ['world', 'replicas'])
+      await field(name).and(page.locator('[aria-invalid=true]')).waitFor()
+    t.deepEqual(await person.barriers(), [])
+
+    await field('world').fill(world.folder)
+    await field('replicas').fill('2')
+    await field('shop').check()
+    await button('Show the plan').click()
+    await person.sees('1 to add')
+    await person.sees(`konor deploy postgres ${DB} world=${world.folder} replicas=2 --for shop`)
+    t.deepEqual(world.effects(), [])
+    world.set('hold')
+    await person.does('Order')
+    await page.getByRole('region', { name: 'Log' }).getByText('making db').waitFor()
+    world.unset('hold')
+    await person.sees('small.db.example')
+    await platform.inState('ready')
+
+    // A new order at its path does not take its place.
+    await person.goTo('/catalog/postgres')
+    await field('Path').fill(DB)
+    await page.getByRole('button', { name: `not possible, ${DB} is taken` }).waitFor()
+    await page.getByRole('link', { name: 'change that one' }).click()
+    await field('size').selectOption({ label: 'large' })
+    await person.does('Order')
+    const paused = await platform.inState('paused')
+    t.deepEqual([paused.with, paused.for], [{ world: world.folder, size: 'large', replicas: 2 }, ['shop']])
+
+    await person.goTo(`/jobs/${paused.job}`)
+    await page.getByRole('region', { name: 'Deployments' }).getByRole('link', { name: DB }).waitFor()
+    await person.goTo('/')
+    await page.getByRole('region', { name: 'Deployments' }).getByRole('link', { name: DB }).click()
+    await person.sees('This plan ends 1 resource')
+    t.deepEqual(await person.barriers(), [])
+    const [asked, said] = await Promise.all([
+      page.waitForRequest('**/rollout/promote'),
+      person.does('Promote'),
+    ])
+    t.regex(said, /replace db: size cannot be changed in place/)
+    t.deepEqual(asked.postDataJSON(), { plan: paused.planDigest })
+    await person.sees('large.db.example')
+    t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
+    t.false((await page.content()).includes(PASSWORD))
+    t.deepEqual(person.complaints, [])
+  },
+)
