@@ -58,7 +58,7 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
     await plan()
     const { result } = await apply()
     t.regex(result?.is === 'failed' ? result.diagnostics.map(diagnosticText).join() : '', /no room in eu-1/)
-    t.false(reports.slice(0, -1).some(one => JSON.stringify(one).includes(PASSWORD)))
+    t.false(JSON.stringify(reports).includes(PASSWORD))
   })
 
   test(`${name}: killed in an effect, it takes its children along and names what is unknown`, async t => {

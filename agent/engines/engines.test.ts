@@ -22,3 +22,18 @@ test("a cloud's key, the password in an address and each line of a key are cover
     '(sensitive) in eu-central-1: (sensitive), (sensitive)',
   )
 })
+
+test('after a failed apply what is called a password is covered, and an error about one stays readable', t => {
+  const lines = [
+    'DB_PASSWORD=s3cr3t-pass',
+    'at pg://app:hunter22@db',
+    'password is required',
+    'token: Expired',
+  ]
+  const secrets = new Secrets({})
+  secrets.guessIn(lines)
+  t.deepEqual(
+    lines.map(line => secrets.cover(line)),
+    ['DB_PASSWORD=(sensitive)', 'at pg://app:(sensitive)@db', 'password is required', 'token: Expired'],
+  )
+})

@@ -6,6 +6,9 @@ const SECRET_LENGTH_MIN = 4
 const SECRET_NAME = /(SECRET|TOKEN|PASSWORD|PASSWD|CREDENTIALS?|(ACCESS|API|PRIVATE)_KEY)(_|$)/i
 /** Such a variable may also say `true`, or name a mode. */
 const VARIABLE_LENGTH_MIN = 8
+/** `password is X`, `api_token=X` and `//user:X@host`; X is not a plain word such as `required`. */
+const LOOKS_SECRET =
+  /(?:password|passwd|secret|token|(?:access|api|private)[_ -]?key)["']?(?: is | ?[=:] ?)["']?(?![a-z]{1,12}\b(?![\w-]))([^\s"'\\,;()]{8,})|:\/\/[^\s:/@]*:([^\s@/]+)@/gi
 const COVER = '(sensitive)'
 
 /** The secrets that a runner knows of a deployment, and text without them. */
@@ -26,6 +29,12 @@ export class Secrets {
     // A log has one line of a key at a time.
     for (const part of [text, password, ...text.split('\n').map(line => line.trim())])
       if (part.length >= SECRET_LENGTH_MIN) this.#known.add(part).add(JSON.stringify(part).slice(1, -1))
+  }
+
+  /** An apply has ended before it had outputs: from here on, what is called a password is taken for one. */
+  guessIn(lines: readonly string[]): void {
+    for (const line of lines)
+      for (const [, named, inAddress] of line.matchAll(LOOKS_SECRET)) this.add(named ?? inAddress)
   }
 
   cover(text: string): string {

@@ -131,10 +131,12 @@ export class TaskWork {
     await this.#mirror()
     await this.#learnSecrets(place)
     const lines = await linesOf(site.apply.stdout)
+    const isThrough = end.is === 'exited' && end.code === 0
+    if (!isThrough) this.#secrets.guessIn(lines)
     this.#showApply(lines, plan, true)
     if (end.is === 'not-started') return { is: 'cut-off', unknown: [] }
     if (end.is === 'lost') return { is: 'cut-off', unknown: this.#covered(plan.changes) }
-    if (end.is === 'exited' && end.code === 0) return this.#done(place)
+    if (isThrough) return this.#done(place)
     if (end.is === 'exited' && engine.isOrderlyEnd(end.code))
       throw new EngineFailure(engine.diagnostics(place, lines, end.code))
     this.#say([`${task.engine} was ended before it was through`])

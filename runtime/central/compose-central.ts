@@ -52,18 +52,10 @@ export async function composeLeader(
   const analytics = openAnalytics(options)
   const checks = openChecks(options, analytics.store)
   closers.push(() => checks.close())
-  const leadership = await takeLead({
-    options,
-    opened,
-    checks,
-    webhookStep: analytics.webhookStep,
-    noticeStepFor: analytics.noticeStepFor,
-    closers,
-    shared,
-  })
+  const { sink, webhookStep, noticeStepFor } = analytics
+  const leadership = await takeLead({ options, opened, checks, webhookStep, noticeStepFor, closers, shared })
   const { leader, clusterId, member, boundMs } = leadership
   const history = openHistory(options, leadership)
-  const { sink } = analytics
   const gossip =
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())

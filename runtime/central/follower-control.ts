@@ -21,13 +21,9 @@ import { isNews } from './writes/person-writes.ts'
 export function followerControl(
   follower: Leader & { refusal(): KonorError },
   kernel: Kernel,
-  {
-    journal,
-    clock,
-    version,
-    healthChecks,
-  }: Pick<ComposeOptions, 'journal' | 'clock' | 'version' | 'healthChecks'>,
+  options: Pick<ComposeOptions, 'journal' | 'clock' | 'version' | 'healthChecks'>,
 ): Control {
+  const { journal, clock, version, healthChecks } = options
   const reads = createReads({
     leader: follower,
     kernel,

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { ActorAtView } from '../control/views.ts'
+import type { ActorAtView } from '../control/actor-views.ts'
 import type { StateSummary } from '../replay/state-summary.ts'
 import type { StoryRecord } from '../replay/tell-story.ts'
 import { startCluster } from './cluster.test.kit.ts'

@@ -4,6 +4,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import type { ApiKeyView } from './access-views.ts'
+import type { ActorAtView, ActorView } from './actor-views.ts'
 import type { Admitted, Caller, Holder } from './caller.ts'
 import type {
   DeploymentView,
@@ -15,8 +16,6 @@ import type {
 import type { RecordDetailView, RecordsView } from './record-views.ts'
 import type { RequestView, StepHindrances, WhoView } from './request-views.ts'
 import type {
-  ActorAtView,
-  ActorView,
   AuditView,
   DocumentView,
   EffectiveView,

@@ -14,6 +14,7 @@ import { ADMIN, declare, SYSTEM, TestEngine } from './engine.test.kit.ts'
 import { tellApprovals, tellHistory, tellPeople, tellRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
 import { routes } from './routes/routes.ts'
+import { tellStacks } from './stack-story.test.kit.ts'
 import { type Deed, PRELUDE, Storyteller } from './story.test.kit.ts'
 
 /**
@@ -59,8 +60,9 @@ for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
     t.is(digestOfBytes(encodeState(kernel.state)), stateHash)
     t.is(digestOfBytes(encodeState(unhurried.state)), stateHash)
     const since3 = version < 3 ? [] : TOLD_SINCE_3
+    const since8 = version < 8 ? [] : TOLD_SINCE_8
     const since4 = version < 4 ? [] : TOLD_SINCE_4
-    for (const type of [...TOLD, ...since3, ...since4, ...(version < 5 ? [] : TOLD_SINCE_5)])
+    for (const type of [...TOLD, ...since3, ...since4, ...(version < 5 ? [] : TOLD_SINCE_5), ...since8])
       t.true(types.has(type), `the story never came to ${type}`)
   })
 }
@@ -94,6 +96,10 @@ const TOLD_SINCE_4 = [
   'namespace.declared',
   'person.met',
 ]
+
+const TOLD_SINCE_8 = ['ready', 'paused', 'unknown', 'stopped', 'drifted', 'failed', 'deleted'].map(
+  what => `deployment.${what}`,
+)
 
 const TOLD_SINCE_5 = ['cluster.key-rotated']
 
@@ -327,6 +333,7 @@ async function written(): Promise<string> {
   await tellSince4(engine)
   await tellPeople(engine)
   await tellSince5(engine)
+  await tellStacks(engine)
   await tellRequests(engine)
   await tellHistory(engine)
   await tellApprovals(engine)

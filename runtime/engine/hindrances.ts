@@ -45,6 +45,7 @@ const ASKED: Readonly<
   Record<string, (name: string) => { readonly route: string; readonly body: CborValue }>
 > = {
   group: group => ({ route: 'control', body: { group } }),
+  deployment: path => ({ route: 'steer-stack', body: { path: `/${path}`, action: 'abort' } }),
   node: node => ({ route: 'drain-node', body: { node } }),
   configset: path => {
     const set = { path: `/${path}`, base: 0, declare: { digest: '' } }

@@ -1,7 +1,7 @@
 import { type Address, kindOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { ActorDetailView, ActorView, TimerView } from '../control/actor-views.ts'
 import { type Json, jsonOf } from '../journal/json-of.ts'
-import type { ActorDetailView, ActorView, TimerView } from '../control/views.ts'
 import { type ActorRecord, isDone, valueOf } from '../kernel/actor-record.ts'
 
 /** An actor in a list. */

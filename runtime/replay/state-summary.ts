@@ -1,6 +1,6 @@
 import { type Address, kindOf } from '../../actors/vocabulary/address.ts'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { TimerView } from '../control/views.ts'
+import type { TimerView } from '../control/actor-views.ts'
 import { contextOf, isDone } from '../kernel/actor-record.ts'
 import type { KernelState, Position } from '../kernel/kernel-state.ts'
 import { encodeState } from '../kernel/state-codec.ts'

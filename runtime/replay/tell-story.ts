@@ -1,6 +1,6 @@
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { ActorDetailView } from '../control/views.ts'
+import type { ActorDetailView } from '../control/actor-views.ts'
 import type { Json } from '../journal/json-of.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Input } from '../kernel/input.ts'

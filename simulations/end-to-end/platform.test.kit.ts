@@ -11,7 +11,7 @@ import { pollUntil } from '../kit/poll-until.ts'
 export const DB = '/shop/orders-db'
 const HANG_MS = 150_000
 
-/** A central, the runner `r1` in the group `runners`, the group `shop`, and the offer `postgres`: all real processes. */
+/** A real central with the groups `runners` and `shop` and the offer `postgres`; tests start the runners. */
 export async function startPlatform(t: ExecutionContext, engine: EngineName) {
   t.timeout(10 * 60_000)
   const cluster = await startCluster(t)
@@ -21,7 +21,10 @@ export async function startPlatform(t: ExecutionContext, engine: EngineName) {
     const sent = body && { body: JSON.stringify(body) }
     const headers = { 'x-api-key': key, ...(body && { 'content-type': 'application/json' }) }
     const response = await cluster.call(`/api/v1/${path}`, { method, headers, ...sent })
-    return { status: response.status, ...((await response.json()) as Answer & { readonly detail?: string }) }
+    return {
+      status: response.status,
+      ...(JSON.parse((await response.text()) || '{}') as Answer & { readonly detail?: string }),
+    }
   }
   const apply = (kind: string, metadata: object, spec: object, key?: string, route = 'apply') =>
     ask<JobView>('POST', route, { apiVersion: 'konorkestra/v1', kind, metadata, spec }, key)

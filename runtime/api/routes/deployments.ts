@@ -12,7 +12,7 @@ import { demandedVersion, JSON_TYPE, negotiate } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
 import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 
-/** How often a log that is followed is looked at; after so many silent looks a comment keeps proxies from closing it. */
+/** How often a log that is followed is looked at; after so many looks a comment keeps proxies from closing it. */
 const FOLLOW_MS = 250
 const SILENT_LOOKS_MAX = 60
 

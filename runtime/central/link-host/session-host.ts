@@ -6,7 +6,7 @@ import type { Leader } from '../../engine/leader.ts'
 import { historyField } from '../../engine/own-history.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Position } from '../../kernel/kernel-state.ts'
-import { type AgentHello, LINK_PROTOCOL, type Welcome } from '../../links/protocol.ts'
+import { type AgentHello, LINK_PROTOCOL, type MeasuredMessage, type Welcome } from '../../links/protocol.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
@@ -106,4 +106,19 @@ export function welcomeOf(
       bundleKeys: groups.map(group => ({ group, key: membership.bundleKey(group) })),
     }),
   }
+}
+
+/** A node speaks for its own groups alone. */
+export function takeMeasured(
+  { onMeasured, leader }: Pick<SessionHost<never>, 'onMeasured' | 'leader'>,
+  node: string,
+  { overMs, means }: MeasuredMessage,
+): void {
+  if (onMeasured === undefined) return
+  const groups = new Set(groupsOf(leader.view, node))
+  onMeasured(
+    node,
+    overMs,
+    means.filter(({ group }) => groups.has(group)),
+  )
 }

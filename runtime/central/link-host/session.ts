@@ -14,7 +14,6 @@ import type {
   AskValueKeys,
   CentralMessage,
   FetchMessage,
-  MeasuredMessage,
   PieceMessage,
   PieceTaken,
   PingMessage,
@@ -22,7 +21,6 @@ import type {
   ReportMessage,
 } from '../../links/protocol.ts'
 import type { DesireReceiver } from './desire-feed.ts'
-import { groupsOf } from './desire-of.ts'
 import { helloInput, redeemInput, reportInput } from './inputs.ts'
 import {
   MESSAGES_PER_SWEEP_MAX,
@@ -33,7 +31,7 @@ import {
 } from './link-host-options.ts'
 import type { Watched } from './liveness-monitor.ts'
 import { valueKeysFor, whySealed } from './sealed-bundles.ts'
-import { checkHello, type SessionHost, welcomeOf } from './session-host.ts'
+import { checkHello, type SessionHost, takeMeasured, welcomeOf } from './session-host.ts'
 import { Survey } from './survey.ts'
 
 /**
@@ -180,7 +178,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
         this.keyStage = Math.max(this.keyStage, message.n)
         return
       case 'measured':
-        return this.#measured(message, node)
+        return takeMeasured(this.#host, node, message)
       case 'apps':
         return this.#host.apps?.heard(node, message)
       case 'steered':
@@ -213,18 +211,6 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     this.#messages--
     const whole = long.take(message)
     if (whole !== undefined) this.#host.runners?.heard(node, long, whole)
-  }
-
-  /** A node speaks for its own groups alone. */
-  #measured({ overMs, means }: MeasuredMessage, node: string): void {
-    const { onMeasured, leader } = this.#host
-    if (onMeasured === undefined) return
-    const groups = new Set(groupsOf(leader.view, node))
-    onMeasured(
-      node,
-      overMs,
-      means.filter(({ group }) => groups.has(group)),
-    )
   }
 
   async #redeem(message: Redeem): Promise<void> {

@@ -1,5 +1,6 @@
 import { posix } from 'node:path'
 import type { DeploymentSpec, Order, StackContext } from '../../../actors/stack/context.ts'
+import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -16,7 +17,7 @@ import { isUnknown } from '../../engine/routes/stacks.ts'
 import { hiddenAt, kept } from '../../governance/reader.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { engineOf, OFFER_BYTES_MAX, OFFER_FILES_MAX, type OfferSpec } from '../../kinds/offer/offer.ts'
+import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../kinds/offer/offer.ts'
 import { OFFER_CLIMBS_MAX } from '../../links/runner-protocol.ts'
 import type { ManifestDocument, ManifestSource, PlainDocument } from '../../manifest/manifest-document.ts'
 import { undoOrderOf } from '../reads/deployment-reads.ts'
@@ -49,7 +50,7 @@ export function deploymentWrites(context: WritesContext): DeploymentWrites {
       }
       const asked = jobRequest(context, caller, `deployment.${action}`)
       return submitJob(context, asked, preparation =>
-        (action === 'retry' ? prepareRetry : prepareUndo)(preparation, asked, path),
+        (action === 'retry' ? prepareRepair : prepareUndo)(preparation, asked, path),
       )
     },
   }
@@ -80,7 +81,7 @@ export function prepareDestroy(
 }
 
 /** Its author stays who declared it: a retry by somebody else does not let them approve their own change. */
-function prepareRetry(preparation: Preparation, request: JobRequest, path: string): Prepared {
+export function prepareRepair(preparation: Preparation, request: JobRequest, path: string): Prepared {
   const { declared, isDeleting, order } = stackNamed(preparation.view, request, path)
   if (order !== null) {
     const message = `job ${order.jobs[0]} is under way at ${path}: there is nothing to try again`

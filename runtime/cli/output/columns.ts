@@ -1,20 +1,12 @@
 import { explainKind } from '../../../actors/vocabulary/address.ts'
+import type { ApiKeyView } from '../../control/access-views.ts'
+import type { ActorDetailView, ActorView } from '../../control/actor-views.ts'
+import type { DeploymentOutcome } from '../../control/deployment-views.ts'
+import type { AppView, CentralView, GossipMemberView } from '../../control/fleet-views.ts'
+import type { AuditView, GroupOutcome, JobView, NodeView, StepView, TokenView } from '../../control/views.ts'
+import type { Column } from '../../kinds/column.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
-import type { AppView, CentralView, GossipMemberView } from '../../control/fleet-views.ts'
-import type { ApiKeyView } from '../../control/access-views.ts'
-import type { DeploymentOutcome } from '../../control/deployment-views.ts'
-import type {
-  ActorDetailView,
-  ActorView,
-  AuditView,
-  GroupOutcome,
-  JobView,
-  NodeView,
-  StepView,
-  TokenView,
-} from '../../control/views.ts'
-import type { Column } from '../../kinds/column.ts'
 
 /** The columns of what is not declared: first its name, last its time. */
 

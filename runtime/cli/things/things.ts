@@ -1,21 +1,13 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { ActorAtView, ActorDetailView, ActorView } from '../../control/actor-views.ts'
 import type { AlertView, VitalsView } from '../../control/analytics-views.ts'
 import type { DeploymentOutcome } from '../../control/deployment-views.ts'
-import type {
-  ActorAtView,
-  ActorDetailView,
-  ActorView,
-  AuditView,
-  EventView,
-  JobView,
-  NodeView,
-  Page,
-  TokenView,
-} from '../../control/views.ts'
+import type { AuditView, EventView, JobView, NodeView, Page, TokenView } from '../../control/views.ts'
 import type { Column } from '../../kinds/column.ts'
 import { processColumns } from '../../kinds/group/columns.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import { tableOf } from '../../kinds/part.ts'
+import type { Client } from '../client/client.ts'
 import {
   actorColumns,
   auditColumns,
@@ -26,12 +18,11 @@ import {
 } from '../output/columns.ts'
 import { alertColumns, nodeHealthColumns } from '../output/health-text.ts'
 import { listOf, type Printable } from '../output/print.ts'
-import type { Client } from '../client/client.ts'
 import { apps } from './apps.ts'
 import { configSets } from './config-sets.ts'
 import { catalog, deployments } from './deployments.ts'
-import { type Thing, thing, type ThingVerb } from './thing.ts'
 import { description, NEWEST } from './describe-view.ts'
+import { type Thing, thing, type ThingVerb } from './thing.ts'
 
 const nodeShape = {
   singular: 'node',

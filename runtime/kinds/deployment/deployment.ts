@@ -34,7 +34,10 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
       with: { type: 'object', description: "what is chosen in the offer's form" },
       for: names('groups whose processes get what it gives out'),
       share: names('teams whose deployments may refer to it'),
-      prefix: { ...text('stands before the name of each output'), pattern: '^[A-Za-z][A-Za-z0-9_.-]{0,63}$' },
+      prefix: {
+        ...text('a text such as orders-db-, to stand before the name of each output'),
+        pattern: '^[A-Za-z][A-Za-z0-9_.-]{0,63}$',
+      },
     },
   ),
   check: ({ with: chosen = {} }) =>

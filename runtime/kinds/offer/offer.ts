@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { type EngineName, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
+import { ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
 import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
@@ -11,21 +11,6 @@ const TEAMS_MAX = 100
 /** Of all modules of one offer. */
 export const OFFER_FILES_MAX = 2_000
 export const OFFER_BYTES_MAX = 8 * 1024 * 1024
-
-/** One way to make what is offered: `{ terraform: 'modules/rds' }`, and where it holds. */
-export type EngineChoice = Readonly<Partial<Record<EngineName, string>>> & {
-  readonly where?: Readonly<Record<string, string>>
-  readonly runners?: string
-}
-
-export interface OfferSpec {
-  readonly about?: string
-  readonly owner?: string
-  readonly for?: readonly string[]
-  readonly form?: Readonly<Record<string, CborValue>>
-  readonly engines: readonly EngineChoice[]
-  readonly files?: Readonly<Record<string, string>>
-}
 
 const folder = {
   ...text('a folder beside this file, or an absolute one on the runner'),
@@ -78,11 +63,6 @@ export const offer = plainKind<OfferSpec>({
     { title: 'FOR', cell: ({ for: teams = ['everyone'] }) => teams.join(',') },
   ],
 })
-
-export function engineOf(one: EngineChoice): { readonly engine: EngineName; readonly module: string } {
-  const engine = ENGINES.find(name => name in one) ?? 'script'
-  return { engine, module: one[engine] ?? '' }
-}
 
 /** What people choose is written down in plain, so a form must not ask for a secret. */
 function secretFields(schema: unknown, at: readonly Step[]): readonly Problem[] {

@@ -1,5 +1,5 @@
 import { explainKind } from '../../../../actors/vocabulary/address.ts'
-import type { ActorView } from '../../../control/views.ts'
+import type { ActorView } from '../../../control/actor-views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
