@@ -1,4 +1,5 @@
 import test from 'ava'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.ts'
 import { DB, startOffering } from './deployments.test.kit.ts'
 
 test('a deployment that fails, drifts, is held back and is deleted says so at each verb', async t => {
@@ -34,9 +35,31 @@ test('a deployment that fails, drifts, is held back and is deleted says so at ea
   t.regex(await konor(1, `wait deployment${DB} --for=ready`), /what is declared was aborted/)
   await konor(0, `rollout undo ${DB} --wait`)
 
+  await konor(0, `${order} size=large`)
+  const gate = await konor(1, `rollout status ${DB}`)
+  t.regex(gate, /Would be lost\n {2}replace db \(size cannot be changed in place\)/)
+  await konor(0, `rollout promote ${DB} --plan ${/--plan (\w+)/.exec(gate)?.[1]} --wait`)
+  t.regex(await konor(0, `describe deployment ${DB}`), /db-host +"large.db.example"/)
+
   await konor(0, `delete deployment ${DB}`)
   t.regex(await konor(1, `rollout status ${DB}`), /Would be lost\n {2}destroy/)
   await konor(0, `rollout promote ${DB} --wait`)
   await konor(0, `wait deployment${DB} --for=deleted`)
   t.is(world.effects().at(-1), 'destroyed')
+})
+
+test('a log is followed through a restart of central, with each line once', async t => {
+  const { cluster, central, konor, order, startRunner, world } = await startOffering(t)
+  await startRunner()
+  world.set('hold')
+  const id = /^job\/(\w+)/.exec(await konor(0, `${order} -o name`))?.[1] ?? ''
+  const connection = ['--url', cluster.url, '--api-key-file', 'central/admin.key']
+  const reader = spawnKonor(t, ['job', 'log', id, '--follow', ...connection], { cwd: cluster.home })
+  await reader.waitForOutput(/making/)
+  await central.kill()
+  await cluster.up()
+  world.unset('hold')
+  await reader.waitForOutput(/password is/)
+  await konor(0, `wait deployment${DB} --for=ready`)
+  t.is(reader.stdout, (await cluster.konor(['job', 'log', id])).out)
 })

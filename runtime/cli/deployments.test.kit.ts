@@ -27,11 +27,18 @@ export async function startOffering(t: ExecutionContext) {
   mkdirSync(join(cluster.home, 'db'))
   for (const [name, text] of Object.entries(MODULES.script))
     writeFileSync(join(cluster.home, name), text.replace('making db', 'making \u001B[31mdb'))
-  await cluster.up()
+  const central = await cluster.up()
   await konor(0, 'apply -f payments.yaml -f -', OFFER)
   const startRunner = async (): Promise<void> => {
     const answer = await cluster.call('/api/v1/groups/payments/tokens', { method: 'POST' })
     await cluster.agent('r1', ((await answer.json()) as { token: string }).token, ['--engine', 'script'])
   }
-  return { cluster, konor, world, startRunner, order: `deploy postgres ${DB} world=${world.folder} note=16` }
+  return {
+    cluster,
+    central,
+    konor,
+    world,
+    startRunner,
+    order: `deploy postgres ${DB} world=${world.folder} note=16`,
+  }
 }

@@ -69,7 +69,7 @@ async function untilStill(
   let told = ''
   while (view !== undefined && isMoving(view)) {
     const line = `${view.path} is ${view.state}, and waits for ${view.waitsFor}`
-    if (isOver({ state: view.state })) {
+    if (isOver({ state: view.state, waitsFor: view.waitsFor })) {
       io.progress(undefined)
       throw new KonorError('KONOR_CLI_TIMED_OUT', line)
     }

@@ -100,7 +100,7 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   const waiting = createWaiting(reads)
   let job = accepted
   let told = ''
-  let toldOrders: readonly string[] = []
+  const tellOrders = createOrderNotes(io)
   if (!ENDED.has(job.state)) await client.learnOthers()
   while (!ENDED.has(job.state)) {
     if (isOver(job)) {
@@ -110,10 +110,7 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
       const hint = isFrozen(job) ? job.reason : hintOf(job) || byItself
       throw new KonorError('KONOR_CLI_TIMED_OUT', `job ${job.id} is still ${job.state}; ${hint}`)
     }
-    // As lines that stay: a bar would cut the sentence off before it says what to do.
-    const orders = waitingOrders(job)
-    for (const order of orders) if (!toldOrders.includes(order)) io.note(order)
-    toldOrders = orders
+    tellOrders(job)
     const line = await progressLine(reads, job, waiting, io.watched)
     if (io.watched) io.progress(line)
     else if (line !== told) io.note(line)
@@ -158,6 +155,22 @@ function waitingOrders({ deployments = [] }: JobView): readonly string[] {
   return deployments.flatMap(({ path, outcome, reason }) =>
     outcome === 'pending' && reason !== undefined ? [visibleText(`${path} ${reason}`)] : [],
   )
+}
+
+/**
+ * Tells what deployments wait for, in lines that stay: a bar would cut the sentence off. A sentence has to last for two
+ * looks, since every new order waits for a runner for an instant.
+ */
+function createOrderNotes(io: Session['io']): (job: JobView) => void {
+  let seen: readonly string[] = []
+  let told: readonly string[] = []
+  return job => {
+    const now = waitingOrders(job)
+    const lasting = now.filter(order => job.needsPerson === true || seen.includes(order))
+    for (const order of lasting) if (!told.includes(order)) io.note(order)
+    seen = now
+    told = lasting
+  }
 }
 
 async function progressLine(

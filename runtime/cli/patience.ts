@@ -5,9 +5,10 @@ import { isFrozen } from './output/tell-waiting.ts'
 /** How long a command follows what stands still, unless `--timeout` says otherwise. */
 export const STILL_MS_MAX = 15 * 60_000
 
-/** What may be followed: a job, a group, or something that only changes when somebody changes it. */
+/** What may be followed: a job, a group, a deployment, or something that only changes when somebody changes it. */
 type Followed = Partial<Pick<JobView, 'needsPerson' | 'reason'> & Pick<GroupView, 'frozen' | 'rollout'>> & {
   readonly state?: string
+  readonly waitsFor?: string | undefined
   /** The plan of a deployment has no steps. */
   readonly plan?: Partial<JobView['plan']>
 }
@@ -38,8 +39,8 @@ export function createPatience(
   }
 }
 
-function goesOn({ state, needsPerson, frozen, rollout, reason, plan }: Followed = {}): boolean {
-  if (isFrozen({ reason })) return false
+function goesOn({ state, needsPerson, frozen, rollout, reason, plan, waitsFor }: Followed = {}): boolean {
+  if (isFrozen({ reason }) || waitsFor?.startsWith('konor thaw') === true) return false
   // One of its groups is paused, and others go on.
   if (plan?.steps?.some(step => step.state === 'running') === true && needsPerson !== true) return true
   return GOING.has(state) && needsPerson !== true && rollout?.needsPerson !== true && frozen === undefined
