@@ -2,6 +2,9 @@
 export const ENGINES = ['terraform', 'script'] as const
 export type EngineName = (typeof ENGINES)[number]
 
+/** What the folder of the engine `script` holds. */
+export const SCRIPT_PROGRAMS = ['plan', 'apply', 'destroy', 'outputs'] as const
+
 export const CHANGE_ACTIONS = ['add', 'change', 'replace', 'destroy'] as const
 export type ChangeAction = (typeof CHANGE_ACTIONS)[number]
 

@@ -1,11 +1,9 @@
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { CHANGE_ACTIONS, type ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
-import { type Engine, EngineFailure, lastWords, type Output, type Workplace } from './engine.ts'
+import { CHANGE_ACTIONS, type ResourceChange, SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
 import type { Program } from './engine-process.ts'
-
-export const SCRIPT_PROGRAMS = ['plan', 'apply', 'destroy', 'outputs'] as const
+import { type Engine, EngineFailure, lastWords, type Output, type Workplace } from './engine.ts'
 
 /** A line of `apply` or `destroy` that begins so is progress, and its author vouches that it holds no secret. */
 const PROGRESS = '> '

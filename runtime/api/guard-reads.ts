@@ -1,6 +1,7 @@
 import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
+import type { DeploymentView } from '../control/deployment-views.ts'
 import type { DiffView, PlanView, StateReads } from '../control/reads.ts'
 import type { RequestView } from '../control/request-views.ts'
 import type { DocumentView, GroupView, JobView, RevisionView } from '../control/views.ts'
@@ -60,9 +61,12 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     },
     effective: ofGroup(reads.effective),
     groupDiff: ofGroup(reads.groupDiff),
-    deployment: ofPath(reads.deployment),
+    deployment: ofPath(async path => hideOverriding(reader, await reads.deployment(path))),
     deploymentPlan: ofPath(reads.deploymentPlan),
-    deployments: page => reads.deployments(page, path => reader.may('viewer', path)),
+    deployments: async page => {
+      const { items, next } = await reads.deployments(page, path => reader.may('viewer', path))
+      return { items: items.map(one => hideOverriding(reader, one)), next }
+    },
     job: id => hideOrders(reader, reads.job(id)),
     jobs: (page, filter) => {
       const { items, next } = reads.jobs(page, filter)
@@ -196,6 +200,11 @@ export function hideOrders(reader: Reader, job: JobView): JobView {
   if (shown.length === deployments.length) return job
   const steps = job.plan.steps.filter(({ target }) => !reader.isKept(target))
   return { ...rest, plan: { ...job.plan, steps }, deployments: shown }
+}
+
+function hideOverriding(reader: Reader, { overridden, ...rest }: DeploymentView): DeploymentView {
+  const shown = overridden?.filter(({ by }) => reader.may('viewer', by)) ?? []
+  return shown.length === 0 ? rest : { ...rest, overridden: shown }
 }
 
 function hideRevisionPins(reader: Reader, revision: RevisionView): RevisionView {

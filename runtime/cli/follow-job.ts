@@ -1,16 +1,17 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type DeploymentView, overriddenText } from '../control/deployment-views.ts'
 import type { GroupOutcome, GroupView, JobState, JobView } from '../control/views.ts'
 import { spreadOf } from '../kinds/group/spread.ts'
 import { visibleText } from '../ports/printable-text.ts'
+import { tellOnInterrupt } from './cli-io.ts'
 import { type Client, patientClient } from './client/client.ts'
 import { RemoteError } from './client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
 import { oneOf } from './output/print.ts'
+import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
 import { createPatience } from './patience.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { tellOnInterrupt } from './cli-io.ts'
-import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
 
 const POLL_MS = 200
 const BAR_WIDTH = 24
@@ -73,6 +74,9 @@ export async function followOutputs(
   if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
   const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
   io.note(`${what}${isOld ? ' went out earlier' : ''}: job ${job.id} ${job.state}, ${groups}`)
+  // It is gone where this job has destroyed it.
+  const now = await client.get<DeploymentView>(`/api/v1/deployments${path}`).catch(() => undefined)
+  for (const one of now?.overridden ?? []) io.note(`warning: ${overriddenText(one)}`)
 }
 
 function failureOf(job: JobView, lead = ''): KonorError {

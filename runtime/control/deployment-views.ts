@@ -59,6 +59,8 @@ export interface DeploymentView {
   readonly on: string | null
   /** Entries of the ConfigSet at its path; sensitive ones are sealed. */
   readonly outputs: Readonly<Record<string, CborValue>>
+  /** Outputs that the programs of a group do not get, since its later ConfigSet `by` has these keys too. */
+  readonly overridden?: readonly OverriddenOutputs[]
   /** Of the newest plan; all 0 before the first, and after one that found nothing to do. */
   readonly plan: ChangeCounts
   /** A promotion that names it is refused when the plan is another by then. */
@@ -79,6 +81,16 @@ export interface DeploymentView {
   readonly updatedAt: string
 }
 
+export interface OverriddenOutputs {
+  readonly group: string
+  readonly by: string
+  readonly keys: readonly string[]
+}
+
+export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
+  return `programs of ${group} get ${keys.join(', ')} from ${by}, not from this deployment: remove that there, or order with a prefix`
+}
+
 /** An engine's own plan. */
 export interface EnginePlanView {
   readonly path: string
@@ -97,7 +109,7 @@ export interface DeploymentOutcome {
   readonly path: string
   readonly outcome: 'pending' | 'succeeded' | 'failed' | 'cancelled'
   readonly reason?: string
-  /** The job that rolls its outputs out, where they are new. */
+  /** The job that rolls its outputs out; an earlier one where they are as before. */
   readonly rollout?: string
 }
 

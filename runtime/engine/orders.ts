@@ -1,4 +1,5 @@
 import { posix } from 'node:path'
+import type { KeyEdit } from '../../actors/job/context.ts'
 import type { DeploymentSpec, Order, StackContext } from '../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../actors/stack/offer.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
@@ -9,11 +10,12 @@ import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { EVERYONE, isPerson, personOf } from '../governance/person.ts'
 import { hiddenAt, kept } from '../governance/reader.ts'
+import { sameBehind } from '../governance/seal-entries.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Entries, Labels, ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
 import { misfitsOf } from '../manifest/value-schema.ts'
-import { declaredDocument, documentContent, documentDigest } from './documents-to-changes.ts'
+import { declaredDocument, declaredSet, documentContent, documentDigest } from './documents-to-changes.ts'
 import type { Preparation } from './leader.ts'
 import { groupNamed } from './lookups.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
@@ -76,6 +78,35 @@ export function withOutputsLayered(
     )
     return layered.length === 0 ? document : { ...document, sets: [...layered, ...document.sets] }
   })
+}
+
+/**
+ * Refuses a change by hand of an entry that a deployment gave out: it would pass for the engine's word. An edit is
+ * judged by the keys that it names, since it may start from an older version.
+ */
+export function refuseEditedOutputs(
+  preparation: Preparation,
+  documents: readonly ManifestDocument[],
+  edits: readonly KeyEdit[],
+): void {
+  for (const document of documents) {
+    if (document.kind !== 'ConfigSet') continue
+    const { path, entries } = document
+    const keys = contextAt(preparation.view, stackAddress(path))?.outputs.keys ?? []
+    if (keys.length === 0) continue
+    const edit = edits.find(one => one.path === path)
+    const [head, isSame] = [declaredSet(preparation, path).entries, sameBehind(preparation.seals, path)]
+    const key = keys.find(one =>
+      edit === undefined
+        ? !isSame(one, head[one] ?? null, entries[one] ?? null)
+        : [...edit.set, ...edit.remove].includes(one),
+    )
+    if (key !== undefined)
+      throw new KonorError('KONOR_ENGINE_IN_USE', `${key} of ${path} is an output of the deployment there`, {
+        details: { path, key },
+        help: 'Order the deployment anew, or override the key in a later ConfigSet of the group.',
+      })
+  }
 }
 
 /** Whether the catalog of a principal has an offer. */
@@ -178,7 +209,11 @@ function valuesOf({ uses, with: chosen = {} }: DeploymentSpec, form: Entries): E
   const [first] = errors
   if (first === undefined) return values
   const message = `that does not fit the form of ${uses}: ${first.pointer} ${first.message}`
-  throw new KonorError('KONOR_ENGINE_INVALID', message, { errors, details: { offer: uses } })
+  throw new KonorError('KONOR_ENGINE_INVALID', message, {
+    errors,
+    details: { offer: uses },
+    help: `\`konor describe catalog ${uses}\` shows the form.`,
+  })
 }
 
 function withDefaults(schema: CborValue, value: CborValue): CborValue {
@@ -202,5 +237,8 @@ export function plainOf(documents: readonly ManifestDocument[], kind: string): r
 }
 
 function invalid(message: string, pointer: string): KonorError {
-  return new KonorError('KONOR_ENGINE_INVALID', message, { errors: [{ pointer, message }] })
+  return new KonorError('KONOR_ENGINE_INVALID', message, {
+    errors: [{ pointer, message }],
+    help: 'Nothing was declared: change the order.',
+  })
 }

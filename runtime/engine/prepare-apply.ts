@@ -28,7 +28,7 @@ import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import type { Preparation, Prepared } from './leader.ts'
 import { groupNamed } from './lookups.ts'
-import { ordersOf, withOutputsLayered } from './orders.ts'
+import { ordersOf, refuseEditedOutputs, withOutputsLayered } from './orders.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
   type DeclareBody,
@@ -83,6 +83,8 @@ export function prepareApply(
   const layered = request.action === OUTPUTS_ACTION ? given : withOutputsLayered(preparation.view, given)
   const declared = sealedDocuments(preparation, layered, MODES[request.action])
   const orders = ordersOf(preparation, { job: request.id, by: request.caller.principal }, declared)
+  if (![OUTPUTS_ACTION, SEAL_ACTION].includes(request.action))
+    refuseEditedOutputs(preparation, declared, namedIn(wishes).edits ?? [])
   const isEdit = wishes.some(({ edit }) => edit !== undefined)
   const adopted = adoptedGroups(preparation.view, declared, isEdit)
   // Repeated manifests must not bring a rejected version back, but a person who names a key again wants it tried.

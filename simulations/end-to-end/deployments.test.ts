@@ -29,6 +29,19 @@ test('an order is made once, reaches a running process, loses nothing unasked, a
   t.like(await deployment(), { version: 1, latest: 2, rollout: made.rollout })
   t.deepEqual((await ask<GroupView>('GET', 'groups/shop')).sets, [DB, '/base'])
 
+  t.is((await ask('PUT', `config${DB}/host`, { value: 'by hand' })).status, 409)
+  await ended(await ask('PUT', 'config/base/password', { value: 'older' }))
+  t.like(await deployment(), { overridden: [{ group: 'shop', by: '/base', keys: ['password'] }] })
+  const files = { ...platform.offer.files, 'db/plan': 'other' }
+  const offerDiff = await platform.apply(
+    'Offer',
+    { name: 'postgres' },
+    { ...platform.offer, about: 'newer', files },
+    undefined,
+    'diff',
+  )
+  t.like(offerDiff, { documents: [{ changes: [{ key: 'file db/plan' }] }] })
+
   const aborted = await order({ size: 'large' })
   t.regex((await inState('paused')).waitsFor ?? '', /replace db \(size cannot be changed in place\)/)
   await steer('abort')
@@ -51,6 +64,11 @@ test('an order is made once, reaches a running process, loses nothing unasked, a
   await ended(await steer('promote'))
   t.is((await deployment()).status, 404)
   await pollUntil('the process has no host', () => program.get('host', '') === '')
+  await platform.until(
+    'its ConfigSet is gone',
+    () => ask('GET', `config${DB}/`),
+    ({ status }) => status === 404,
+  )
   t.deepEqual(world.effects(), ['made', 'destroyed', 'made', 'destroyed'])
   const { parts } = await ask<JobLogView>('GET', `jobs/${first.id}/log`)
   t.regex(parts.flatMap(({ lines }) => lines).join('\n'), /making db[^]*password is \(sensitive\)/)

@@ -25,8 +25,8 @@ import { factsInput, recordPreview, recordProgress } from './record-progress.ts'
 
 /** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
 export const RUNNER_LEASE_MS = 10 * 60_000
-/** How long a `diff` waits for an engine's plan. */
-export const PREVIEW_TIMEOUT_MS = 5 * 60_000
+/** How long a `diff` waits for an engine's plan: Node's `fetch` gives up after five minutes. */
+export const PREVIEW_TIMEOUT_MS = 4 * 60_000
 export const PREVIEWS_MAX = 64
 const LOOK_EVERY_MS = 1_000
 

@@ -204,7 +204,11 @@ function relayered(view: StateView, { path, outputs }: StackContext, wanted: rea
 function isLeftEmpty(view: StateView, path: string): boolean {
   const head = contextAt(view, configSetAddress(path))?.head
   const isEmpty = head !== undefined && !head.deleted && head.keys === 0
-  return isEmpty && view.get(stackAddress(path)) === undefined && groupsLayering(view, path).length === 0
+  return (
+    isEmpty &&
+    view.get(stackAddress(path)) === undefined &&
+    !groupsLayering(view, path).some(({ sets }) => sets.includes(path))
+  )
 }
 
 function blobOf(bytes: Uint8Array): Blob {

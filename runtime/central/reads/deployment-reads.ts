@@ -17,6 +17,7 @@ import type { DeploymentReads } from '../../control/reads.ts'
 import type { StepView } from '../../control/views.ts'
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import type { PositionedState } from '../../engine/leader.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import { isOfferedTo } from '../../engine/orders.ts'
 import { approvalsAt, approvalsGiven, isUnknown } from '../../engine/routes/stacks.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
@@ -41,7 +42,8 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
     const rest = deploymentView(standing.view, record)
     const entries = head === undefined || head.deleted ? {} : ((await blobs.get(head.digest)) as Entries)
     const given = Object.entries(entries).filter(([key]) => outputs.keys.includes(key))
-    return { ...rest, outputs: Object.fromEntries(given) }
+    const overridden = await overriddenOutputs(standing.view, blobs, contextOf(record))
+    return { ...rest, outputs: Object.fromEntries(given), ...(overridden.length > 0 && { overridden }) }
   }
   return {
     catalog(principal, page, search = '') {
@@ -151,6 +153,25 @@ export function undoOrderOf({ declared, applied, previous }: StackContext) {
   return applied !== null && applied.digest !== declared.digest ? applied : previous
 }
 
+/** Outputs that a later ConfigSet of a group has too: its programs read that one. */
+async function overriddenOutputs(
+  view: StateView,
+  blobs: DecodedBlobs,
+  { path, declared, outputs }: StackContext,
+) {
+  const found: { group: string; by: string; keys: readonly string[] }[] = []
+  for (const group of declared.spec.for ?? []) {
+    const sets = groupNamed(view, group)?.sets ?? []
+    for (const by of sets.includes(path) ? sets.slice(sets.indexOf(path) + 1) : []) {
+      const head = contextAt(view, configSetAddress(by))?.head
+      const entries = head === undefined || head.deleted ? {} : await blobs.get(head.digest)
+      const keys = outputs.keys.filter(key => Object.hasOwn(entries, key))
+      if (keys.length > 0) found.push({ group, by, keys })
+    }
+  }
+  return found
+}
+
 function catalogOf(view: StateView, principal: string): readonly OfferView[] {
   return view.list('offer').flatMap(record => {
     const { name, head, spec: given } = contextOf(record)
@@ -243,7 +264,7 @@ function runnerText(view: StateView, { order, task, runner, touched }: StackCont
     return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness}`}`
   }
   if (touched !== null && liveness !== 'removed')
-    return `${runner?.node}, which has its state and is ${liveness}, to take it with --engine ${engine}`
+    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness}`}`
   const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
-  return `an agent with --engine ${engine}${groups === undefined ? '' : ` in the group ${groups}`}; none has taken it`
+  return `an agent with --engine ${engine}${groups === undefined ? '' : ` in the group ${groups}`} to take it`
 }

@@ -3,6 +3,7 @@ import type { DeploymentSpec, Order, StackContext } from '../../../actors/stack/
 import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { SCRIPT_PROGRAMS } from '../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { EnginePreview } from '../../control/deployment-views.ts'
 import type { DiffView } from '../../control/reads.ts'
@@ -229,11 +230,14 @@ function refuseUnfitFiles(
   const astray = names.find(path => isAstray(path) || /(^|\/)\.{0,2}$/.test(path))
   if (astray !== undefined)
     throw refusal(`has a file ${JSON.stringify(astray)}: expected a path from its manifest`)
-  for (const module of spec.engines.map(one => engineOf(one).module).filter(one => !one.startsWith('/'))) {
+  for (const { engine, module } of spec.engines.map(engineOf).filter(one => !one.module.startsWith('/'))) {
     const folder = posix.join(module, '/').replace(/^\.\/$/, '')
     if (isAstray(folder) || !names.some(path => path.startsWith(folder)))
       throw refusal(
         `has no files in ${module}: konor apply -f sends the folder beside the manifest; otherwise give spec.files`,
       )
+    const missing =
+      engine === 'script' ? SCRIPT_PROGRAMS.filter(one => !names.includes(`${folder}${one}`)) : []
+    if (missing.length > 0) throw refusal(`lacks the programs ${missing.join(', ')} in ${module}`)
   }
 }

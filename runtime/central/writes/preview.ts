@@ -1,6 +1,14 @@
-import { contextAt } from '../../kernel/actor-record.ts'
+import { ABSENT_AFTER_DEFAULT } from '../../../actors/group/context.ts'
+import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
+import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { DryRunView } from '../../control/writes.ts'
+import { NeededBlobs } from '../../engine/blobs.ts'
 import { compileJob } from '../../engine/compile-job.ts'
 import {
   changeOf,
@@ -10,24 +18,17 @@ import {
   plannedDocuments,
   sealedDocuments,
 } from '../../engine/documents-to-changes.ts'
-import { groupNamed } from '../../engine/lookups.ts'
 import { BlobsNeeded, type Preparation, type SealingLeader } from '../../engine/leader.ts'
-import { NeededBlobs } from '../../engine/blobs.ts'
+import { groupNamed } from '../../engine/lookups.ts'
+import { type OfferContent, offerIn, plainOf } from '../../engine/orders.ts'
 import type { PreparedApply } from '../../engine/prepare-apply.ts'
-import { ABSENT_AFTER_DEFAULT } from '../../../actors/group/context.ts'
-import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
-import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { notifyIn } from '../../governance/notify.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
+import { notifyIn } from '../../governance/notify.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import type { Entries, GroupDocument, ManifestDocument } from '../../manifest/manifest-document.ts'
-import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
 import { planValue } from '../../planner/plan.ts'
 import type { Compiled } from '../../planner/planning.ts'
+import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
 import { shownAddress } from '../../sealing/sealed-address.ts'
 
 /**
@@ -67,7 +68,11 @@ function diffOf(
   const plain = documentChanges(preparation.view, declared).map(({ kind, name, declare }) => {
     const address = addressNamed(kind, name)
     const before = shownSpec(kind, declaredDocument(preparation.view, kind, name)?.spec ?? {})
-    return { address, changes: changesIn(address, before, sorted(declare?.spec ?? {})) }
+    const files = kind === 'offer' ? changedFiles(preparation, declared, name) : []
+    return {
+      address,
+      changes: [...changesIn(address, sorted(before), sorted(declare?.spec ?? {})), ...files],
+    }
   })
   const documents = [...plain, ...declared.flatMap(document => respecified(preparation, document))]
   const groups = compiled.explanations.map(({ group, diff }) => ({ group, changes: diff }))
@@ -82,6 +87,20 @@ function diffOf(
     ...(documents.length === 0 ? {} : { documents }),
     ...(warnings.length === 0 ? {} : { warnings }),
   }
+}
+
+/** The files of an offer that are new, other or gone, each by its size and the beginning of its digest. */
+function changedFiles({ view, blob }: Preparation, declared: readonly ManifestDocument[], name: string) {
+  const marks = (files: OfferContent['files'] = {}): Entries =>
+    Object.fromEntries(
+      Object.entries(files).map(([path, bytes]) => [
+        `file ${path}`,
+        `${bytes.length} bytes, ${digestOfBytes(bytes).slice(0, 12)}`,
+      ]),
+    )
+  const head = declaredDocument(view, 'offer', name)?.head
+  const after = plainOf(declared, 'offer').find(one => one.name === name)?.files
+  return changesIn(`offer/${name}`, marks(head && offerIn(blob(head.digest)).files), marks(after))
 }
 
 /** How a policy or a group differs from the one that is declared. A plan has no step for that, and an apply does it. */

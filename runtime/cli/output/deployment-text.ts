@@ -4,7 +4,12 @@ import {
   isLoss,
   type ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
-import type { DeploymentView, EnginePlanView, EnginePreview } from '../../control/deployment-views.ts'
+import {
+  type DeploymentView,
+  type EnginePlanView,
+  type EnginePreview,
+  overriddenText,
+} from '../../control/deployment-views.ts'
 import { visibleText } from '../../ports/printable-text.ts'
 
 /** What an engine would do, in its own words. What was not planned is never shown as unchanged. */
@@ -34,6 +39,7 @@ export function troubleText(view: DeploymentView, plan: EnginePlanView | undefin
     block('Not known whether this happened', unknown.map(changeLine)),
     block('Waits for', waitsFor === undefined ? [] : [waitsFor]),
     block('Held', held === undefined ? [] : [held]),
+    block('Overridden', (view.overridden ?? []).map(overriddenText)),
   ]
     .filter(part => part !== '')
     .join('\n')

@@ -124,7 +124,7 @@ function promotionOf(
   const stack = contextOf(record)
   const { path, plan } = stack
   if (seen !== undefined && plan?.digest.startsWith(seen) !== true) {
-    const message = `the plan of ${path} is another by now: look at it again`
+    const message = `the plan of ${path} is not ${seen}: konor rollout status ${path} shows the one that waits`
     return refuse('KONOR_ENGINE_PLAN_MOVED', message, { expected: seen, found: plan?.digest ?? null }, audit)
   }
   if (isUnknown(record)) return 'PROMOTE'

@@ -73,6 +73,9 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       prefix: text(),
       waitsFor: text('what has to happen next, and why'),
       held: text('what is declared was aborted, and what ran before still does'),
+      overridden: array(
+        object({ group: text(), by: text('a later ConfigSet with these keys'), keys: texts }),
+      ),
       planDigest: digest,
       diagnostics: array(diagnostic),
       unknown: changes,

@@ -7,6 +7,8 @@ import { defineKind } from '../kind.ts'
 import { plainKind } from '../plain-kind.ts'
 import { deploymentComponents } from './components.ts'
 
+/** `describe` has the whole sentence. */
+const CELL_LENGTH_MAX = 120
 const NAMES_MAX = 100
 /** Its stack keeps up to six orders in the state. */
 const CHOSEN_LENGTH_MAX = 32 * 1024
@@ -64,7 +66,11 @@ const columns: readonly Column<DeploymentView>[] = [
   { title: 'FOR', cell: view => view.for.join(','), wide: true },
   { title: 'JOB', cell: ({ job }) => job, wide: true },
   { title: 'SEEN', cell: ({ seenAt }) => seenAt, wide: true },
-  { title: 'WAITS FOR', cell: ({ waitsFor }) => waitsFor },
+  {
+    title: 'WAITS FOR',
+    cell: ({ waitsFor = '' }) =>
+      waitsFor.length > CELL_LENGTH_MAX ? `${waitsFor.slice(0, CELL_LENGTH_MAX)}…` : waitsFor || null,
+  },
 ]
 
 /** One order from the catalog. Its document is plain; what becomes of it is the business of its stack. */
