@@ -102,7 +102,6 @@ export const stackChart = defineChart<Context>({
             { guard: 'needsPerson', target: 'paused', actions: 'notePlan' },
             { target: 'applying', actions: 'notePlan' },
           ],
-          DONE: ON_DONE,
           FAILED: { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
         },
       },

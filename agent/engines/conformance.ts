@@ -33,7 +33,8 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
     t.is(openValue(KEY, 'password', outputs['password'] as SealedValue), PASSWORD)
     t.regex(log.join('\n'), /password is \(sensitive\)/)
     t.deepEqual((await apply()).result, result, 'the same task again is answered, and not done')
-    t.deepEqual((await plan()).result, result)
+    t.like(await plan(), { result: { is: 'planned', changes: [] } })
+    t.deepEqual((await apply()).result, result, 'an empty plan gives the outputs')
     t.like(await plan({ note: 'x' }), { result: { counts: { change: 1, replace: 0 } } })
     const replacing = (await plan({ size: 'large' })).result
     t.regex(JSON.stringify(replacing), /"action":"replace","why":"\w+ cannot be changed in place"/)
@@ -48,7 +49,7 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
     await plan()
     const { state = null } = await apply()
     move()
-    t.like(await plan({}, { state, lease: 2 }), { result: { is: 'done' } })
+    t.like(await plan({}, { state, lease: 2 }), { result: { changes: [] } })
     t.deepEqual(world.effects(), ['made'])
   })
 

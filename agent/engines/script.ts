@@ -21,7 +21,7 @@ export const scriptEngine: Engine = {
       throw new EngineFailure([
         { summary: `the folder of the offer lacks the programs ${missing.join(', ')}` },
       ])
-    const text = isDestroy ? `destroy ${basename(place.path)}` : (await run(place, 'plan', [0, 2])).trim()
+    const text = isDestroy ? `destroy ${basename(place.path)}` : (await run(place, 'plan')).trim()
     const changes = text === '' ? [] : text.split(/\r?\n/).flatMap(changeIn)
     return { changes, isEmpty: changes.length === 0, text, secrets: [], makesSecrets: true }
   },
@@ -40,7 +40,7 @@ export const scriptEngine: Engine = {
     ),
   ],
   unknownAfter: async (_place, _lines, { changes }) => changes,
-  outputs: async place => outputsIn(await run(place, 'outputs', [0])),
+  outputs: async place => outputsIn(await run(place, 'outputs')),
   secrets: async () => [],
   isWhole: () => true,
 }
@@ -59,9 +59,9 @@ function program({ module, path, stateFile, valuesFile, values }: Workplace, nam
   return { file: join(module, name), args: [], cwd: module, env, input: valuesFile }
 }
 
-async function run(place: Workplace, name: string, codes: readonly number[]): Promise<string> {
+async function run(place: Workplace, name: string): Promise<string> {
   const { code, stdout, stderr } = await place.run(program(place, name))
-  if (codes.includes(code)) return stdout
+  if (code === 0) return stdout
   throw new EngineFailure([{ ...lastWords(`the program ended with code ${code}`, stderr), file: name }])
 }
 
@@ -92,8 +92,17 @@ function outputsIn(text: string): Readonly<Record<string, Output>> {
     const isWrapped = value !== undefined && sensitive !== undefined
     return [
       name,
-      isWrapped ? { value, isSensitive: sensitive !== false } : { value: given, isSensitive: false },
+      isWrapped
+        ? { value, isSensitive: sensitive !== false }
+        : { value: given, isSensitive: holdsSensitive(given) },
     ]
   })
   return Object.fromEntries(outputs)
+}
+
+function holdsSensitive(value: CborValue): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return Object.entries(value).some(
+    ([name, inner]) => (name === 'sensitive' && inner === true) || holdsSensitive(inner as CborValue),
+  )
 }

@@ -53,7 +53,22 @@ export class Site {
   }
 
   static nameOf({ path, born }: Task): string {
-    return `${basename(path).slice(0, 64)}-${digestOf([path, born]).slice(0, 16)}`
+    return `${pathMark(path)}${digestOf(born).slice(0, 8)}`
+  }
+
+  /**
+   * A central that was restored knows nothing of what was ordered after its backup. Ordered again, that would be made
+   * a second time, while its state lies here.
+   */
+  async refuseForgottenState(): Promise<void> {
+    if (this.#task.do !== 'plan' || existsSync(this.stateFile)) return
+    const sites = dirname(this.folder)
+    const others = (await nodeDisk.list(sites)).filter(name => name.startsWith(pathMark(this.#task.path)))
+    const found = others.map(name => join(sites, name, 'state')).find(file => existsSync(file))
+    if (found === undefined) return
+    const summary = `this runner has a state of an earlier ${this.#task.path}, which central does not know`
+    const detail = `If that still exists, move ${found} to ${this.stateFile}; otherwise remove it`
+    throw new EngineFailure([{ summary, detail }])
   }
 
   async record(): Promise<SiteRecord> {
@@ -187,4 +202,9 @@ async function writeOwn(file: string, bytes: Uint8Array): Promise<void> {
   if (TEXT_PROGRAM.test(text))
     return writeFile(file, text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n'), { mode: 0o700 })
   return writeFile(file, bytes, { mode: text.startsWith('\u007FELF') ? 0o700 : 0o600 })
+}
+
+/** How the folders of all deployments at a path begin. */
+function pathMark(path: string): string {
+  return `${basename(path).slice(0, 64)}-${digestOf(path).slice(0, 12)}-`
 }

@@ -1,6 +1,7 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import {
   countChanges,
@@ -23,8 +24,8 @@ import {
   type TaskResult,
 } from '../../runtime/links/runner-protocol.ts'
 import { sealValue } from '../../runtime/sealing/value-key.ts'
-import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
 import type { RunEnd } from './engine-process.ts'
+import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
 import { Secrets } from './secrets.ts'
 import type { Site, StoredResult } from './site.ts'
 
@@ -77,8 +78,10 @@ export class TaskWork {
     await site.apply.ended(stop)
     await site.endLeftPlans()
     await site.takeState()
-    if (task.do === 'plan') await this.#mirror()
+    // A state that is too large for central must not keep anybody from making it smaller.
+    if (task.do === 'plan') await this.#mirror().catch(() => undefined)
     await site.note({ lease: task.lease })
+    await site.refuseForgottenState()
     await site.apply.forget()
     await site.layOut()
     const place = site.workplace(AbortSignal.any([stop, AbortSignal.timeout(LOOK_TIMEOUT_MS)]))
@@ -87,7 +90,6 @@ export class TaskWork {
     this.#secrets.add(plan.secrets)
     const text = this.#secrets.cover(plan.text)
     this.#say(text === '' ? ['nothing to do'] : text.split('\n'))
-    if (plan.isEmpty && task.do === 'plan') return this.#done(place)
     await site.note({ lease: task.lease, planned: { task: task.id, plan } })
     const { changes } = plan
     const lossesFirst = [...changes.filter(isLoss), ...changes.filter(one => !isLoss(one))]
@@ -101,7 +103,7 @@ export class TaskWork {
     const { lease, planned, applied } = record
     if (applied?.task === task.id && applied.result !== undefined) {
       this.#log = applied.log ?? []
-      await this.#mirror()
+      await this.#mirror().catch(() => undefined)
       return fromStored(applied.result)
     }
     if (lease !== task.lease || planned?.task !== task.planTask)
@@ -120,6 +122,7 @@ export class TaskWork {
     const { task, engine, site, stop } = this.#setting
     this.#secrets.add(plan.secrets)
     const lookingAt = (): Workplace => site.workplace(AbortSignal.timeout(LOOK_TIMEOUT_MS))
+    if (plan.isEmpty) return this.#mirror().then(() => this.#done(lookingAt()))
     await this.#learnSecrets(lookingAt(), false)
     let end = await this.#watched(plan)
     if (end.is === 'not-started' && !stop.aborted) {
@@ -213,6 +216,7 @@ export class TaskWork {
     const found = task.isDestroy ? {} : await engine.outputs(place)
     const entries = Object.entries(found).map(([output, { value, isSensitive }]) => {
       const name = `${task.prefix}${output}`
+      refuseUnfit(name, value)
       return [name, isSensitive ? sealValue(task.outputKey, name, value) : value] as const
     })
     const outputs = encodeCanonical(Object.fromEntries(entries))
@@ -263,6 +267,16 @@ async function linesOf(file: string, bytesMax = Infinity): Promise<readonly stri
   input.on('data', text => (isEnded = String(text).endsWith('\n')))
   for await (const line of createInterface({ input, crlfDelay: Infinity })) lines.push(line)
   return isEnded ? [...lines, ''] : lines
+}
+
+/** The value is not quoted: it may be a secret. */
+function refuseUnfit(name: string, value: CborValue): void {
+  try {
+    encodeCanonical({ [name]: value })
+  } catch {
+    const summary = `it is made, but its output ${name} is no configuration value: give very large numbers as text`
+    throw new EngineFailure([{ summary }])
+  }
 }
 
 function clip(text: string, lengthMax: number): string {

@@ -101,6 +101,7 @@ export function terraformEngine(file: string): Engine {
       const init = initialising.then(() => run(place, [0], 'init', '-reconfigure', '-no-color'))
       initialising = init.catch(() => undefined)
       await init
+      await refuseOtherBackend(place)
       const flags = [
         '-json',
         '-detailed-exitcode',
@@ -140,6 +141,18 @@ export function terraformEngine(file: string): Engine {
     secrets: async place => secretsIn(await stateOf(place)),
     isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
   }
+}
+
+/** The last override file wins, and the module may have a later one than ours. */
+async function refuseOtherBackend({ cache, stateFile }: Workplace): Promise<void> {
+  const chosen = jsonIn((await readIfThere(join(cache, 'terraform.tfstate')))?.toString() ?? '')
+  if (
+    (chosen as { backend?: { config?: { path?: string } } } | undefined)?.backend?.config?.path === stateFile
+  )
+    return
+  throw new EngineFailure([
+    { summary: 'an override file of the module names a backend of its own: take that out' },
+  ])
 }
 
 /** The same run whatever the shell of the agent has: these would add flags, move the state, or write logs. */

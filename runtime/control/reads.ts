@@ -76,7 +76,7 @@ export interface DeploymentReads {
   offer(principal: string, name: string): OfferView
   deployment(path: string): Promise<DeploymentView>
   deployments(page: PageRequest, keep?: (path: string) => boolean): Promise<Page<DeploymentView>>
-  /** The newest plan with changes: the one at the gate, the one that was applied, or the one that mends drift. */
+  /** The newest plan: the one at the gate, the one that was applied, or the one that mends drift. */
   deploymentPlan(path: string): Promise<EnginePlanView>
   jobLog(id: string): Promise<JobLogView>
 }

@@ -43,10 +43,15 @@ export function ordersOf(
     const stack = contextAt(preparation.view, stackAddress(path))
     const offer = offerFor(preparation, by, spec, stack, documents)
     const { engine, module, runners } = engineFor(spec.uses, offer.spec, path, {
-      ...labelsAbove(preparation.view, path, documents),
       ...labels,
+      ...labelsAbove(preparation.view, path, documents),
     })
     refuseOtherMaker(stack, spec.uses, engine)
+    if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
+      throw invalid(
+        `with these labels the state of ${path} would go to other runners: keep its labels`,
+        '/metadata/labels',
+      )
     const values = valuesOf(spec, offer.spec.form ?? {})
     const inputs = digestOf([offer.digest, engine, module, values])
     const pin = { version: offer.version, digest: offer.digest }
@@ -63,13 +68,22 @@ export function ordersOf(
   })
 }
 
-/** A manifest of a group need not list what deployments gave it: to apply it again takes no address away. */
-export function withOutputsLayered(
-  view: StateView,
+/** A manifest need not list what deployments gave a ConfigSet or a group: to apply it again takes no address away. */
+export function withOutputsKept(
+  preparation: Preparation,
   documents: readonly ManifestDocument[],
 ): readonly ManifestDocument[] {
+  const { view } = preparation
   if (view.count('stack') === 0) return documents
   return documents.map(document => {
+    if (document.kind === 'ConfigSet') {
+      const keys = contextAt(view, stackAddress(document.path))?.outputs.keys ?? []
+      if (keys.length === 0) return document
+      const given = Object.entries(declaredSet(preparation, document.path).entries).filter(([key]) =>
+        keys.includes(key),
+      )
+      return { ...document, entries: { ...Object.fromEntries(given), ...document.entries } }
+    }
     if (document.kind !== 'Group') return document
     const layered = (groupNamed(view, document.name)?.sets ?? []).filter(
       path =>

@@ -28,7 +28,7 @@ import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import type { Preparation, Prepared } from './leader.ts'
 import { groupNamed } from './lookups.ts'
-import { ordersOf, refuseEditedOutputs, withOutputsLayered } from './orders.ts'
+import { ordersOf, refuseEditedOutputs, withOutputsKept } from './orders.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
   type DeclareBody,
@@ -38,6 +38,7 @@ import {
   ROLLBACK_ACTION,
   SEAL_ACTION,
   type SetChange,
+  WITHDRAW_ACTION,
 } from './routes/declare-body.ts'
 
 /** What becomes of sealed values, by the action of a job. */
@@ -80,10 +81,11 @@ export function prepareApply(
   const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
   if (hidden !== undefined)
     return prepareHidden(request, firstChangeOf(hidden.path, {}, hidden.labels).change)
-  const layered = request.action === OUTPUTS_ACTION ? given : withOutputsLayered(preparation.view, given)
+  const isOfOutputs = [OUTPUTS_ACTION, WITHDRAW_ACTION].includes(request.action)
+  const layered = isOfOutputs || wishes.length > 0 ? given : withOutputsKept(preparation, given)
   const declared = sealedDocuments(preparation, layered, MODES[request.action])
   const orders = ordersOf(preparation, { job: request.id, by: request.caller.principal }, declared)
-  if (![OUTPUTS_ACTION, SEAL_ACTION].includes(request.action))
+  if (!isOfOutputs && request.action !== SEAL_ACTION)
     refuseEditedOutputs(preparation, declared, namedIn(wishes).edits ?? [])
   const isEdit = wishes.some(({ edit }) => edit !== undefined)
   const adopted = adoptedGroups(preparation.view, declared, isEdit)
@@ -143,7 +145,7 @@ function newVersions(preparation: Preparation, request: JobRequest, declared: re
       continue
     }
     // What is sealed anew is as valid as it was.
-    if (request.action !== SEAL_ACTION) {
+    if (request.action !== SEAL_ACTION && request.action !== WITHDRAW_ACTION) {
       const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
       const before = {
         head: head.deleted ? null : opened(head.entries),
@@ -243,6 +245,7 @@ export function prepareDeleteSet(
   if (head === undefined || 'tombstone' in head) {
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ConfigSet ${path}`, { details: { path } })
   }
+  refuseEditedOutputs(preparation, [documentAt(path, {}, {})], [])
   if (ifVersion !== undefined && ifVersion !== head.version) throw moved(path, ifVersion, head.version)
   const compiled = compileJob(preparation, { documents: [], touched: [], removed: [path], relayered: [] })
   const body: DeclareBody = {

@@ -106,6 +106,7 @@ export async function stackStory(engine: TestEngine): Promise<(deed: StackDeed) 
     add: () => planned('add'),
     replace: () => planned('replace'),
     done: () =>
+      isBound() &&
       report({
         is: 'done',
         outputs: encodeCanonical(stack()?.order?.to === 'destroy' ? {} : { ...stack()?.order?.values }),
@@ -130,7 +131,7 @@ export async function tellStacks(engine: TestEngine): Promise<void> {
     'thaw, order 1, order 1, assign, add, freeze, assign, thaw, assign, order 2, done',
     'assign, replace, abort, retry, assign, replace, promote, move, move, replace, promote, assign, cut',
     'assign, add, assign, doubt, order 1, abort, promote, retry, assign, add, assign, abort, fail',
-    'retry, assign, add, assign, lose, promote, move, done, order 1, assign, add, order 2, cancel',
+    'retry, assign, add, assign, lose, promote, move, add, assign, done, order 1, assign, add, order 2, cancel',
     'order 2, assign, fail, delete, assign, add, promote, assign, done, order 1, delete',
   ]
   const act = await stackStory(engine)

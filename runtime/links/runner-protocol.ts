@@ -66,7 +66,7 @@ export type TaskResult =
       /** As the engine shows it to people. */
       readonly text: string
     }
-  /** It was applied, or there was nothing to do. `outputs` is a CBOR map, in which the sensitive ones are sealed. */
+  /** It was applied; an empty plan too. `outputs` is a CBOR map, in which the sensitive ones are sealed. */
   | { readonly is: 'done'; readonly outputs: Uint8Array }
   | { readonly is: 'failed'; readonly diagnostics: readonly Diagnostic[] }
   /** The apply did not come to its end. Of `unknown` nobody knows whether they happened; all else is in the state. */

@@ -32,6 +32,10 @@ test('an order is made once, reaches a running process, loses nothing unasked, a
   t.is((await ask('PUT', `config${DB}/host`, { value: 'by hand' })).status, 409)
   await ended(await ask('PUT', 'config/base/password', { value: 'older' }))
   t.like(await deployment(), { overridden: [{ group: 'shop', by: '/base', keys: ['password'] }] })
+  await ended(await platform.apply('ConfigSet', { path: DB }, { entries: { pool: 5 } }))
+  t.like(await deployment(), { outputs: { host: 'small.db.example' } })
+  t.is((await ask('DELETE', `config${DB}/?force=true`)).status, 409)
+  await ended(await ask('DELETE', `config${DB}/pool`))
   const files = { ...platform.offer.files, 'db/plan': 'other' }
   const offerDiff = await platform.apply(
     'Offer',
@@ -59,6 +63,8 @@ test('an order is made once, reaches a running process, loses nothing unasked, a
   t.like(await ended(await order({ size: 'large' })), { state: 'failed' })
   t.like(await ended(await steer('retry')), { state: 'succeeded' })
 
+  await platform.apply('Schema', { path: '/db' }, { schema: { required: ['host'] } })
+  await platform.apply('Namespace', { path: '/shop' }, { schema: '/db', approvals: 0 })
   await ask('DELETE', `deployments${DB}`)
   t.like(await inState('paused'), { plan: { destroy: 1 } })
   await ended(await steer('promote'))
@@ -109,4 +115,10 @@ test('editors order, publishers who did not order approve the plan, and others s
   t.deepEqual(world.effects(), [])
   await ask('POST', 'thaw', {})
   t.like(await ended(job), { state: 'succeeded' })
+
+  const spec = { uses: 'postgres', with: { world: world.folder } }
+  await apply('Deployment', { path: DB }, spec, dev)
+  t.regex((await inState('paused')).waitsFor ?? '', /change no resource, ordered now: for null/)
+  await steer('abort', dev)
+  t.like(await ended(await order({}, dev)), { state: 'succeeded' }, 'the same again needs nobody')
 })

@@ -9,7 +9,7 @@ import type { JobView } from '../../runtime/control/views.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 
 export const DB = '/shop/orders-db'
-const HANG_MS = 150_000
+const HANG_MS = 90_000
 
 /** A real central with the groups `runners` and `shop` and the offer `postgres`; tests start the runners. */
 export async function startPlatform(t: ExecutionContext, engine: EngineName) {

@@ -18,8 +18,9 @@ import { declaredSet } from '../../engine/documents-to-changes.ts'
 import type { Preparation, Prepared, SealingLeader } from '../../engine/leader.ts'
 import { groupNamed, groupsLayering } from '../../engine/lookups.ts'
 import { type JobRequest, prepareApply, prepareDeleteSet } from '../../engine/prepare-apply.ts'
-import { type DeclareBody, OUTPUTS_ACTION } from '../../engine/routes/declare-body.ts'
+import { type DeclareBody, OUTPUTS_ACTION, WITHDRAW_ACTION } from '../../engine/routes/declare-body.ts'
 import { approvalsAt, type StackFacts } from '../../engine/routes/stacks.ts'
+import { sameBehind } from '../../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Input } from '../../kernel/input.ts'
@@ -122,7 +123,7 @@ function factOf(
   result: TaskResult,
 ): Fact {
   const isPlan = stack.task?.do === 'plan'
-  if (result.is === 'done') return done(preparation, request, stack, result.outputs)
+  if (result.is === 'done' && !isPlan) return done(preparation, request, stack, result.outputs)
   if (result.is === 'failed') return { event: { type: 'FAILED', diagnostics: result.diagnostics } }
   if (result.is === 'cut-off' && !isPlan)
     return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
@@ -135,7 +136,10 @@ function factOf(
 
 function planOf(view: StateView, path: string, task: string, { counts, changes, text }: Planned) {
   const blob = blobOf(encodeCanonical({ task, counts, changes, text } as unknown as CborValue))
-  const needed = totalOf(counts) === 0 ? 0 : approvalsAt(view, path)
+  const { order, applied } = contextAt(view, stackAddress(path)) ?? {}
+  // An order that changes no resource may still change what is given out, or to which groups.
+  const isSame = totalOf(counts) === 0 && order?.to !== 'destroy' && order?.digest === applied?.digest
+  const needed = isSame ? 0 : approvalsAt(view, path)
   const first = changes.slice(0, CHANGES_KEPT_MAX)
   return { blob, plan: { task, digest: blob.digest, counts, changes: first, needed, approvals: [] } }
 }
@@ -147,14 +151,24 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
     const outputs = entriesIn(bytes)
     const head = declaredSet(preparation, path)
     const kept = Object.entries(head.entries).filter(([key]) => !before.keys.includes(key))
+    const isSame = sameBehind(preparation.seals, path)
+    const taken = kept.find(
+      ([key, value]) => Object.hasOwn(outputs, key) && !isSame(key, value, outputs[key] ?? null),
+    )
+    if (taken !== undefined)
+      throw new KonorError(
+        'KONOR_ENGINE_IN_USE',
+        `${path} has ${taken[0]} already: remove it, or order with a prefix`,
+      )
     const entries = { ...Object.fromEntries(kept), ...outputs }
     const isDestroy = order?.to === 'destroy'
     const { layered, groups } = relayered(preparation.view, stack, isDestroy ? [] : (order?.spec.for ?? []))
     const set: ManifestDocument = { kind: 'ConfigSet', path, labels: head.labels, entries, origin: ORIGIN }
-    const { input, blobs = [] } = prepareApply(preparation, request, [
-      ...(isDestroy && head.deleted ? [] : [set]),
-      ...groups,
-    ])
+    const { input, blobs = [] } = prepareApply(
+      preparation,
+      isDestroy ? { ...request, action: WITHDRAW_ACTION } : request,
+      [...(isDestroy && head.deleted ? [] : [set]), ...groups],
+    )
     const isNew = (input.body as unknown as DeclareBody).sets.length + groups.length > 0
     const given: GivenOut = {
       keys: Object.keys(outputs).sort(),

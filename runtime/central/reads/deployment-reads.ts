@@ -4,6 +4,7 @@ import type { StackContext } from '../../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, jobAddress, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { changesText, isLoss } from '../../../actors/vocabulary/engine-plan.ts'
 import type {
   DeploymentAction,
@@ -69,8 +70,7 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
     },
     async deploymentPlan(path) {
       const { plan } = contextOf(stackAt(path))
-      if (plan === null)
-        throw notFound('plan', `of ${path}`, 'none is made yet, or the last one found nothing to do')
+      if (plan === null) throw notFound('plan', `of ${path}`, 'none is made yet')
       const { counts, changes, text } = (await blobs.get(plan.digest)) as unknown as EnginePlanView
       return { path, digest: plan.digest, counts, changes, text }
     },
@@ -252,7 +252,17 @@ function gateText(view: StateView, stack: StackContext): string {
   const who =
     needed === 0 ? 'a publisher' : `approval ${given + 1} of ${needed}, by a publisher who did not order it`
   const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
-  return `${who}: the plan would ${what}; konor rollout promote ${path} goes on`
+  return `${who}: the plan would ${what || 'change no resource'}${orderChanges(stack)}; konor rollout promote ${path} goes on`
+}
+
+/** What an order changes that no engine's plan shows. */
+function orderChanges({ order, applied }: StackContext): string {
+  if (order === null || applied === null || order.to === 'destroy') return ''
+  const fields = (['with', 'for', 'prefix'] as const).filter(
+    field => digestOf(order.spec[field] ?? null) !== digestOf(applied.spec[field] ?? null),
+  )
+  const shown = fields.map(field => `${field} ${JSON.stringify(order.spec[field] ?? null).slice(0, 200)}`)
+  return shown.length === 0 ? '' : `, ordered now: ${shown.join(', ')}`
 }
 
 function runnerText(view: StateView, { order, task, runner, touched }: StackContext): string {
@@ -261,10 +271,10 @@ function runnerText(view: StateView, { order, task, runner, touched }: StackCont
   const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
   if (task?.isAssigned === true) {
     const doing = task.abortedBy === null ? task.do : 'stop'
-    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness}`}`
+    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness === 'left' ? 'stopped' : liveness}`}`
   }
   if (touched !== null && liveness !== 'removed')
-    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness}`}`
+    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}`
   const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
   return `an agent with --engine ${engine}${groups === undefined ? '' : ` in the group ${groups}`} to take it`
 }

@@ -31,8 +31,12 @@ export async function sealedInUse(
     else byKey.set(secret, (byKey.get(secret) ?? 0) + 1)
   }
   for (const address of addressesIn(leader.view)) count(secretOfAddress(seals, address)?.id)
-  for (const { path, state } of leader.view.list('stack').map(contextOf))
-    if (state !== null) count(seals.keysOf(stateScope(path)).find(({ id }) => id === state.keyId)?.from.id)
+  for (const { path, state, task } of leader.view.list('stack').map(contextOf)) {
+    const keys = seals.keysOf(stateScope(path))
+    if (state !== null) count(keys.find(({ id }) => id === state.keyId)?.from.id)
+    // A runner seals with the key that was the newest when it got its task.
+    if (task?.isAssigned === true) for (const { from } of keys.slice(0, -1)) count(from.id)
+  }
   for (const { digest, paths, requests: holding } of blobsInUse(leader.view).values()) {
     const ids = keyIdsIn((await leader.getBlob(digest)) ?? new Uint8Array(0))
     if (ids.length === 0) continue

@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 import type { DeploymentSpec, Order, StackContext } from '../../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SCRIPT_PROGRAMS } from '../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -16,7 +16,7 @@ import { type JobRequest, plainJob, prepareApply } from '../../engine/prepare-ap
 import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.ts'
 import { isUnknown } from '../../engine/routes/stacks.ts'
 import { hiddenAt, kept } from '../../governance/reader.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../kinds/offer/offer.ts'
 import { OFFER_CLIMBS_MAX } from '../../links/runner-protocol.ts'
@@ -55,6 +55,17 @@ export function deploymentWrites(context: WritesContext): DeploymentWrites {
       )
     },
   }
+}
+
+/** The path of a job that ordered a deployment. Refused where a retry there would be of another order. */
+export function deploymentToRetry(view: StateView, id: string): string | undefined {
+  const record = view.get(jobAddress(id))
+  const [path, more] = (record && contextOf(record).stacks) ?? []
+  if (record === undefined || path === undefined) return undefined
+  const isNewest = contextAt(view, stackAddress(path))?.job === id
+  if (more === undefined && isNewest && !isIn(record, 'cancelled')) return path
+  const message = `job ${id} was cancelled, overtaken, or is about several deployments: order or delete again, or konor rollout retry ${path}`
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { job: id } })
 }
 
 /** The document stays until the engine says that the thing is gone. */

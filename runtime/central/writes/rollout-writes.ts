@@ -5,10 +5,10 @@ import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
 import { groupNamed } from '../../engine/lookups.ts'
 import { type JobRequest, plainJob, prepareRetry } from '../../engine/prepare-apply.ts'
-import { contextAt, contextOf } from '../../kernel/actor-record.ts'
+import { contextOf } from '../../kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/look-up.ts'
-import { deploymentWrites } from './deployment-writes.ts'
+import { deploymentToRetry, deploymentWrites } from './deployment-writes.ts'
 import { withBlobs } from './preview.ts'
 import { refuseFirst, refuseForgotten, undoTarget } from './undo-target.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
@@ -70,9 +70,8 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       return { ...job, warnings: [warning] }
     },
     async retryJob(id, caller) {
-      const [path, more] = contextAt(leader.view, jobAddress(id))?.stacks ?? []
-      if (path !== undefined && more === undefined)
-        return deploymentWrites(context).steerDeployment(path, 'retry', caller)
+      const path = deploymentToRetry(leader.view, id)
+      if (path !== undefined) return deploymentWrites(context).steerDeployment(path, 'retry', caller)
       const asked = jobRequest(context, caller, 'job.retry')
       return submitJob(context, asked, preparation => prepareRetryOf(preparation, asked, id))
     },

@@ -43,6 +43,9 @@ export const SEAL_ACTION = 'config.seal'
 /** The action of the declaration by which a deployment gives out its outputs. */
 export const OUTPUTS_ACTION = 'deployment.outputs'
 
+/** The action by which a deployment that is gone takes its outputs back: no schema can keep them there. */
+export const WITHDRAW_ACTION = 'deployment.withdraw'
+
 /** An order for the deployment at a path. */
 export interface PlacedOrder {
   readonly path: string
