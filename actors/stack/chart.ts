@@ -31,12 +31,6 @@ const WHILE_HARMLESS = {
   ABORT: { guard: 'isAboutOrder', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
 }
 
-const ON_DONE = [
-  { guard: 'areOutputsRefused', target: 'choosing', actions: ['noteRefused', 'tellTrouble', 'dropOrder'] },
-  { guard: 'isLastDestroy', target: 'gone' },
-  { target: 'choosing', actions: ['noteDone', 'tellSucceeded', 'dropOrder'] },
-]
-
 /**
  * One deployment in the world: plan on a runner, gate, apply of exactly that plan. An apply that was cut off is never
  * repeated: what is known of it leads to a new plan, and what is not known waits for a person.
@@ -135,7 +129,15 @@ export const stackChart = defineChart<Context>({
             { guard: 'isNotBegun', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
             { actions: ['tellNextAborted', 'noteAbort'] },
           ],
-          DONE: ON_DONE,
+          DONE: [
+            {
+              guard: 'areOutputsRefused',
+              target: 'choosing',
+              actions: ['noteRefused', 'tellTrouble', 'dropOrder'],
+            },
+            { guard: 'isLastDestroy', target: 'gone' },
+            { target: 'choosing', actions: ['noteDone', 'tellSucceeded', 'dropOrder'] },
+          ],
           FAILED: [
             { guard: 'isAborted', target: 'choosing', actions: ['noteStopped', 'tellTrouble', 'dropOrder'] },
             { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },

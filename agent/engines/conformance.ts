@@ -88,10 +88,16 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
   })
 }
 
-function runnerOf(t: ExecutionContext, name: EngineName, engine: Engine) {
+/** A runner without a central. `changed` takes the place of files of the module. */
+export function runnerOf(
+  t: ExecutionContext,
+  name: EngineName,
+  engine: Engine,
+  changed: Readonly<Record<string, string>> = {},
+) {
   const world = worldOf(t)
   const files = Object.fromEntries(
-    Object.entries(MODULES[name]).map(([path, text]) => [path, Buffer.from(text)]),
+    Object.entries({ ...MODULES[name], ...changed }).map(([path, text]) => [path, Buffer.from(text)]),
   )
   const fixed = { path: '/db', born: 'first', engine: name, module: 'db', files, prefix: '', outputKey: KEY }
   const first: Task = {
@@ -106,10 +112,10 @@ function runnerOf(t: ExecutionContext, name: EngineName, engine: Engine) {
     stateKeys: [KEY],
   }
   const reports: Report[] = []
-  let folder = join(tempDir(t), 'site')
+  let folder = tempDir(t)
   let planned = first
   const run = async (task: Task): Promise<Report> => {
-    const site = new Site(folder, task, engine)
+    const site = new Site(join(folder, Site.nameOf(task)), task, engine)
     await new TaskWork({
       task,
       engine,
@@ -122,7 +128,7 @@ function runnerOf(t: ExecutionContext, name: EngineName, engine: Engine) {
   return {
     world,
     reports,
-    move: () => void (folder = join(tempDir(t), 'site')),
+    move: () => void (folder = tempDir(t)),
     plan(values: Task['values'] = {}, more: Partial<Task> = {}): Promise<Report> {
       planned = {
         ...first,

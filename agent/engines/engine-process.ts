@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { mkdir, open, readFile, rm } from 'node:fs/promises'
+import { mkdir, open, rm } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -9,6 +9,8 @@ import type { Writable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
 
+/** Of a state, and of what a plan prints. */
+const FILE_BYTES_MAX = 256 * 1024 * 1024
 const POLL_MS = 50
 /** How long a program may take to save its state after SIGTERM. */
 const PATIENCE_MS = 60_000
@@ -137,12 +139,8 @@ export class EngineRun {
 }
 
 export async function readIfThere(file: string): Promise<Buffer | undefined> {
-  try {
-    return await readFile(file)
-  } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw thrown
-  }
+  const bytes = await nodeDisk.readFile(file, FILE_BYTES_MAX)
+  return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 function lives({ pid, startedAt }: Leader): boolean {

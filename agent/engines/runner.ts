@@ -58,7 +58,7 @@ export function enginesNamed(names: readonly string[]): RunnerOptions['engines']
 /** The part of an agent that plans and applies deployments, as central tells it to; one task at a time for each. */
 export class Runner {
   readonly #options: RunnerOptions
-  /** The newest task of each site. It stays when it has ended, since central may ask for it again. */
+  /** The newest task of each site. A plan stays when it has ended, since central may ask for it again. */
   readonly #sites = new Map<string, Working>()
   readonly #queue: (() => void)[] = []
   /** Begun with the first link: only then is the data directory surely this agent's. */
@@ -136,9 +136,9 @@ export class Runner {
     logger.info(about, `${task.do} begins`)
     await new TaskWork({ task, engine, site, stop: working.stop.signal, report }).run()
     logger.info({ ...about, result: working.last?.result?.is }, `${task.do} has ended`)
-    if (task.do !== 'preview') return
-    this.#sites.delete(name)
-    await rm(site.folder, { recursive: true, force: true })
+    // What an apply came to is on the disk, and its report holds a whole state.
+    if (task.do !== 'plan' && this.#sites.get(name) === working) this.#sites.delete(name)
+    if (task.do === 'preview') await rm(site.folder, { recursive: true, force: true })
   }
 
   #send(working: Working): void {

@@ -39,6 +39,6 @@ export class Secrets {
 
   cover(text: string): string {
     const longestFirst = [...this.#known].sort((one, other) => other.length - one.length)
-    return longestFirst.reduce((covered, secret) => covered.replaceAll(secret, COVER), text)
+    return longestFirst.reduce((covered, secret) => covered.replaceAll(secret, COVER), text).toWellFormed()
   }
 }

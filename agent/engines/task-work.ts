@@ -1,7 +1,8 @@
-import { createReadStream, existsSync } from 'node:fs'
+import { createReadStream, existsSync, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import {
   countChanges,
@@ -10,6 +11,7 @@ import {
   isLoss,
   type ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
+import { clipText } from '../../runtime/links/clip-text.ts'
 import {
   DIAGNOSTIC_LENGTH_MAX,
   DIAGNOSTICS_MAX,
@@ -35,6 +37,8 @@ const WATCH_MS = 250
 const LOOK_TIMEOUT_MS = 30 * 60_000
 /** Of an apply's own output so much is read for the log while it runs. */
 const WATCHED_BYTES_MAX = 4 * 1024 * 1024
+/** And so much, from its end, when it is over. */
+const READ_BYTES_MAX = 64 * 1024 * 1024
 const HELD = 'what its programs print follows at the end, when the secrets in it are known'
 
 export type Report = Pick<Progress, 'log' | 'state' | 'result'>
@@ -59,6 +63,7 @@ export class TaskWork {
   readonly #secrets = new Secrets()
   #log: readonly string[] = []
   #state: string | undefined
+  #stateDigest: string | undefined
 
   constructor(setting: TaskSetting) {
     this.#setting = setting
@@ -79,21 +84,23 @@ export class TaskWork {
     await site.endLeftPlans()
     await site.takeState()
     // A state that is too large for central must not keep anybody from making it smaller.
-    if (task.do === 'plan') await this.#mirror().catch(() => undefined)
+    if (task.do === 'plan') await this.#mirrorOrWarn()
     await site.note({ lease: task.lease })
     await site.refuseForgottenState()
     await site.apply.forget()
     await site.layOut()
     const place = site.workplace(AbortSignal.any([stop, AbortSignal.timeout(LOOK_TIMEOUT_MS)]))
-    await this.#learnSecrets(place)
-    const plan = await engine.plan(place, task.isDestroy)
+    const known = await this.#learnSecrets(place)
+    const made = await engine.plan(place, task.isDestroy)
+    // The apply may be watched by another start of the agent, which cannot ask the engine meanwhile.
+    const plan = { ...made, secrets: [...made.secrets, ...known.secrets] }
     this.#secrets.add(plan.secrets)
     const text = this.#secrets.cover(plan.text)
     this.#say(text === '' ? ['nothing to do'] : text.split('\n'))
     await site.note({ lease: task.lease, planned: { task: task.id, plan } })
     const { changes } = plan
     const lossesFirst = [...changes.filter(isLoss), ...changes.filter(one => !isLoss(one))]
-    const shown = { changes: this.#covered(lossesFirst), text: clip(text, PLAN_TEXT_LENGTH_MAX) }
+    const shown = { changes: this.#covered(lossesFirst), text: clipText(text, PLAN_TEXT_LENGTH_MAX) }
     return { is: 'planned', counts: countChanges(changes), ...shown }
   }
 
@@ -103,7 +110,7 @@ export class TaskWork {
     const { lease, planned, applied } = record
     if (applied?.task === task.id && applied.result !== undefined) {
       this.#log = applied.log ?? []
-      await this.#mirror().catch(() => undefined)
+      await this.#mirrorOrWarn()
       return fromStored(applied.result)
     }
     if (lease !== task.lease || planned?.task !== task.planTask)
@@ -123,7 +130,6 @@ export class TaskWork {
     this.#secrets.add(plan.secrets)
     const lookingAt = (): Workplace => site.workplace(AbortSignal.timeout(LOOK_TIMEOUT_MS))
     if (plan.isEmpty) return this.#mirror().then(() => this.#done(lookingAt()))
-    await this.#learnSecrets(lookingAt(), false)
     let end = await this.#watched(plan)
     if (end.is === 'not-started' && !stop.aborted) {
       await site.apply.start(engine.applying(lookingAt(), task.isDestroy), true)
@@ -131,19 +137,21 @@ export class TaskWork {
     }
     const place = lookingAt()
     await site.mendState()
-    await this.#mirror()
-    await this.#learnSecrets(place)
-    const lines = await linesOf(site.apply.stdout)
+    const { hasOutputs } = await this.#learnSecrets(place)
+    const { lines, isWhole } = await lastLinesOf(site.apply.stdout)
     const isThrough = end.is === 'exited' && end.code === 0
-    if (!isThrough) this.#secrets.guessIn(lines)
+    if (!isThrough || !hasOutputs) this.#secrets.guessIn(lines)
     this.#showApply(lines, plan, true)
+    // A state that cannot be copied must not hide how the apply has ended.
+    await (isThrough ? this.#mirror() : this.#mirrorOrWarn())
     if (end.is === 'not-started') return { is: 'cut-off', unknown: [] }
     if (end.is === 'lost') return { is: 'cut-off', unknown: this.#covered(plan.changes) }
     if (isThrough) return this.#done(place)
     if (end.is === 'exited' && engine.isOrderlyEnd(end.code))
       throw new EngineFailure(engine.diagnostics(place, lines, end.code))
     this.#say([`${task.engine} was ended before it was through`])
-    return { is: 'cut-off', unknown: this.#covered(await engine.unknownAfter(place, lines, plan)) }
+    const unknown = isWhole ? await engine.unknownAfter(place, lines, plan) : plan.changes
+    return { is: 'cut-off', unknown: this.#covered(unknown) }
   }
 
   /** Waits for the apply, and reports each new state and line meanwhile. */
@@ -154,9 +162,9 @@ export class TaskWork {
       const end = await Promise.race([ending, setTimeout(WATCH_MS)])
       if (end !== undefined) return end
       const before = [this.#state, this.#log.length, this.#log.at(-1)]
-      // A full disk must not end the wait: the apply goes on.
+      // A full disk must not end the wait: the apply goes on, and the last copy says what is wrong.
       await this.#mirror().catch(() => undefined)
-      this.#showApply(await linesOf(site.apply.stdout, WATCHED_BYTES_MAX), plan, false)
+      this.#showApply(await linesOf(site.apply.stdout, { end: WATCHED_BYTES_MAX }), plan, false)
       const isNew = [this.#state, this.#log.length, this.#log.at(-1)].some((now, at) => now !== before[at])
       if (isNew) report({ log: this.#log, ...(this.#state !== undefined && { state: this.#state }) })
     }
@@ -186,29 +194,34 @@ export class TaskWork {
             `(${all.length - LOG_LINES_MAX + 1} lines are left out)`,
             ...all.slice(1 - half),
           ]
-    this.#log = kept.map(line => clip(this.#secrets.cover(line), LOG_LINE_LENGTH_MAX))
+    this.#log = kept.map(line => clipText(this.#secrets.cover(line), LOG_LINE_LENGTH_MAX))
   }
 
   async #mirror(): Promise<void> {
     const { site } = this.#setting
     const state = await site.wholeState()
-    if (state === undefined) return
+    if (state === undefined || digestOfBytes(state) === this.#stateDigest) return
     const sealed = site.sealed(state)
-    if (sealed.length <= STATE_LENGTH_MAX) this.#state = sealed
-    else
+    if (sealed.length > STATE_LENGTH_MAX)
       throw new EngineFailure([
         { summary: `its state is too large for central, and is in ${site.stateFile} alone` },
       ])
+    this.#state = sealed
+    this.#stateDigest = digestOfBytes(state)
+  }
+
+  async #mirrorOrWarn(): Promise<void> {
+    await this.#mirror().catch((thrown: Error) => this.#say([`warning: ${thrown.message}`]))
   }
 
   /** Before the first apply, and after one that failed, an engine may have no outputs to tell. */
-  async #learnSecrets(place: Workplace, withOutputs = true): Promise<void> {
-    const { engine, task } = this.#setting
-    this.#secrets.add(await engine.secrets(place))
-    // The program for the outputs of a script must not run beside its apply.
-    if (!withOutputs && task.engine === 'script') return
-    const outputs = await engine.outputs(place).catch(() => ({}))
-    for (const { value, isSensitive } of Object.values(outputs)) if (isSensitive) this.#secrets.add(value)
+  async #learnSecrets(place: Workplace) {
+    const { engine } = this.#setting
+    const outputs = await engine.outputs(place).catch(() => undefined)
+    const sensitive = Object.values(outputs ?? {}).filter(({ isSensitive }) => isSensitive)
+    const secrets = [...(await engine.secrets(place)), ...sensitive.map(({ value }) => value)]
+    this.#secrets.add(secrets)
+    return { secrets, hasOutputs: outputs !== undefined }
   }
 
   async #done(place: Workplace): Promise<TaskResult> {
@@ -249,7 +262,7 @@ export class TaskWork {
     const cover = ([name, value]: [string, unknown]) => [
       name,
       typeof value === 'string' && name !== 'action'
-        ? clip(this.#secrets.cover(value), DIAGNOSTIC_LENGTH_MAX)
+        ? clipText(this.#secrets.cover(value), DIAGNOSTIC_LENGTH_MAX)
         : value,
     ]
     return items
@@ -259,14 +272,19 @@ export class TaskWork {
 }
 
 /** The last one is the line that is not ended yet, and mostly empty. */
-async function linesOf(file: string, bytesMax = Infinity): Promise<readonly string[]> {
+async function linesOf(file: string, range: { start: number } | { end: number }): Promise<readonly string[]> {
   if (!existsSync(file)) return []
   const lines: string[] = []
-  const input = createReadStream(file, { end: bytesMax, encoding: 'utf8' })
+  const input = createReadStream(file, { ...range, encoding: 'utf8' })
   let isEnded = true
   input.on('data', text => (isEnded = String(text).endsWith('\n')))
   for await (const line of createInterface({ input, crlfDelay: Infinity })) lines.push(line)
   return isEnded ? [...lines, ''] : lines
+}
+
+async function lastLinesOf(file: string) {
+  const start = Math.max(0, (statSync(file, { throwIfNoEntry: false })?.size ?? 0) - READ_BYTES_MAX)
+  return { lines: await linesOf(file, { start }), isWhole: start === 0 }
 }
 
 /** The value is not quoted: it may be a secret. */
@@ -277,10 +295,6 @@ function refuseUnfit(name: string, value: CborValue): void {
     const summary = `it is made, but its output ${name} is no configuration value: give very large numbers as text`
     throw new EngineFailure([{ summary }])
   }
-}
-
-function clip(text: string, lengthMax: number): string {
-  return (text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`).toWellFormed()
 }
 
 function toStored(result: TaskResult): StoredResult {

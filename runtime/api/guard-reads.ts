@@ -194,7 +194,7 @@ export function hidePins(reader: Reader, group: GroupView): GroupView {
 }
 
 /** A job without what engines said of deployments that are kept from somebody. */
-export function hideOrders(reader: Reader, job: JobView): JobView {
+function hideOrders(reader: Reader, job: JobView): JobView {
   const { reason: _, deployments = [], ...rest } = job
   const shown = deployments.filter(({ path }) => reader.may('viewer', path))
   if (shown.length === deployments.length) return job

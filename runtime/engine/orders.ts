@@ -72,13 +72,15 @@ export function ordersOf(
 export function withOutputsKept(
   preparation: Preparation,
   documents: readonly ManifestDocument[],
+  edited: readonly { readonly path: string }[],
 ): readonly ManifestDocument[] {
   const { view } = preparation
   if (view.count('stack') === 0) return documents
   return documents.map(document => {
     if (document.kind === 'ConfigSet') {
       const keys = contextAt(view, stackAddress(document.path))?.outputs.keys ?? []
-      if (keys.length === 0) return document
+      // An edit starts from what runs, and must not bring back outputs that a group has refused.
+      if (keys.length === 0 || edited.some(({ path }) => path === document.path)) return document
       const given = Object.entries(declaredSet(preparation, document.path).entries).filter(([key]) =>
         keys.includes(key),
       )

@@ -82,7 +82,7 @@ export function prepareApply(
   if (hidden !== undefined)
     return prepareHidden(request, firstChangeOf(hidden.path, {}, hidden.labels).change)
   const isOfOutputs = [OUTPUTS_ACTION, WITHDRAW_ACTION].includes(request.action)
-  const layered = isOfOutputs || wishes.length > 0 ? given : withOutputsKept(preparation, given)
+  const layered = isOfOutputs ? given : withOutputsKept(preparation, given, wishes)
   const declared = sealedDocuments(preparation, layered, MODES[request.action])
   const orders = ordersOf(preparation, { job: request.id, by: request.caller.principal }, declared)
   if (!isOfOutputs && request.action !== SEAL_ACTION)

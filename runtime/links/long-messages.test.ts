@@ -24,3 +24,11 @@ test('a message without an end is refused at its bound', t => {
   for (let sent = 0; sent < LONG_MESSAGE_BYTES_MAX; sent += LINK_CHUNK_BYTES) to.take(piece)
   t.throws(() => to.take(piece), { code: 'KONOR_LINK_OVERSIZED' })
 })
+
+test('answers that nobody waits for, and small pieces, count against the rate of a link', t => {
+  const long = new LongMessages(() => undefined)
+  t.false(long.isPaced({ t: 'piece-taken' }))
+  t.false(long.isPaced({ t: 'piece', bytes: new Uint8Array(1), isLast: false }))
+  long.send('a', () => new Uint8Array(1))
+  t.true(long.isPaced({ t: 'piece-taken' }))
+})

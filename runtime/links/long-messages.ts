@@ -28,6 +28,11 @@ export class LongMessages {
     this.#next()
   }
 
+  /** Whether a message answers one of ours, or carries a whole chunk: those need no bound on their rate. */
+  isPaced(message: PieceMessage | PieceTaken): boolean {
+    return message.t === 'piece-taken' ? this.#isAwaited : message.bytes.length === LINK_CHUNK_BYTES
+  }
+
   /** Answers a whole message when this was its last piece. Throws `KONOR_LINK_OVERSIZED`. */
   take(message: PieceMessage | PieceTaken): Uint8Array | undefined {
     if (message.t === 'piece-taken') {

@@ -207,8 +207,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
 
   #piece(message: PieceMessage | PieceTaken, node: string): void {
     const long = (this.#long ??= new LongMessages(piece => this.#greetWith(piece)))
-    // Pieces are bounded by their answers, as fetches are.
-    this.#messages--
+    if (long.isPaced(message)) this.#messages--
     const whole = long.take(message)
     if (whole !== undefined) this.#host.runners?.heard(node, long, whole)
   }

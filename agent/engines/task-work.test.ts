@@ -1,0 +1,75 @@
+import process from 'node:process'
+import test, { type ExecutionContext } from 'ava'
+import { testWithout } from '../../simulations/kit/test-with.ts'
+import { runnerOf } from './conformance.ts'
+import { PASSWORD } from './modules.test.kit.ts'
+import { scriptEngine } from './script.ts'
+import { findTerraform, terraformEngine } from './terraform.ts'
+
+const terraform = findTerraform()
+const withTerraform = terraform === undefined ? testWithout('this test needs tofu or terraform') : test
+
+function withScripts(t: ExecutionContext, programs: Readonly<Record<string, string>>) {
+  const files = Object.entries(programs).map(([name, text]) => [`db/${name}`, `#!/bin/sh\n${text}\n`])
+  return runnerOf(t, 'script', scriptEngine, Object.fromEntries(files))
+}
+
+test('a plan that crashes has not found that all is as ordered', async t => {
+  t.like(await withScripts(t, { plan: 'if true; then' }).plan(), { result: { is: 'failed' } })
+})
+
+test('a password stays covered when the program that would mark it fails', async t => {
+  const { plan, apply, reports } = withScripts(t, { outputs: 'exit 1' })
+  await plan()
+  t.like(await apply(), { result: { is: 'failed' } })
+  t.false(JSON.stringify(reports).includes(PASSWORD))
+})
+
+test('a secret of before is covered in the lines of the apply that replaces it', async t => {
+  const { plan, apply, reports } = withScripts(t, {
+    apply: `echo "> drops ${PASSWORD}"; echo new >"$KONOR_STATE"`,
+    outputs: `echo '{ "p": { "sensitive": true, "value": "'$(cat "$KONOR_STATE" || echo ${PASSWORD})'" } }'`,
+  })
+  await plan()
+  t.deepEqual((await apply()).log, ['drops (sensitive)'])
+  t.false(JSON.stringify(reports).includes(PASSWORD))
+})
+
+test('an output with a secret inside is sealed whole, and one that is no value is named', async t => {
+  const resultOf = async (json: string) => {
+    const { plan, apply } = withScripts(t, { outputs: `echo '${json}'` })
+    await plan()
+    return (await apply()).result
+  }
+  const nested = await resultOf(`{ "db": { "password": { "value": "${PASSWORD}", "sensitive": true } } }`)
+  t.true(nested?.is === 'done' && !Buffer.from(nested.outputs).includes(PASSWORD))
+  t.regex(JSON.stringify(await resultOf('{ "big": 1e999 }')), /"failed".*its output big/)
+})
+
+test('a state that is too large for central neither hides a killed apply nor prevents a destroy', async t => {
+  const { plan, apply, world } = withScripts(t, {
+    plan: 'echo add db',
+    apply: `W=$KONOR_WITH_WORLD; head -c 7000000 /dev/urandom >"$KONOR_STATE"; echo $$ >$W/engine; echo $$ >$W/child
+while :; do sleep 1; done`,
+  })
+  await plan()
+  const applying = apply()
+  process.kill((await world.inEffect()).engine, 'SIGKILL')
+  t.like(await applying, { result: { is: 'cut-off', unknown: [{ address: 'db' }] } })
+  t.regex((await plan({}, { isDestroy: true })).log.join(), /warning: its state is too large/)
+  t.like(await apply(), { result: { is: 'done' } })
+})
+
+test('what a restored central has forgotten is not made a second time', async t => {
+  const { plan, apply, world } = withScripts(t, {})
+  await plan()
+  await apply()
+  t.regex(JSON.stringify((await plan({}, { born: 'second' })).result), /"failed".*a state of an earlier \/db/)
+  t.deepEqual(world.effects(), ['made'])
+})
+
+withTerraform('a module cannot take its state away by an override file', async t => {
+  const own = { 'db/zzz_override.tf': 'terraform {\n  backend "local" { path = "mine" }\n}\n' }
+  const { plan } = runnerOf(t, 'terraform', terraformEngine(terraform ?? ''), own)
+  t.regex(JSON.stringify((await plan()).result), /"failed".*a backend of its own/)
+})
