@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 8
+export const FOLD_VERSION = 9
 
 /**
  * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
@@ -88,6 +88,8 @@ export const SINCE = {
   crashedProgramCounts: 7,
 
   // Version 8: offers, deployments and their stacks. No older record folds another way.
+
+  // Version 9: references between deployments, quotas, rules and sources. No older record folds another way.
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */
