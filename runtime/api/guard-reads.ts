@@ -63,9 +63,9 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     groupDiff: ofGroup(reads.groupDiff),
     deployment: ofPath(async path => hideOverriding(reader, await reads.deployment(path))),
     deploymentPlan: ofPath(reads.deploymentPlan),
-    deployments: async page => {
-      const { items, next } = await reads.deployments(page, path => reader.may('viewer', path))
-      return { items: items.map(one => hideOverriding(reader, one)), next }
+    deployments: async (page, filter) => {
+      const { items, ...rest } = await reads.deployments(page, filter, path => reader.may('viewer', path))
+      return { items: items.map(one => hideOverriding(reader, one)), ...rest }
     },
     job: id => hideOrders(reader, reads.job(id)),
     jobs: (page, filter) => {

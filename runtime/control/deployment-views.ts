@@ -81,6 +81,30 @@ export interface DeploymentView {
   readonly updatedAt: string
 }
 
+/** Narrows a list of deployments; all that is given has to hold. */
+export interface DeploymentFilter {
+  /** Any of these. */
+  readonly state?: readonly DeploymentState[]
+  readonly uses?: string
+  /** At this path, or below it. */
+  readonly below?: string
+  /** Words, each a part of its path, offer, state, groups or labels, or of `held` or `behind` where it is so. */
+  readonly search?: string
+  /** Whether its offer has a newer version. */
+  readonly behind?: boolean
+  /** `trouble`: what stands still, then what is under way, then what is ready. Default: by path. */
+  readonly sort?: 'path' | 'trouble'
+}
+
+/** A page of deployments. The numbers are of all pages, and of all states: the filter `state` leaves them as they are. */
+export interface DeploymentsView {
+  readonly items: readonly DeploymentView[]
+  readonly next: string | null
+  readonly counts: Readonly<Record<DeploymentState, number>>
+  /** Of those that are `ready`. */
+  readonly held: number
+}
+
 export interface OverriddenOutputs {
   readonly group: string
   readonly by: string

@@ -7,6 +7,8 @@ import type { ApiKeyView } from './access-views.ts'
 import type { ActorAtView, ActorView } from './actor-views.ts'
 import type { Admitted, Caller, Holder } from './caller.ts'
 import type {
+  DeploymentFilter,
+  DeploymentsView,
   DeploymentView,
   EnginePlanView,
   EnginePreview,
@@ -75,7 +77,12 @@ export interface DeploymentReads {
   catalog(principal: string, page: PageRequest, search?: string): Page<OfferView>
   offer(principal: string, name: string): OfferView
   deployment(path: string): Promise<DeploymentView>
-  deployments(page: PageRequest, keep?: (path: string) => boolean): Promise<Page<DeploymentView>>
+  /** What `keep` leaves out is in no count either. */
+  deployments(
+    page: PageRequest,
+    filter?: DeploymentFilter,
+    keep?: (path: string) => boolean,
+  ): Promise<DeploymentsView>
   /** The newest plan: the one at the gate, the one that was applied, or the one that mends drift. */
   deploymentPlan(path: string): Promise<EnginePlanView>
   jobLog(id: string): Promise<JobLogView>

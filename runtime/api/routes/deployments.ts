@@ -1,6 +1,8 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { JobLogView } from '../../control/deployment-views.ts'
-import { closed, nullable, ref, text } from '../../manifest/json-schema.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
+import { DEPLOYMENT_STATES, type DeploymentFilter, type JobLogView } from '../../control/deployment-views.ts'
+import { boolean, closed, nullable, oneOf, ref, text } from '../../manifest/json-schema.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf, clientOf, stillHolds } from '../authenticate.ts'
@@ -63,6 +65,57 @@ export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 }
 
+interface ListQuery extends PageQuery, Omit<DeploymentFilter, 'state'> {
+  readonly state?: string
+}
+
+const SEARCH_LENGTH_MAX = 200
+
+function listRoute(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    tag,
+    summary: 'Deployments, and how many there are in each state',
+    query: pageQuery({
+      state: text(`any of these, with commas between: ${DEPLOYMENT_STATES.join(', ')}`),
+      uses: text('an offer'),
+      below: text('at this path, or below it'),
+      search: { ...text('words of path, offer, state, groups and labels'), maxLength: SEARCH_LENGTH_MAX },
+      behind: { ...boolean, description: 'whether the offer has a newer version' },
+      sort: {
+        ...oneOf('path', 'trouble'),
+        description:
+          '`trouble`: what stands still, then what is under way, then what is ready; one that changes its state between two pages may be missed',
+      },
+      ...atQuery,
+    }),
+    answers: { 200: ref('Deployments') },
+  })
+  app.get<{ Querystring: ListQuery }>('/api/v1/deployments', { schema }, async (request, reply) => {
+    const filter = filterIn(request.query)
+    const list = filter.sort === 'trouble' ? `${tag} by trouble` : tag
+    const reads = await readsAt(context, request, reply)
+    const found = await reads.deployments(pageRequest(list, request.query), filter)
+    return { ...found, ...sealPage(list, found) }
+  })
+}
+
+function filterIn({ state, ...rest }: ListQuery): DeploymentFilter {
+  const refuse = (message: string): never => {
+    throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+  }
+  const { below = '/' } = rest
+  if (below !== '/' && !isPath(below.replace(/\/$/, '')))
+    refuse(`below: expected a path, as in /shop/staging, got ${JSON.stringify(below)}`)
+  const states = state
+    ?.split(',')
+    .map(
+      word =>
+        DEPLOYMENT_STATES.find(one => one === word) ??
+        refuse(`state: expected any of ${DEPLOYMENT_STATES.join(', ')}, got ${JSON.stringify(word)}`),
+    )
+  return { ...rest, ...(states && { state: states }) }
+}
+
 export function deploymentRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const url = '/api/v1/deployments'
@@ -70,16 +123,7 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
   const read = (summary: string, answer: string) => ({
     schema: routeSchema({ tag, summary, query: query(atQuery), params, answers: { 200: ref(answer) } }),
   })
-  const list = routeSchema({
-    tag,
-    summary: 'Deployments',
-    query: pageQuery(atQuery),
-    answers: { 200: pageOf('Deployment') },
-  })
-  app.get<{ Querystring: PageQuery }>(url, { schema: list }, async (request, reply) => {
-    const reads = await readsAt(context, request, reply)
-    return sealPage(tag, await reads.deployments(pageRequest(tag, request.query)))
-  })
+  listRoute(app, context)
   app.get<ByPath>(`${url}/:path`, read('One deployment', 'Deployment'), async (request, reply) =>
     (await readsAt(context, request, reply)).deployment(pathOf(request)),
   )

@@ -26,6 +26,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
+import { listDeployments } from './deployment-list.ts'
 import { livenessOf, notFound } from './look-up.ts'
 import { pageOf } from './page-of.ts'
 
@@ -60,13 +61,15 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
       return found
     },
     deployment: async path => viewOf(stackAt(path)),
-    async deployments(page, keep = () => true) {
-      const all = standing.view.list('stack').filter(record => keep(contextOf(record).path))
-      const { items, next } = pageOf(
-        { items: all, keyOf: record => contextOf(record).path, view: viewOf },
-        page,
-      )
-      return { items: await Promise.all(items), next }
+    async deployments(page, filter = {}, keep = () => true) {
+      const { view } = standing
+      const shown = view.list('stack').filter(record => keep(contextOf(record).path))
+      const all = shown.map(record => {
+        const { state } = conditionOf(view, record)
+        return { record, state, isHeld: isHeldIn(state, contextOf(record)) }
+      })
+      const { items, ...rest } = listDeployments(view, all, filter, page)
+      return { items: await Promise.all(items.map(viewOf)), ...rest }
     },
     async deploymentPlan(path) {
       const { plan } = contextOf(stackAt(path))
@@ -186,10 +189,10 @@ function catalogOf(view: StateView, principal: string): readonly OfferView[] {
 
 function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<DeploymentView, 'outputs'> {
   const stack = contextOf(record)
-  const { path, declared, applied, plan, trouble, doubts, outputs, seenAtMs } = stack
+  const { path, declared, plan, trouble, doubts, outputs, seenAtMs } = stack
   const { spec, labels, offer, engine } = declared
   const { state, waitsFor } = conditionOf(view, record)
-  const isHeld = state === 'ready' && applied?.digest !== declared.digest
+  const isHeld = isHeldIn(state, stack)
   const held = `what is declared was aborted, and what was ordered before runs: konor rollout retry ${path} tries it again, undo takes it back`
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
@@ -221,6 +224,10 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     by: declared.by,
     updatedAt: isoTime(head?.atMs ?? 0),
   }
+}
+
+function isHeldIn(state: DeploymentState, { applied, declared }: StackContext): boolean {
+  return state === 'ready' && applied?.digest !== declared.digest
 }
 
 function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {

@@ -6,7 +6,7 @@ import { unlessMissing } from '../client/remote-error.ts'
 import { fieldColumns, fieldsOf } from '../offer-form.ts'
 import { coveredEntries, entryColumns } from '../output/columns.ts'
 import { block, troubleText } from '../output/deployment-text.ts'
-import { renderTable, titledTable } from '../output/print.ts'
+import { listOf, renderTable, titledTable } from '../output/print.ts'
 import { type Thing, thing } from './thing.ts'
 
 /** A description has sentences below its row, not in it. */
@@ -23,6 +23,11 @@ export async function enginePlanOf(
 
 export const deployments: Thing = {
   ...thing(deployment, ['get', 'describe', 'delete', 'wait']),
+  filters: ['state', 'uses', 'below', 'search', 'behind'],
+  async list(client, _isWide, filter) {
+    const found = await client.list<DeploymentView>('/api/v1/deployments', filter)
+    return listOf(found, deployment.columns, ({ path }) => `deployment${path}`)
+  },
   async describe(client, path) {
     const view = await client.get<DeploymentView>(deployments.route(path))
     const enginePlan = await enginePlanOf(client, view)

@@ -13,6 +13,8 @@ export interface Thing {
   readonly plural: string
   /** The verbs that take it. */
   readonly verbs: readonly ThingVerb[]
+  /** The flags of `get` that narrow its list. */
+  readonly filters?: readonly string[]
   /** The route of one of it. */
   route(name: string): string
   /** `isWide`: also what a list of its own would show. `filter`: of what can be narrowed by more than a name. */

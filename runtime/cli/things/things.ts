@@ -190,6 +190,7 @@ const auditShape = {
 /** Who did what: the newest entries, which filters narrow. */
 export const audit: Thing = {
   ...thing(auditShape, ['get']),
+  filters: ['actor', 'resource', 'action', 'from', 'to'],
   list: (client, _isWide, filter = {}) => newestEntries(client, filter),
 }
 

@@ -10,6 +10,7 @@ import {
   nullable,
   object,
   oneOf,
+  ref,
   type Schema,
   text,
   time,
@@ -83,6 +84,15 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       seenAt: { ...time, description: 'when its engine last said that all is as ordered' },
     },
   ),
+  Deployments: object({
+    items: array(ref('Deployment')),
+    next: nullable(text('cursor of the next page')),
+    counts: {
+      ...object(Object.fromEntries(DEPLOYMENT_STATES.map(state => [state, integer]))),
+      description: 'of all pages, by every filter but `state`',
+    },
+    held: { ...integer, description: 'of those that are counted as ready' },
+  }),
   EnginePlan: enginePlan,
   JobLog: object({
     job: text(),

@@ -1,0 +1,65 @@
+import { contextOf, type ActorRecord } from '../../kernel/actor-record.ts'
+import {
+  DEPLOYMENT_STATES,
+  type DeploymentFilter,
+  type DeploymentsView,
+  type DeploymentState,
+} from '../../control/deployment-views.ts'
+import type { PageRequest } from '../../control/views.ts'
+import { declaredDocument } from '../../engine/documents-to-changes.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { pageOf } from './page-of.ts'
+
+/** What a list has to know of every deployment; only those of one page get a whole view. */
+export interface Listed {
+  readonly record: ActorRecord<'stack'>
+  readonly state: DeploymentState
+  readonly isHeld: boolean
+}
+
+/** One page of the deployments that a filter finds among `all`, which are in the order of their paths. */
+export function listDeployments(
+  view: StateView,
+  all: readonly Listed[],
+  filter: DeploymentFilter,
+  page: PageRequest,
+): Omit<DeploymentsView, 'items'> & { readonly items: readonly ActorRecord<'stack'>[] } {
+  const counted = all.filter(matcherOf(view, filter))
+  const counts = Object.fromEntries(DEPLOYMENT_STATES.map(state => [state, 0])) as Record<
+    DeploymentState,
+    number
+  >
+  for (const { state } of counted) counts[state]++
+  const found = counted.filter(({ state }) => filter.state?.includes(state) ?? true)
+  const rankOf = filter.sort === 'trouble' ? troubleRankOf : () => 0
+  const source = {
+    items: found.sort((one, other) => rankOf(one) - rankOf(other)),
+    keyOf: (one: Listed) => `${filter.sort === 'trouble' ? rankOf(one) : ''}${contextOf(one.record).path}`,
+    view: ({ record }: Listed) => record,
+  }
+  return { ...pageOf(source, page), counts, held: counted.filter(({ isHeld }) => isHeld).length }
+}
+
+/** What stands still comes first, then what is under way, then what is ready. */
+function troubleRankOf({ state, isHeld }: Listed): number {
+  if (state === 'changing' || state === 'deleting') return 1
+  return state === 'ready' && !isHeld ? 2 : 0
+}
+
+function matcherOf(view: StateView, { uses, below, search = '', behind }: DeploymentFilter) {
+  const words = search.toLowerCase().split(/\s+/).filter(Boolean)
+  const prefix = below === undefined || below.endsWith('/') ? below : `${below}/`
+  return ({ record, state, isHeld }: Listed): boolean => {
+    const { path, declared } = contextOf(record)
+    const { spec, labels, offer } = declared
+    if (uses !== undefined && spec.uses !== uses) return false
+    if (prefix !== undefined && !`${path}/`.startsWith(prefix)) return false
+    if (behind === undefined && words.length === 0) return true
+    const isBehind = offer.version < (declaredDocument(view, 'offer', spec.uses)?.head.version ?? 0)
+    if (behind !== undefined && behind !== isBehind) return false
+    const marks = [state, isHeld ? 'held' : '', isBehind ? 'behind' : '']
+    const labelled = Object.entries(labels).map(pair => pair.join('='))
+    const text = [path, spec.uses, ...(spec.for ?? []), ...labelled, ...marks].join(' ').toLowerCase()
+    return words.every(word => text.includes(word))
+  }
+}
