@@ -208,7 +208,7 @@ export function createMemoryControl() {
     freeze: async () => void (frozen = true),
     thaw: async () => void (frozen = false),
     frozen: () => frozen,
-    readerOf: () => ({ seesAll: true, may: () => true, isKept: () => false }),
+    readerOf: () => ({ seesAll: true, may: () => true, sightOf: () => 'all', isKept: () => false }),
     index: () => `1-${seq}`,
     async waitForIndex(index, timeoutMs) {
       const deadline = AbortSignal.timeout(timeoutMs)

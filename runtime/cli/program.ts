@@ -33,6 +33,7 @@ import { declareRead } from './verbs/read.ts'
 import { declareReplay } from './verbs/replay.ts'
 import { declareRequest } from './verbs/request.ts'
 import { declareRollout } from './verbs/rollout.ts'
+import { declareRule } from './verbs/rule.ts'
 import { declareRun } from './verbs/run.ts'
 import { declareSeal } from './verbs/seal.ts'
 import { declareToken } from './verbs/token.ts'
@@ -68,6 +69,7 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
   'Try before it counts:': [
     (program, { simulator }) => simulator.declareRehearse(program),
     declarePolicy,
+    declareRule,
     (program, { simulator }) => simulator.declareSimulate(program),
   ],
   'Access and secrets:': [declareWhoAmI, declareKey, declareSeal],

@@ -123,6 +123,8 @@ export interface EnginePlanView {
   /** Losses first; at most a thousand. */
   readonly changes: readonly ResourceChange[]
   readonly text: string
+  /** In a diff: what rules have against this plan, a sentence for each. */
+  readonly denied?: readonly string[]
 }
 
 /** In a diff: the plan that an engine would carry out, or why there is none to show. */

@@ -20,7 +20,7 @@ import {
 } from '../manifest/manifest-document.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
 import type { Preparation } from './leader.ts'
-import { type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
+import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
 import { liveVersions } from './baseline.ts'
 
 /** The declared head of a path with its content, or nothing when it was never declared. */
@@ -258,4 +258,16 @@ function sealedPlain(
   const after = sealNotify(seals, before, notify, sealed)
   if (after.every(({ url }, index) => url === notify[index]?.url)) return document
   return { ...document, spec: { ...spec, notify: after as unknown as CborValue } }
+}
+
+export function declaredGroups(documents: readonly ManifestDocument[]): DeclareBody['groups'] {
+  const groups = documents.filter(document => document.kind === 'Group')
+  return groups.map(({ name, sets, policy, labels, absentAfter, processes }) => ({
+    name,
+    sets,
+    policy,
+    labels,
+    ...(absentAfter === undefined ? {} : { absentAfter }),
+    ...(processes === undefined ? {} : { processes }),
+  }))
 }

@@ -192,7 +192,7 @@ function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: L
 }
 
 /** Of the namespaces that a path is in; a nearer one overrides. */
-function labelsAbove(view: StateView, path: string, together: readonly ManifestDocument[]): Labels {
+export function labelsAbove(view: StateView, path: string, together: readonly ManifestDocument[]): Labels {
   const parts = path.split('/')
   const coming = plainOf(together, 'namespace')
   const places = parts.map((_, index) => parts.slice(0, index + 1).join('/')).slice(1)

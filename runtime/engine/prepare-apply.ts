@@ -16,6 +16,7 @@ import { type CompiledJob, compileJob, headOf, policyNamed } from './compile-job
 import {
   changeOf,
   declaredDocument,
+  declaredGroups,
   declaredSet,
   type DeclaredSet,
   documentChanges,
@@ -40,6 +41,7 @@ import {
   type SetChange,
   WITHDRAW_ACTION,
 } from './routes/declare-body.ts'
+import { refuseDenied } from './rules.ts'
 
 /** What becomes of sealed values, by the action of a job. */
 const MODES: Readonly<Record<string, SealEntries['sealed']>> = {
@@ -53,6 +55,8 @@ export interface JobRequest {
   readonly caller: Caller
   readonly action: string
   readonly options: ApplyOptions
+  /** In a preview for a key that only reads: that key, whose catalog and teams count for its orders. */
+  readonly orderedBy?: string
 }
 
 /** An apply as one input, and what it was made of. `from` is left out when the caller may not see what it declares. */
@@ -84,7 +88,12 @@ export function prepareApply(
   const isOfOutputs = [OUTPUTS_ACTION, WITHDRAW_ACTION].includes(request.action)
   const layered = isOfOutputs ? given : withOutputsKept(preparation, given, wishes)
   const declared = sealedDocuments(preparation, layered, MODES[request.action])
-  const orders = ordersOf(preparation, { job: request.id, by: request.caller.principal }, declared)
+  const orders = ordersOf(
+    preparation,
+    { job: request.id, by: request.orderedBy ?? request.caller.principal },
+    declared,
+  )
+  refuseDenied(preparation.view, orders, declared)
   if (!isOfOutputs && request.action !== SEAL_ACTION)
     refuseEditedOutputs(preparation, declared, namedIn(wishes).edits ?? [])
   const isEdit = wishes.some(({ edit }) => edit !== undefined)
@@ -157,18 +166,6 @@ function newVersions(preparation: Preparation, request: JobRequest, declared: re
     blobs.push(...changed.blobs)
   }
   return { changes, blobs, unchanged }
-}
-
-function declaredGroups(documents: readonly ManifestDocument[]): DeclareBody['groups'] {
-  const groups = documents.filter(document => document.kind === 'Group')
-  return groups.map(({ name, sets, policy, labels, absentAfter, processes }) => ({
-    name,
-    sets,
-    policy,
-    labels,
-    ...(absentAfter === undefined ? {} : { absentAfter }),
-    ...(processes === undefined ? {} : { processes }),
-  }))
 }
 
 function declaredPolicies(

@@ -29,6 +29,20 @@ export function namespacesOf(
   return found
 }
 
+/** The rules at a path, each with the namespace that names it, from the top. `inherit: false` sheds none. */
+export function rulesAt(
+  view: StateView,
+  path: string,
+  instead: ReadonlyMap<string, NamespaceSpec> = new Map(),
+): readonly { readonly rule: string; readonly namespace: string }[] {
+  const found: { readonly rule: string; readonly namespace: string }[] = []
+  for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) {
+    const { rules = [] } = instead.get(at) ?? declaredAt(view, at) ?? {}
+    found.unshift(...rules.map(rule => ({ rule, namespace: at })))
+  }
+  return found
+}
+
 function declaredAt(view: StateView, path: string): NamespaceSpec | undefined {
   const record = view.get(addressNamed('namespace', path))
   if (record === undefined || isIn(record, 'deleted')) return undefined

@@ -1,18 +1,19 @@
 import { type Address, hasKind, kindOf, restOf } from '../../actors/vocabulary/address.ts'
+import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
-import { contextOf, isDone } from '../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Wording } from '../../actors/request/chart.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
 import { isPerson, type Person, personOf } from './person.ts'
-import type { Reader, Role, RoleAt } from './vocabulary.ts'
+import type { Reader, Role, RoleAt, Sight } from './vocabulary.ts'
 
-const SEES_ALL: Reader = { seesAll: true, may: () => true, isKept: () => false }
+const SEES_ALL: Reader = { seesAll: true, may: () => true, sightOf: () => 'all', isKept: () => false }
 /** Kinds whose addresses end with a path. */
-const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'schema', 'stack'])
+const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack'])
 
 export function readerOf(view: StateView, principal: string): Reader {
   const governed = namespacePaths(view)
@@ -23,6 +24,11 @@ export function readerOf(view: StateView, principal: string): Reader {
     return namespaces.length === 0 || isAtLeast(roleIn(namespaces, person), role)
   }
   if (person.isOperator) return SEES_ALL
+  const sightOf = (path: string): Sight => {
+    if (may('viewer', path)) return 'all'
+    const { share = [] } = contextAt(view, stackAddress(path))?.declared.spec ?? {}
+    return share.some(team => person.teams.has(team)) ? 'shared' : 'none'
+  }
   const isKept = (data: CborValue | undefined): boolean => {
     if (typeof data === 'string') {
       const address = data as Address
@@ -33,7 +39,7 @@ export function readerOf(view: StateView, principal: string): Reader {
     if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return false
     return Object.entries(data).some(([key, value]) => isKept(key) || isKept(value as CborValue))
   }
-  return { seesAll: governed.every(path => may('viewer', path)), may, isKept }
+  return { seesAll: governed.every(path => may('viewer', path)), may, sightOf, isKept }
 }
 
 /**

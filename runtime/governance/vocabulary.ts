@@ -12,6 +12,8 @@ export interface NamespaceSpec {
   readonly roles?: Readonly<Partial<Record<Role, readonly string[]>>>
   /** The schema of every ConfigSet here, or of each by its path from here. */
   readonly schema?: string | Readonly<Record<string, string>>
+  /** Paths of the rules that deployments have to keep here and below, whatever a namespace below says. */
+  readonly rules?: readonly string[]
   readonly approvals?: number
   readonly rollback?: 'instant' | 'approval'
   /** Webhooks that are told of requests. */
@@ -42,11 +44,18 @@ export interface SchemaSpec {
   readonly schema: Readonly<Record<string, unknown>>
 }
 
+/**
+ * How much of a deployment somebody sees. `all`: they have a role at its path. `shared`: it is shared with one of their
+ * teams, so they see its path, offer, state and outputs, which is enough to refer to it.
+ */
+export type Sight = 'all' | 'shared' | 'none'
+
 /** What somebody may look at. */
 export interface Reader {
   /** Nothing is kept from them. */
   readonly seesAll: boolean
   may(role: Role, path: string): boolean
+  sightOf(deployment: string): Sight
   /** Whether data names a path that is kept from them: as text of its own, or as the end of an address. */
   isKept(data: CborValue | undefined): boolean
 }

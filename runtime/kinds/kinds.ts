@@ -6,6 +6,7 @@ import type { Kind } from './kind.ts'
 import { namespace } from './namespace/namespace.ts'
 import { offer } from './offer/offer.ts'
 import { policy } from './policy/policy.ts'
+import { rule } from './rule/rule.ts'
 import { schema } from './schema/schema.ts'
 import { team } from './team/team.ts'
 
@@ -18,6 +19,7 @@ export const KINDS: readonly Kind[] = [
   schema,
   team,
   check,
+  rule,
   offer,
   deployment,
 ]

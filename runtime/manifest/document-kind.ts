@@ -1,4 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
 import type { Step } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
 import type { DocumentOrigin, Labels, ManifestDocument } from './manifest-document.ts'
@@ -37,6 +38,25 @@ export interface Checks {
   schema(schema: Schema, at: readonly Step[]): readonly Problem[]
   /** As `checkEntries`. */
   entries(entries: Readonly<Record<string, unknown>>, at: readonly Step[]): readonly Problem[]
+  /** As `checkRule`. */
+  rule(spec: RuleSpec): readonly Problem[]
   /** As `checkJson`. */
   json(value: unknown, at: readonly Step[]): readonly Problem[]
+}
+
+/** The `spec` of a Rule. */
+export interface RuleSpec {
+  /** In CEL; true allows. */
+  readonly expression: string
+  readonly message: string
+  readonly examples?: readonly RuleExample[]
+}
+
+export interface RuleExample {
+  readonly name: string
+  readonly expect: 'allow' | 'deny'
+  readonly deployment?: Readonly<Record<string, CborValue>>
+  readonly offer?: Readonly<Record<string, CborValue>>
+  readonly plan?: { readonly changes?: readonly ResourceChange[]; readonly deletion?: boolean }
+  readonly by?: Readonly<Record<string, CborValue>>
 }

@@ -7,6 +7,7 @@ import type { Schema } from './json-schema.ts'
 import type { DocumentOrigin, Labels, ManifestDocument } from './manifest-document.ts'
 import { hintFor } from './nearest-name.ts'
 import type { Problem } from './problems.ts'
+import { checkRule } from './rule-examples.ts'
 import { documentSchema } from './schemas.ts'
 import { checkValueSchema } from './value-schema.ts'
 
@@ -54,7 +55,13 @@ export function validateDocument(
   return objections.length > 0 ? { problems: objections } : { document, kind, name }
 }
 
-const CHECKS: Checks = { fits, schema: checkValueSchema, entries: checkEntries, json: checkJson }
+const CHECKS: Checks = {
+  fits,
+  schema: checkValueSchema,
+  entries: checkEntries,
+  json: checkJson,
+  rule: checkRule,
+}
 
 function unknownKind(named: string, served: readonly string[]): Validated {
   if (KINDS_TO_COME.includes(named)) {

@@ -94,7 +94,7 @@ const script = new Script('work()')
  * What `work` gives; undefined when it took longer than `timeoutMs`. The one way to stop a regular expression that
  * somebody else wrote: it runs in this thread, and nothing else does until it ends.
  */
-function withinTime<Result>(timeoutMs: number, work: () => Result): Result | undefined {
+export function withinTime<Result>(timeoutMs: number, work: () => Result): Result | undefined {
   context['work'] = work
   try {
     return script.runInContext(context, { timeout: timeoutMs }) as Result

@@ -107,6 +107,7 @@ export const DOORS: Readonly<Record<string, string>> = {
   '@openfeature/server-sdk': 'agent/openfeature',
   '@fastify/swagger': 'runtime/api',
   '@hyperswarm/secret-stream': 'runtime/links',
+  '@marcbachmann/cel-js': 'runtime/manifest',
   '@nats-io/jetstream': 'runtime/journal/jetstream',
   '@nats-io/transport-node': 'runtime/journal/jetstream',
   commander: 'runtime/cli',

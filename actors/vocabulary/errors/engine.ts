@@ -50,6 +50,13 @@ export const engineErrors = errorTable({
     title: 'The request contradicts what is declared',
     help: 'The errors name the places. Declare what is missing first, or in the same apply.',
   },
+  KONOR_ENGINE_RULE_DENIED: {
+    status: 422,
+    exit: 2,
+    retryable: false,
+    title: 'A rule denies the order',
+    help: 'Nothing was declared. Change the order as the rule says, or ask the owner of the namespace that names the rule.',
+  },
   KONOR_POLICY_REFUTED: {
     status: 422,
     exit: 2,

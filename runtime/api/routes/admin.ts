@@ -153,7 +153,7 @@ function isAbout(data: CborValue, namespace: string): boolean {
 
 function isBelow(address: string, namespace: string): boolean {
   const path = `/${restOf(address as Address)}`
-  const isAtPath = ['configset', 'namespace', 'schema'].includes(kindOf(address as Address))
+  const isAtPath = ['configset', 'namespace', 'rule', 'schema'].includes(kindOf(address as Address))
   return isAtPath && (path === namespace || path.startsWith(`${namespace}/`))
 }
 

@@ -21,7 +21,7 @@ import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import { stateScope } from '../../sealing/seals.ts'
 import { newId } from '../writes/writes-context.ts'
-import { factsInput, recordPreview, recordProgress } from './record-progress.ts'
+import { deniedApply, factsInput, recordPreview, recordProgress } from './record-progress.ts'
 
 /** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
 export const RUNNER_LEASE_MS = 10 * 60_000
@@ -189,7 +189,9 @@ export class Dispatcher {
         () => this.#heard.get(path) === heard && this.#heard.delete(path),
       )
     const record = (event: StackEvent) =>
-      leader.submit(() => ({ input: factsInput({ path, task: task.id, events: [event] }) }))
+      leader.submit(preparation => ({
+        input: factsInput({ path, task: task.id, events: [deniedApply(preparation, path) ?? event] }),
+      }))
     // An apply never moves: what its runner has done with it, no other one knows.
     const isBound = task.do === 'apply' && task.isAssigned
     const node = isBound ? runner?.node : this.#choose(order, stack)

@@ -20,14 +20,16 @@ import { groupNamed, groupsLayering } from '../../engine/lookups.ts'
 import { type JobRequest, prepareApply, prepareDeleteSet } from '../../engine/prepare-apply.ts'
 import { type DeclareBody, OUTPUTS_ACTION, WITHDRAW_ACTION } from '../../engine/routes/declare-body.ts'
 import { approvalsAt, type StackFacts } from '../../engine/routes/stacks.ts'
+import { denialsOf, denialText } from '../../engine/rules.ts'
 import { sameBehind } from '../../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import type { Progress, TaskResult } from '../../links/runner-protocol.ts'
+import { DIAGNOSTICS_MAX, type Progress, type TaskResult } from '../../links/runner-protocol.ts'
 import { checkEntries } from '../../manifest/check-entries.ts'
 import type { Entries, GroupDocument, ManifestDocument } from '../../manifest/manifest-document.ts'
+import type { PlanToJudge } from '../../manifest/rule-expression.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import { newId } from '../writes/writes-context.ts'
@@ -107,6 +109,27 @@ export async function recordPreview(
   return { path, counts, changes, text }
 }
 
+/**
+ * The failure of an apply that a rule denies just before it would go to its runner. Rules may have changed while its
+ * plan waited for a promotion, a thaw or a runner.
+ */
+export function deniedApply({ view, blob }: Preparation, path: string): StackEvent | undefined {
+  const stack = contextAt(view, stackAddress(path))
+  if (stack?.task?.do !== 'apply' || stack.task.isAssigned || stack.plan === null) return undefined
+  const { digest } = stack.plan
+  return deniedPlan(view, stack, () => decodeCanonical(blob(digest)) as unknown as PlanToJudge)
+}
+
+function deniedPlan(
+  view: StateView,
+  { path, order }: StackContext,
+  plan: () => PlanToJudge,
+): StackEvent | undefined {
+  const denials = order === null ? [] : denialsOf(view, { path, order }, plan)
+  const diagnostics = denials.slice(0, DIAGNOSTICS_MAX).map(denial => ({ summary: denialText(denial) }))
+  return denials.length === 0 ? undefined : { type: 'FAILED', diagnostics }
+}
+
 function mirrored(state: string): Fact {
   const blob = blobOf(Buffer.from(state))
   const [, keyId = ''] = state.split('.', 2)
@@ -128,6 +151,8 @@ function factOf(
   if (result.is === 'cut-off' && !isPlan)
     return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
   if (result.is === 'planned' && isPlan) {
+    const denied = deniedPlan(preparation.view, stack, () => result)
+    if (denied !== undefined) return { event: denied }
     const { plan, blob } = planOf(preparation.view, stack.path, stack.task.id, result)
     return { event: { type: 'PLANNED', plan }, blobs: [blob] }
   }

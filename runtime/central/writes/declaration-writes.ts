@@ -140,7 +140,7 @@ function dryRunWrites(
     shownTo = principal,
   ): Promise<DryRunView> => {
     // Without its idempotency key: the apply itself may follow under that.
-    const asked = jobRequest(context, { principal, scopes }, 'apply', options)
+    const asked = { ...jobRequest(context, { principal, scopes }, 'apply', options), orderedBy: shownTo }
     const { preview, orders } = await dryRunJob(context, asked, preparation => {
       const { from, ...prepared } = prepareApply(preparation, asked, documents)
       return {

@@ -15,6 +15,7 @@ import { type OfferContent, plainOf } from '../../engine/orders.ts'
 import { type JobRequest, plainJob, prepareApply } from '../../engine/prepare-apply.ts'
 import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.ts'
 import { isUnknown } from '../../engine/routes/stacks.ts'
+import { denialsOf, denialText, refuseDenied } from '../../engine/rules.ts'
 import { hiddenAt, kept } from '../../governance/reader.ts'
 import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -99,9 +100,9 @@ export function prepareRepair(preparation: Preparation, request: JobRequest, pat
     const message = `job ${order.jobs[0]} is under way at ${path}: there is nothing to try again`
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
   }
-  return isDeleting
-    ? prepareDestroy(preparation, request, path)
-    : prepareOrder(request, path, { ...declared, to: 'repair' })
+  if (isDeleting) return prepareDestroy(preparation, request, path)
+  refuseDenied(preparation.view, [{ path, order: declared }])
+  return prepareOrder(request, path, { ...declared, to: 'repair' })
 }
 
 /** Declares anew what was ordered before. Its plan goes through the gate like any other. */
@@ -148,7 +149,7 @@ function stackNamed(view: StateView, { caller }: JobRequest, path: string): Stac
 }
 
 export async function withEnginePlans(
-  { runners }: WritesContext,
+  { runners, leader }: WritesContext,
   diff: DiffView,
   orders: readonly PlacedOrder[],
   documents: readonly ManifestDocument[],
@@ -156,9 +157,12 @@ export async function withEnginePlans(
   if (runners === undefined || orders.length === 0) return diff
   const deployments: EnginePreview[] = []
   for (let from = 0; from < orders.length; from += PREVIEWS_AT_ONCE) {
-    const some = orders.slice(from, from + PREVIEWS_AT_ONCE).map(({ path, order }) => {
+    const some = orders.slice(from, from + PREVIEWS_AT_ONCE).map(async ({ path, order }) => {
       const coming = plainOf(documents, 'offer').find(one => documentDigest(one) === order.offer.digest)
-      return runners.preview(path, order, coming as OfferContent | undefined)
+      const plan = await runners.preview(path, order, coming as OfferContent | undefined)
+      const denials =
+        'unplanned' in plan ? [] : denialsOf(leader.view, { path, order }, () => plan, documents)
+      return denials.length === 0 ? plan : { ...plan, denied: denials.map(denialText) }
     })
     deployments.push(...(await Promise.all(some)))
   }

@@ -17,8 +17,9 @@ export function previewText(preview: EnginePreview): string {
   const name = `deployment${preview.path}`
   if ('unplanned' in preview)
     return block(`${name}: not planned, so what would change is not known`, [preview.unplanned])
-  if (preview.changes.length === 0) return `${name}: its engine would change no resource\n`
-  return planText(`${name}: its engine would`, preview)
+  const denied = block(`${name}: the order would fail at this plan`, preview.denied ?? [])
+  if (preview.changes.length === 0) return `${name}: its engine would change no resource\n${denied}`
+  return planText(`${name}: its engine would`, preview) + denied
 }
 
 export function mayChange(preview: EnginePreview): boolean {

@@ -20,6 +20,7 @@ import {
   namespacesOf,
   needsApprovalToGoBack,
   roleIn,
+  rulesAt,
 } from '../../governance/namespaces.ts'
 import { isPerson, type Person, personOf } from '../../governance/person.ts'
 import type { Role } from '../../governance/vocabulary.ts'
@@ -146,9 +147,19 @@ function checkDocument(
   // A Check judges the rollouts of every policy that names it, those under way too.
   if (kind === 'check') return operatorsOnly(view, person)
   if (kind === 'offer') return checkOffer(view, person, name)
-  if (kind !== 'namespace' && kind !== 'schema') return undefined
-  const namespaces = namespacesOf(view, name)
-  return namespaces.length === 0 ? operatorsOnly(view, person) : lacks(namespaces, person, 'admin', name)
+  if (kind === 'rule') return checkRule(view, person, name)
+  return kind === 'namespace' || kind === 'schema' ? checkAdmin(view, person, name) : undefined
+}
+
+function checkAdmin(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const namespaces = namespacesOf(view, path)
+  return namespaces.length === 0 ? operatorsOnly(view, person) : lacks(namespaces, person, 'admin', path)
+}
+
+/** A namespace above may name a rule that lies below it. Then the admins below must not weaken that rule. */
+function checkRule(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const above = rulesAt(view, path).flatMap(({ rule, namespace }) => (rule === path ? [namespace] : []))
+  return firstOf([path, ...above], at => checkAdmin(view, person, at))
 }
 
 /** An offer is code that runners run with the cloud's keys. */

@@ -23,7 +23,10 @@ const diagnostic = object(
   { summary: text() },
   { detail: text(), address: text(), file: text(), line: integer },
 )
-const enginePlan = object({ path: text(), counts, changes, text: text('as the engine shows it') }, { digest })
+const enginePlan = object(
+  { path: text(), counts, changes, text: text('as the engine shows it') },
+  { digest, denied: array(text('in a diff: what a rule has against this plan')) },
+)
 
 export const enginePreview: Schema = {
   anyOf: [enginePlan, object({ path: text(), unplanned: text('why there is no plan to show') })],

@@ -12,6 +12,7 @@ const APPROVALS_MAX = 10
 const TEAMS_MAX = 100
 /** Webhooks that one namespace may name. */
 const NOTIFY_MAX = 8
+const RULES_MAX = 64
 const ADDRESS_LENGTH_MAX = 2_048
 const TOO_LONG = `expected at most ${ADDRESS_LENGTH_MAX} characters`
 
@@ -42,6 +43,7 @@ export const namespace = plainKind<NamespaceSpec>({
       inherit: boolean,
       roles: closed({}, Object.fromEntries(ROLES.map(role => [role, teams]))),
       schema: { anyOf: [pathSchema, { type: 'object', additionalProperties: pathSchema }] },
+      rules: { ...array(pathSchema), maxItems: RULES_MAX, uniqueItems: true },
       approvals: { type: 'integer', minimum: 0, maximum: APPROVALS_MAX },
       rollback: oneOf('instant', 'approval'),
       notify: { ...array(notify), maxItems: NOTIFY_MAX },
@@ -59,11 +61,10 @@ export const namespace = plainKind<NamespaceSpec>({
       return typeof found === 'string' ? [{ pointer: `/spec/notify/${index}/url`, message: found }] : []
     }),
   ],
-  refersTo: ({ schema }) =>
-    (schema === undefined ? [] : typeof schema === 'string' ? [schema] : Object.values(schema)).map(path => [
-      'schema',
-      path,
-    ]),
+  refersTo: ({ schema = {}, rules = [] }) => [
+    ...(typeof schema === 'string' ? [schema] : Object.values(schema)).map(path => ['schema', path] as const),
+    ...rules.map(path => ['rule', path] as const),
+  ],
   columns: [
     { title: 'OWNER', cell: ({ owner }) => owner },
     { title: 'APPROVALS', cell: ({ approvals }) => approvals },

@@ -157,6 +157,7 @@ function usePreview(order: Order, refuse: OrderReviewProps['refuse']) {
 
 function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChange: boolean }) {
   const [plan] = diff.deployments ?? []
+  const denied = plan === undefined || 'unplanned' in plan ? [] : (plan.denied ?? [])
   const changes = (diff.documents ?? []).flatMap(one => one.changes)
   return (
     <section class="review">
@@ -166,7 +167,7 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
       ) : (
         <EnginePlan plan={plan} />
       )}
-      {diff.warnings?.map(warning => (
+      {[...denied, ...(diff.warnings ?? [])].map(warning => (
         <p class="note warn" key={warning}>
           {warning}
         </p>

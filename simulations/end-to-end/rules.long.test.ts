@@ -1,0 +1,21 @@
+import test from 'ava'
+import type { EnginePlanView } from '../../runtime/control/deployment-views.ts'
+import { startPlatform } from './platform.test.kit.ts'
+
+const spec = { expression: 'plan.replace == 0', message: 'Nothing is replaced here.' }
+
+test('a rule that is declared while a plan waits at the gate holds against its promotion', async t => {
+  const { runner, order, diff, apply, steer, inState, ended } = await startPlatform(t, 'script')
+  await runner('r1', 'runners')
+  await order({ size: 'small' })
+  const { outputs } = await inState('ready')
+  const job = await order({ size: 'large' })
+  await inState('paused')
+  await apply('Rule', { path: '/rules/keep' }, spec)
+  await apply('Namespace', { path: '/shop' }, { approvals: 0, rules: ['/rules/keep'] })
+  await steer('promote')
+  t.regex((await ended(job)).reason ?? '', /rule \/rules\/keep denies it: Nothing is replaced here/)
+  t.deepEqual((await inState('failed')).outputs, outputs)
+  const { deployments } = (await diff({ size: 'large' })) as unknown as { deployments: EnginePlanView[] }
+  t.deepEqual(deployments[0]?.denied, ['rule /rules/keep denies it: Nothing is replaced here.'])
+})
