@@ -3,14 +3,15 @@ import { chmod, copyFile, lstat, readFile, rm } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../actors/vocabulary/names.ts'
-import { CommitFiles, type Entry, largeFileIn, LINK, SUBMODULE, unfit } from './commit-files.ts'
+import { CommitFiles, type Entry, LINK, SUBMODULE, unfit } from '../git/commit-files.ts'
 import { composeFilesOf } from './compose-call.ts'
 import { pathsNamedBy } from './compose-paths.ts'
 import { variablesIn } from './env-file.ts'
 import { setModes } from './folder-files.ts'
-import { GitCopy, sourceError } from './git-copy.ts'
+import { GitCopy, sourceError } from '../git/git-copy.ts'
+import { largeFileIn } from './large-files.ts'
 import { LAYOUT_FILE, type Layout, PLAIN_LAYOUT, releaseTreeOf } from './release-tree.ts'
-import { reasonOf } from './run-command.ts'
+import { reasonOf } from '../ports/node/run-command.ts'
 import type { RepositorySettings } from './settings.ts'
 
 /** Says in the folder of an application whose values it runs with. */
@@ -55,21 +56,9 @@ export class GitSource {
     this.#copy = new GitCopy(resolve(dataDir, 'repositories', `${name}.git`), settings)
   }
 
-  /** The newest commit of the branch, or the one that is asked for. What is here already is not fetched again. */
-  async fetch(asked?: string): Promise<string> {
-    const { url, branch } = this.#settings
-    const copy = this.#copy
-    await copy.prepare()
-    const commit = asked ?? (await copy.newest())
-    if (await copy.hasWhole(commit)) return commit
-    await copy.prepare(commit)
-    const ref = `refs/konta/${branch}`
-    // A host sends nothing that a ref of the copy says is here, so a copy that has lost files cannot be filled up.
-    const hasRef = (await copy.run(['show-ref', '--verify', '--quiet', ref])).code !== 1
-    if (hasRef && !(await copy.hasWhole(ref))) await copy.renew(commit)
-    await copy.fetch(url, asked ?? `refs/heads/${branch}`, ref)
-    // The branch may have moved on since its host was asked.
-    return asked ?? (await copy.read(['rev-parse', '--verify', ref])).trim()
+  /** The newest commit of the branch, or the one that is asked for. */
+  fetch(asked?: string): Promise<string> {
+    return this.#copy.mirror(asked)
   }
 
   async look(commit: string): Promise<Checkout> {
@@ -132,15 +121,7 @@ export class GitSource {
 
   /** Writes what a tree holds into an empty folder. */
   async write(tree: string, folder: string): Promise<Layout> {
-    await this.#copy.withIndex(async env => {
-      for (const args of [
-        ['read-tree', tree],
-        ['checkout-index', '--all', '--force'],
-      ]) {
-        const result = await this.#copy.run(['--work-tree', folder, ...args], { env, cwd: folder })
-        if (result.code !== 0) throw sourceError(`a release cannot be written: ${reasonOf(result)}`)
-      }
-    })
+    await this.#copy.writeTree(tree, folder)
     const file = join(folder, LAYOUT_FILE)
     const hasLayout = (await lstat(file).catch(() => undefined)) !== undefined
     const layout = hasLayout ? (JSON.parse(await readFile(file, 'utf8')) as Layout) : PLAIN_LAYOUT

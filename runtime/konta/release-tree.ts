@@ -1,7 +1,8 @@
 import { posix } from 'node:path'
-import { type CommitFiles, type Entry, fetchLargeFiles, LINK, partsOf, unfit } from './commit-files.ts'
+import { type CommitFiles, type Entry, LINK, partsOf, unfit } from '../git/commit-files.ts'
 import type { NamedPath } from './compose-paths.ts'
-import type { GitCopy } from './git-copy.ts'
+import type { GitCopy } from '../git/git-copy.ts'
+import { fetchLargeFiles } from './large-files.ts'
 import { PLACEHOLDERS } from './own-folders.ts'
 
 /** Holds the layout in the tree of a release that is more than the files of one folder. */

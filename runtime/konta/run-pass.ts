@@ -5,7 +5,7 @@ import { keepInstance, readState, StateKeeper, withClaim } from './state-file.ts
 import { Compose } from './compose.ts'
 import { noteImages } from './do-step.ts'
 import { doSteps, isMoving, type StepsDone } from './do-steps.ts'
-import { endLeftovers } from './run-command.ts'
+import { endLeftovers } from './leftovers.ts'
 import { type GroupValues, lookAtRepositories, type Looked, movedFrom, placesOf, problemsOf } from './look.ts'
 import { type HookRun, Hooks } from './hooks.ts'
 import { newerImages, removeImages } from './images.ts'

@@ -1,15 +1,10 @@
-import { createHmac, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { createServer, type ServerResponse } from 'node:http'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { standardSigner } from '../webhooks/delivery.ts'
+import { type Delivery, deliveryOf } from '../git/push-hook.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
 import type { KontaSettings } from './settings.ts'
 
-/** As much as GitHub sends. */
-const BODY_BYTES_MAX = 25 * 1024 * 1024
-/** A longer body is checked as it comes and not kept: it wakes konta whatever branch it is about. */
-const KEPT_BYTES_MAX = 1024 * 1024
 /** How much longer the wait becomes after each look that failed. */
 const BACKOFF_MAX = 8
 /** How soon it looks again after somebody else was at work: what rang is perhaps newer than what they looked at. */
@@ -109,7 +104,7 @@ async function serve(
       return answer(response, 202, 'looking\n')
     }
     // A client that breaks off has nobody left to answer.
-    deliveryOf(request, settings().webhookSecret).then(take, () => response.destroy())
+    deliveryOf(request.headers, request, settings().webhookSecret).then(take, () => response.destroy())
     return undefined
   })
   server.listen(listen?.port, listen?.host)
@@ -121,49 +116,6 @@ async function serve(
 
 function answer(response: ServerResponse, status: number, text: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(text)
-}
-
-interface Delivery {
-  readonly isSigned: boolean
-  readonly ref: string | undefined
-}
-
-/**
- * Signed as GitHub, Gitea and Forgejo do, or as Standard Webhooks, which GitLab does; or with the secret itself, as
- * GitLab did. Without a secret of ours nobody is believed. Undefined: it is too large.
- */
-async function deliveryOf(request: IncomingMessage, secret = ''): Promise<Delivery | undefined> {
-  const header = (name: string): string => String(request.headers[name] ?? '')
-  const plain = createHmac('sha256', secret)
-  const standard = standardSigner(secret, header('webhook-id'), header('webhook-timestamp'))
-  const parts: Buffer[] = []
-  let size = 0
-  for await (const part of request as AsyncIterable<Buffer>) {
-    size += part.length
-    if (size > BODY_BYTES_MAX) return undefined
-    for (const signer of [plain, standard]) signer.update(part)
-    if (size <= KEPT_BYTES_MAX) parts.push(part)
-  }
-  const [hex, signature] = [plain.digest('hex'), `v1,${standard.digest('base64')}`]
-  const hidden = (text: string): Buffer => createHmac('sha256', secret).update(text).digest()
-  const isEqual = (given: string, wanted: string): boolean => timingSafeEqual(hidden(given), hidden(wanted))
-  const isSigned =
-    isEqual(header('x-hub-signature-256').replace(/^sha256=/, ''), hex) ||
-    isEqual(header('x-gitea-signature'), hex) ||
-    isEqual(header('x-gitlab-token'), secret) ||
-    header('webhook-signature')
-      .split(' ')
-      .some(given => isEqual(given, signature))
-  return { isSigned: secret !== '' && isSigned, ref: refIn(Buffer.concat(parts)) }
-}
-
-function refIn(body: Buffer): string | undefined {
-  try {
-    const { ref } = JSON.parse(body.toString('utf8')) as { readonly ref?: unknown }
-    return typeof ref === 'string' ? ref : undefined
-  } catch {
-    return undefined
-  }
 }
 
 function metrics(tally: {

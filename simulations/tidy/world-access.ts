@@ -55,6 +55,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/checks/probes/run-program.ts': 'starts the programs that the operator allows as checks',
   'runtime/cli': 'programs that people start',
   'runtime/drawing/lay-out-here.ts': 'reads the program that places charts',
+  'runtime/git': 'copies of Git repositories on a disk',
   'runtime/gossip/udp/gossip-address.ts': 'what is an IP address',
   'runtime/gossip/udp/node-sockets.ts': 'the sockets and the event loop of a gossip member',
   'runtime/inspector': 'runs in browsers',
@@ -71,6 +72,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/links/swarm': 'the network of hyperswarm',
   'runtime/links/tcp-link.ts': 'TCP sockets',
   'runtime/ports/node': 'the ports as Node gives them',
+  'runtime/sources': 'reads manifests and the modules beside them from a disk',
   'simulations/verbs': 'programs that people start',
   'simulations/world/drain-microtasks.ts': 'lets the event loop turn between two events of a simulation',
 }

@@ -11,7 +11,7 @@ import { ChildProgram } from '../../../simulations/kit/child-program.ts'
 import { freePort } from '../../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
-import { type CommandResult, runCommand } from '../../konta/run-command.ts'
+import { type CommandResult, runCommand } from '../../ports/node/run-command.ts'
 import { signedHeaders } from '../../webhooks/delivery.ts'
 
 /** What needs containers is in `runtime/konta/containers.long.test.ts`: here Docker never answers. */

@@ -2,8 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type CommandOptions, type CommandResult, reasonOf, runCommand } from './run-command.ts'
-import type { RepositorySettings } from './settings.ts'
+import { type CommandOptions, type CommandResult, reasonOf, runCommand } from '../ports/node/run-command.ts'
 
 /** A download may be slow, but Git tells every second how far it has come. */
 const FETCH_SILENCE_MS = 5 * 60_000
@@ -35,14 +34,56 @@ const NO_SETTINGS = {
 
 type LocalOptions = Pick<CommandOptions, 'cwd' | 'env' | 'input'>
 
+/** A branch of a repository, and how to get at it. */
+export interface Remote {
+  readonly url: string
+  readonly branch: string
+  readonly token?: string | undefined
+  /** The account of the token. */
+  readonly user?: string | undefined
+  /** What people call the setting that has the token. */
+  readonly tokenSetting?: string
+  /** What talks to the host is ended when this resolves with a reason. */
+  readonly stalled?: Promise<string>
+}
+
 /** The bare repository on this server that holds what was fetched of one repository and of its submodules. */
 export class GitCopy {
   readonly folder: string
-  readonly #settings: RepositorySettings
+  readonly #settings: Remote
 
-  constructor(folder: string, settings: RepositorySettings) {
+  constructor(folder: string, settings: Remote) {
     this.folder = folder
     this.#settings = settings
+  }
+
+  /** The newest commit of the branch, or the one that is asked for. What is here already is not fetched again. */
+  async mirror(asked?: string): Promise<string> {
+    const { url, branch } = this.#settings
+    await this.prepare()
+    const commit = asked ?? (await this.newest())
+    if (await this.hasWhole(commit)) return commit
+    await this.prepare(commit)
+    const ref = `refs/konta/${branch}`
+    // A host sends nothing that a ref of the copy says is here, so a copy that has lost files cannot be filled up.
+    const hasRef = (await this.run(['show-ref', '--verify', '--quiet', ref])).code !== 1
+    if (hasRef && !(await this.hasWhole(ref))) await this.renew(commit)
+    await this.fetch(url, asked ?? `refs/heads/${branch}`, ref)
+    // The branch may have moved on since its host was asked.
+    return asked ?? (await this.read(['rev-parse', '--verify', ref])).trim()
+  }
+
+  /** Writes what a tree holds into an empty folder. */
+  writeTree(tree: string, folder: string): Promise<void> {
+    return this.withIndex(async env => {
+      for (const args of [
+        ['read-tree', tree],
+        ['checkout-index', '--all', '--force'],
+      ]) {
+        const result = await this.run(['--work-tree', folder, ...args], { env, cwd: folder })
+        if (result.code !== 0) throw sourceError(`the files cannot be written: ${reasonOf(result)}`)
+      }
+    })
   }
 
   /** Makes the copy if it is missing. It holds one kind of names, SHA-1 or SHA-256: that of `commit`. */
@@ -155,6 +196,7 @@ export class GitCopy {
    */
   async remote(url: string, args: readonly string[]): Promise<string> {
     const { token = '', user = 'x-access-token', url: own } = this.#settings
+    const { stalled, tokenSetting = 'token_file' } = this.#settings
     const origin = URL.canParse(own) ? new URL(own).origin : 'null'
     const basic = Buffer.from(`${user}:${token}`).toString('base64')
     // An address from a commit may name a folder of this server only where the repository is such a folder.
@@ -162,6 +204,7 @@ export class GitCopy {
     const result = await runCommand('git', ['--git-dir', this.folder, ...args], {
       timeoutMs: FETCH_TIMEOUT_MS,
       silenceMs: FETCH_SILENCE_MS,
+      ...(stalled && { stalled }),
       inherits: name => !OF_ANOTHER_REPOSITORY.test(name),
       env: {
         GIT_TERMINAL_PROMPT: '0',
@@ -184,7 +227,7 @@ export class GitCopy {
     const reason = masked(reasonOf(said.trim() === '' ? result : { ...result, stderr: said }))
     if (NOT_THERE.test(result.stderr))
       throw sourceError(`${masked(url)} does not have it: ${reason}; was it pushed?`)
-    const hint = NOT_LET_IN.test(result.stderr) ? '; it wants a valid token, see token_file' : ''
+    const hint = NOT_LET_IN.test(result.stderr) ? `; it wants a valid token, see ${tokenSetting}` : ''
     throw sourceError(`${masked(url)} does not answer: ${reason}${hint}`, { mayPass: true })
   }
 }

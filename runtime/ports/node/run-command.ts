@@ -2,8 +2,6 @@ import { spawn } from 'node:child_process'
 import { userInfo } from 'node:os'
 import process from 'node:process'
 import { StringDecoder } from 'node:string_decoder'
-import { readdir, readFile } from 'node:fs/promises'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 
 /** Output of a program that is kept, from its end: it says there what went wrong. */
 const OUTPUT_CHARACTERS_MAX = 4 * 1024 * 1024
@@ -99,7 +97,7 @@ export function runCommand(
   })
 }
 
-/** The home of the user that konta runs as, whatever `HOME` says. */
+/** The home of the user that this program runs as, whatever `HOME` says. */
 export function accountHome(): string {
   try {
     return userInfo().homedir
@@ -113,52 +111,4 @@ export function accountHome(): string {
 export function reasonOf({ stderr, stdout }: CommandResult): string {
   const lines = `${stdout}\n${stderr}`.split(/[\r\n]/).map(line => line.trim())
   return lines.findLast(line => line !== '') ?? 'it gave no reason'
-}
-
-/** Names in the environment of what changes containers whose pass it is. */
-export const PASS_MARK = 'KONTA_INSTANCE'
-/** How long what was begun may go on before it is ended: mostly it is done in seconds. */
-const PATIENCE_MS = 60_000
-/** One that hangs in the kernel, as on a disk that is away, does not even hear the signal that ends all others. */
-const LAST_PATIENCE_MS = 10_000
-const POLL_MS = 200
-
-/**
- * A konta that was killed leaves the `docker compose` behind that it had begun. It would work against this pass, so it
- * is waited for, and ended when it takes too long.
- */
-export async function endLeftovers(instance: string): Promise<void> {
-  const untilMs = performance.now() + PATIENCE_MS
-  for (let left = await leftovers(instance); left.length > 0; left = await leftovers(instance)) {
-    if (performance.now() > untilMs) for (const pid of left) end(pid)
-    if (performance.now() > untilMs + LAST_PATIENCE_MS)
-      throw new KonorError(
-        'KONOR_APPS_ENGINE',
-        `docker compose of an earlier pass does not end (process ${left.join(', ')}): see what it waits for`,
-      )
-    await new Promise(resolve => setTimeout(resolve, POLL_MS))
-  }
-}
-
-async function leftovers(instance: string): Promise<readonly number[]> {
-  const mark = `${PASS_MARK}=${instance}`
-  // Elsewhere than on Linux there is no such folder, and nobody is found.
-  const names = await readdir('/proc').catch(() => [])
-  const found = await Promise.all(
-    names
-      .filter(name => /^\d+$/.test(name) && Number(name) !== process.pid)
-      .map(async name => {
-        const environment = await readFile(`/proc/${name}/environ`, 'latin1').catch(() => '')
-        return environment.split('\0').includes(mark) ? [Number(name)] : []
-      }),
-  )
-  return found.flat()
-}
-
-function end(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch {
-    // It ended by itself.
-  }
 }
