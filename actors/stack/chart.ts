@@ -90,6 +90,7 @@ export const stackChart = defineChart<Context>({
         entry: ['askForPlan', 'announcePlanning'],
         on: {
           ...WHILE_HARMLESS,
+          RESOLVED: { actions: 'resolve' },
           ASSIGN: { actions: 'assign' },
           PLANNED: [
             { guard: 'isDrift', target: 'choosing', actions: ['noteLook', 'tellTrouble', 'dropOrder'] },
@@ -111,6 +112,12 @@ export const stackChart = defineChart<Context>({
       applying: {
         entry: ['askForApply', 'announceApplying'],
         on: {
+          RESOLVED: {
+            guard: 'isNotBegun',
+            target: 'choosing',
+            actions: 'resolve',
+            description: 'An output that it refers to has changed since the plan.',
+          },
           ASSIGN: [
             {
               guard: 'isOtherRunner',
@@ -219,6 +226,9 @@ export const stackChart = defineChart<Context>({
       lease: runner?.node === node ? lease : lease + 1,
       task: task && { ...task, isAssigned: true },
       touched: task?.do === 'apply' ? order : touched,
+    }),
+    resolve: ({ order }, { values, inputs, given }: Event<'RESOLVED'>) => ({
+      order: order && { ...order, values, inputs, given },
     }),
     noteState: (_, { state }: Event<'MIRRORED'>) => ({ state }),
     notePlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),

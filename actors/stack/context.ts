@@ -12,6 +12,19 @@ export interface DeploymentSpec {
   readonly prefix?: string
 }
 
+/** One `{ $output: "PATH#NAME" }` among the values of an order. */
+export interface Need {
+  readonly path: string
+  readonly output: string
+  /** Where it stands among the values. */
+  readonly at: readonly (string | number)[]
+  /** The team of `share` that allowed it; left out where the author needed none. */
+  readonly via?: string
+}
+
+/** What an order gets when the outputs that it needs are there. */
+export type Resolution = Pick<Order, 'values' | 'inputs'> & { readonly given: Digest }
+
 /** What somebody wants of a deployment, with all that was looked up when it was accepted. */
 export interface Order {
   /** The jobs that wait for it: the same order again joins the first. */
@@ -27,12 +40,18 @@ export interface Order {
   readonly module: string
   /** The group whose agents may run it; null: any. */
   readonly runners: string | null
-  /** `spec.with`, and the defaults of the form. */
+  /** `spec.with`, and the defaults of the form. Once `given` is set, only references to sealed outputs are left. */
   readonly values: Readonly<Record<string, CborValue>>
   /** Over what the engine gets: offer, module and values. */
   readonly inputs: Digest
-  /** Over that and the document. */
+  /** Over what was ordered and the document. It stays when references are resolved. */
   readonly digest: Digest
+  /** Left out where it refers to nothing. */
+  readonly needs?: readonly Need[]
+  /** Over the outputs that its references were resolved with. */
+  readonly given?: Digest
+  /** Of an order that nobody typed: the digest over the changed outputs that it was placed for. */
+  readonly follows?: Digest
 }
 
 /** What a runner is to do. */
@@ -114,6 +133,8 @@ export interface StackContext {
 export interface GivenOut {
   /** Entries of the ConfigSet at its path. */
   readonly keys: readonly string[]
+  /** A short digest of each, by which deployments that refer to one notice a change. Since fold version 9. */
+  readonly marks?: Readonly<Record<string, string>>
   /** Groups to whose ConfigSets that path was added. */
   readonly layered: readonly string[]
   /** The job that rolls them out. */
@@ -123,6 +144,7 @@ export interface GivenOut {
 export type StackEvent =
   | { readonly type: 'ORDER'; readonly order: Order }
   | { readonly type: 'ASSIGN'; readonly node: string; readonly groups: readonly string[] }
+  | ({ readonly type: 'RESOLVED' } & Resolution)
   | { readonly type: 'MIRRORED'; readonly state: NonNullable<StackContext['state']> }
   | { readonly type: 'PLANNED'; readonly plan: StackPlan }
   /** `refused`: why its outputs are no version of the ConfigSet. */

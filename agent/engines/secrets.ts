@@ -37,6 +37,10 @@ export class Secrets {
       for (const [, named, inAddress] of line.matchAll(LOOKS_SECRET)) this.add(named ?? inAddress)
   }
 
+  isIn(text: string): boolean {
+    return [...this.#known].some(secret => text.includes(secret))
+  }
+
   cover(text: string): string {
     const longestFirst = [...this.#known].sort((one, other) => other.length - one.length)
     return longestFirst.reduce((covered, secret) => covered.replaceAll(secret, COVER), text).toWellFormed()

@@ -67,6 +67,7 @@ export class TaskWork {
 
   constructor(setting: TaskSetting) {
     this.#setting = setting
+    this.#secrets.add(setting.task.secrets)
   }
 
   async run(): Promise<void> {
@@ -227,10 +228,16 @@ export class TaskWork {
   async #done(place: Workplace): Promise<TaskResult> {
     const { engine, task } = this.#setting
     const found = task.isDestroy ? {} : await engine.outputs(place)
+    // An engine does not know that a value was sealed when it came, and may pass it on as a plain output.
+    const given = new Secrets({})
+    given.add(task.secrets)
     const entries = Object.entries(found).map(([output, { value, isSensitive }]) => {
       const name = `${task.prefix}${output}`
       refuseUnfit(name, value)
-      return [name, isSensitive ? sealValue(task.outputKey, name, value) : value] as const
+      return [
+        name,
+        isSensitive || given.isIn(JSON.stringify(value)) ? sealValue(task.outputKey, name, value) : value,
+      ] as const
     })
     const outputs = encodeCanonical(Object.fromEntries(entries))
     if (outputs.length <= OUTPUTS_BYTES_MAX) return { is: 'done', outputs }

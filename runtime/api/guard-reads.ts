@@ -2,7 +2,7 @@ import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
 import type { DeploymentView } from '../control/deployment-views.ts'
-import type { DiffView, PlanView, StateReads } from '../control/reads.ts'
+import type { DiffView, PlanView, PlatformReads, StateReads } from '../control/reads.ts'
 import type { RequestView } from '../control/request-views.ts'
 import type { DocumentView, GroupView, JobView, RevisionView } from '../control/views.ts'
 import { notifyIn } from '../governance/notify.ts'
@@ -61,12 +61,13 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     },
     effective: ofGroup(reads.effective),
     groupDiff: ofGroup(reads.groupDiff),
-    deployment: ofPath(async path => hideOverriding(reader, await reads.deployment(path))),
+    deployment: ofPath(async path => hideOthers(reader, await reads.deployment(path))),
     deploymentPlan: ofPath(reads.deploymentPlan),
     deployments: async (page, filter) => {
       const { items, ...rest } = await reads.deployments(page, filter, path => reader.may('viewer', path))
-      return { items: items.map(one => hideOverriding(reader, one)), ...rest }
+      return { items: items.map(one => hideOthers(reader, one)), ...rest }
     },
+    ...guardPlatform(reads, reader),
     job: id => hideOrders(reader, reads.job(id)),
     jobs: (page, filter) => {
       const { items, next } = reads.jobs(page, filter)
@@ -81,6 +82,21 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     documents,
     actors,
   })
+}
+
+function guardPlatform(reads: StateReads, reader: Reader): PlatformReads {
+  const isOpen = (path: string): boolean => reader.may('viewer', path)
+  return {
+    dependencies(path) {
+      if (path !== undefined) demandPath(reader, path)
+      return reads.dependencies(path, { isShown: isOpen, isOpen })
+    },
+    quota(path) {
+      demandPath(reader, path)
+      return reads.quota(path)
+    },
+    quotas: page => reads.quotas(page, isOpen),
+  }
 }
 
 /** Copying would lose the reads of a central whose role may change: they are looked up at each call. */
@@ -202,9 +218,10 @@ function hideOrders(reader: Reader, job: JobView): JobView {
   return { ...rest, plan: { ...job.plan, steps }, deployments: shown }
 }
 
-function hideOverriding(reader: Reader, { overridden, ...rest }: DeploymentView): DeploymentView {
+function hideOthers(reader: Reader, { overridden, ...rest }: DeploymentView): DeploymentView {
   const shown = overridden?.filter(({ by }) => reader.may('viewer', by)) ?? []
-  return shown.length === 0 ? rest : { ...rest, overridden: shown }
+  const usedBy = rest.usedBy.filter(path => reader.may('viewer', path))
+  return { ...rest, usedBy, ...(shown.length > 0 && { overridden: shown }) }
 }
 
 function hideRevisionPins(reader: Reader, revision: RevisionView): RevisionView {

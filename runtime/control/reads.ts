@@ -16,6 +16,7 @@ import type {
   OfferView,
 } from './deployment-views.ts'
 import type { RecordDetailView, RecordsView } from './record-views.ts'
+import type { DependenciesView, QuotaView } from './platform-views.ts'
 import type { RequestView, StepHindrances, WhoView } from './request-views.ts'
 import type {
   AuditView,
@@ -39,7 +40,7 @@ import type {
 } from './views.ts'
 
 /** What can be asked of any state: the present one, or one that was. */
-export interface StateReads extends DeploymentReads {
+export interface StateReads extends DeploymentReads, PlatformReads {
   job(id: string): JobView
   jobs(page: PageRequest, filter?: { readonly state?: string; readonly group?: string }): Page<JobView>
   jobPlan(id: string): Promise<PlanView>
@@ -72,6 +73,17 @@ export interface StateReads extends DeploymentReads {
 }
 
 /** Offers, deployments, and what their engines said. */
+export interface PlatformReads {
+  /** With a path, the part of the graph around that deployment. One that is shown but not open shows no order. */
+  dependencies(
+    path?: string,
+    sight?: { isShown(path: string): boolean; isOpen(path: string): boolean },
+  ): DependenciesView
+  /** Of the namespaces that have a quota. */
+  quotas(page: PageRequest, keep?: (path: string) => boolean): Page<QuotaView>
+  quota(path: string): QuotaView
+}
+
 export interface DeploymentReads {
   /** The offers that the teams of a principal may order, and in which all words of `search` stand. */
   catalog(principal: string, page: PageRequest, search?: string): Page<OfferView>

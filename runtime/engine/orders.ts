@@ -4,7 +4,6 @@ import type { DeploymentSpec, Order, StackContext } from '../../actors/stack/con
 import { engineOf, type OfferSpec } from '../../actors/stack/offer.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -13,11 +12,13 @@ import { hiddenAt, kept } from '../governance/reader.ts'
 import { sameBehind } from '../governance/seal-entries.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { referencesIn } from '../kinds/deployment/references.ts'
 import type { Entries, Labels, ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
-import { misfitsOf } from '../manifest/value-schema.ts'
 import { declaredDocument, declaredSet, documentContent, documentDigest } from './documents-to-changes.ts'
+import { refuseUnfitValues, withDefaults } from './form-values.ts'
 import type { Preparation } from './leader.ts'
 import { groupNamed } from './lookups.ts'
+import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
 
 /** One version of an offer, as its blob holds it. */
@@ -25,6 +26,9 @@ export interface OfferContent {
   readonly spec: OfferSpec
   readonly files?: Readonly<Record<string, Uint8Array>>
 }
+
+/** A manifest may order the same offer a thousand times, and an offer has megabytes. */
+const decodedOffers = new WeakMap<Uint8Array, OfferContent>()
 
 type OfferVersion = Order['offer'] & OfferContent
 
@@ -37,7 +41,7 @@ export function ordersOf(
   { job, by }: { readonly job: string; readonly by: string },
   documents: readonly ManifestDocument[],
 ): readonly PlacedOrder[] {
-  return plainOf(documents, 'deployment').map(({ name: path, labels, spec: given }) => {
+  const orders = plainOf(documents, 'deployment').map(({ name: path, labels, spec: given }): PlacedOrder => {
     if (hiddenAt(preparation.view, by, path)) throw kept(path)
     const spec = given as unknown as DeploymentSpec
     const stack = contextAt(preparation.view, stackAddress(path))
@@ -52,7 +56,10 @@ export function ordersOf(
         `with these labels the state of ${path} would go to other runners: keep its labels`,
         '/metadata/labels',
       )
-    const values = valuesOf(spec, offer.spec.form ?? {})
+    const { form = {} } = offer.spec
+    const values = withDefaults(form, spec.with ?? {}) as Entries
+    const { needs } = referencesIn(values)
+    refuseUnfitValues(spec.uses, form, values, needs)
     const inputs = digestOf([offer.digest, engine, module, values])
     const pin = { version: offer.version, digest: offer.digest }
     const made = {
@@ -63,9 +70,11 @@ export function ordersOf(
       values,
       inputs,
       digest: digestOf([inputs, given, labels]),
+      ...(needs.length > 0 && { needs }),
     }
     return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made } }
   })
+  return withReferencesChecked(preparation.view, by, orders)
 }
 
 /** A manifest need not list what deployments gave a ConfigSet or a group: to apply it again takes no address away. */
@@ -137,7 +146,9 @@ export function isOfferedTo(
 }
 
 export function offerIn(bytes: Uint8Array): OfferContent {
-  return decodeCanonical(bytes) as unknown as OfferContent
+  const content = decodedOffers.get(bytes) ?? (decodeCanonical(bytes) as unknown as OfferContent)
+  decodedOffers.set(bytes, content)
+  return content
 }
 
 /** The version that is named; else the one that runs; else the newest. */
@@ -208,42 +219,6 @@ function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine:
   if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
   const message = `${stack.path} was made as ${made.spec.uses} by ${made.engine}, and cannot become ${uses} by ${engine}: delete it first, or choose another path`
   throw invalid(message, '/spec/uses')
-}
-
-/** A field that the form does not have is refused unless the form says otherwise: it would reach the module. */
-function valuesOf({ uses, with: chosen = {} }: DeploymentSpec, form: Entries): Entries {
-  const values = withDefaults(form, chosen) as Entries
-  const isOpen = 'additionalProperties' in form || 'unevaluatedProperties' in form
-  const isPlain = !['allOf', 'anyOf', 'oneOf', 'if', '$ref', 'dependentSchemas'].some(word => word in form)
-  const closing = isOpen ? {} : { [isPlain ? 'additionalProperties' : 'unevaluatedProperties']: false }
-  const errors = misfitsOf({ type: 'object', properties: {}, ...form, ...closing }, values, {}).map(
-    problem => ({
-      ...problem,
-      pointer: `/spec/with${problem.pointer}`,
-    }),
-  )
-  const [first] = errors
-  if (first === undefined) return values
-  const message = `that does not fit the form of ${uses}: ${first.pointer} ${first.message}`
-  throw new KonorError('KONOR_ENGINE_INVALID', message, {
-    errors,
-    details: { offer: uses },
-    help: `\`konor describe catalog ${uses}\` shows the form.`,
-  })
-}
-
-function withDefaults(schema: CborValue, value: CborValue): CborValue {
-  const fields = isMap(schema) ? schema['properties'] : undefined
-  if (!isMap(value) || !isMap(fields)) return value
-  const filled = Object.entries(fields).flatMap(([name, field]) => {
-    const own = Object.hasOwn(value, name) ? value[name] : isMap(field) ? field['default'] : undefined
-    return own === undefined ? [] : [[name, withDefaults(field, own)] as const]
-  })
-  return { ...value, ...Object.fromEntries(filled) }
-}
-
-function isMap(value: CborValue | undefined): value is Entries {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 export function plainOf(documents: readonly ManifestDocument[], kind: string): readonly PlainDocument[] {

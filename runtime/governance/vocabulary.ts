@@ -16,6 +16,8 @@ export interface NamespaceSpec {
   readonly rules?: readonly string[]
   readonly approvals?: number
   readonly rollback?: 'instant' | 'approval'
+  /** How many deployments may be below it: of all offers (`deployments`), and of each by its name. */
+  readonly quota?: Readonly<Record<string, number>>
   /** Webhooks that are told of requests. */
   readonly notify?: readonly NotifySpec[]
 }

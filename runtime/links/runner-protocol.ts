@@ -48,6 +48,8 @@ export interface Task {
   readonly module: string
   readonly files: Readonly<Record<string, Uint8Array>>
   readonly values: Readonly<Record<string, CborValue>>
+  /** Those of the values that are sealed outputs of other deployments. Centrals before fold version 9 send none. */
+  readonly secrets?: readonly CborValue[]
   /** Stands before the name of each output. */
   readonly prefix: string
   /** Central's copy of the engine's state, sealed. */

@@ -71,6 +71,13 @@ export const engineErrors = errorTable({
     title: 'Something still refers to it',
     help: 'The details name what refers to it; change that first. A ConfigSet, a group or a Namespace can be deleted all the same: `konor delete … --force`, or `?force=true`.',
   },
+  KONOR_ENGINE_QUOTA: {
+    status: 409,
+    exit: 4,
+    retryable: false,
+    title: 'The quota has no room',
+    help: 'Nothing was declared. Delete a deployment that is not needed, or ask for a larger quota: `konor get quotas` has the numbers, `konor get namespaces` names whom to ask.',
+  },
   KONOR_ENGINE_DENIED: {
     status: 403,
     exit: 5,

@@ -8,6 +8,7 @@ import { centralRoutes, clusterRoutes, gossipRoutes } from './cluster.ts'
 import { configRoutes, historyRoutes } from './config.ts'
 import { keyRoutes, tokenRoutes } from './credentials.ts'
 import { catalogRoutes, deploymentRoutes, jobLogRoutes } from './deployments.ts'
+import { dependencyRoutes, quotaRoutes } from './platform.ts'
 import { eventRoutes } from './events.ts'
 import { groupRoutes, rolloutRoutes } from './groups.ts'
 import { healthRoutes, metricsRoutes } from './health.ts'
@@ -52,6 +53,8 @@ export const routes: readonly DeclareRoutes[] = [
   nodeRoutes,
   appRoutes,
   catalogRoutes,
+  dependencyRoutes,
+  quotaRoutes,
   deploymentRoutes,
   jobLogRoutes,
   analyticsRoutes,

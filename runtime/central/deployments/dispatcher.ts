@@ -2,11 +2,13 @@ import type { Order, StackContext, StackEvent } from '../../../actors/stack/cont
 import { hasKind } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { EngineName } from '../../../actors/vocabulary/engine-plan.ts'
+import { diagnosticText, type EngineName } from '../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { EnginePreview } from '../../control/deployment-views.ts'
+import { givenNow, holdOf, holdText, usersOf } from '../../engine/dependencies.ts'
 import type { SealingLeader } from '../../engine/leader.ts'
 import { type OfferContent, offerIn } from '../../engine/orders.ts'
+import { openedValues } from '../../engine/resolve-order.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { LongMessages } from '../../links/long-messages.ts'
 import {
@@ -20,8 +22,17 @@ import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import { stateScope } from '../../sealing/seals.ts'
+import { withBlobs } from '../writes/preview.ts'
 import { newId } from '../writes/writes-context.ts'
-import { deniedApply, factsInput, recordPreview, recordProgress } from './record-progress.ts'
+import { OutputFollower } from './follow-outputs.ts'
+import {
+  deniedApply,
+  factsInput,
+  recordPreview,
+  recordProgress,
+  recordResolution,
+  resolutionOf,
+} from './record-progress.ts'
 
 /** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
 export const RUNNER_LEASE_MS = 10 * 60_000
@@ -61,6 +72,7 @@ export class Dispatcher {
   readonly #leftAtMs = new Map<string, number>()
   readonly #previews = new Map<string, { readonly node: string; answer(result: TaskResult | string): void }>()
   readonly #startedAtMs: number
+  readonly #follower: OutputFollower
   readonly #unsubscribe: () => void
   #cancelLook: CancelTimer | undefined
   #isStopped = false
@@ -69,6 +81,7 @@ export class Dispatcher {
     const { leader, clock } = options
     this.#options = options
     this.#startedAtMs = clock.monotonicMs()
+    this.#follower = new OutputFollower(options)
     this.#unsubscribe = leader.onFolded(({ changed }) => {
       for (const address of changed)
         if (hasKind(address, 'stack')) this.#look(address.slice('stack'.length))
@@ -79,6 +92,7 @@ export class Dispatcher {
 
   stop(): void {
     this.#isStopped = true
+    this.#follower.stop()
     this.#unsubscribe()
     this.#cancelLook?.()
     for (const { answer } of this.#previews.values()) answer('this central leads no more')
@@ -113,6 +127,16 @@ export class Dispatcher {
 
   /** The plan that an order would have, made on a copy of the state. Drift that it finds is recorded. */
   async preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview> {
+    const { leader } = this.#options
+    if (order.needs === undefined) return this.#preview(path, order, offer)
+    const hold = holdOf(leader.view, path, order)
+    if (hold !== undefined) return { path, unplanned: `it would wait for ${holdText(hold)}` }
+    const event = await withBlobs(leader, preparation => resolutionOf(preparation, order, offer))
+    if (event.type === 'FAILED') return { path, unplanned: event.diagnostics.map(diagnosticText).join('; ') }
+    return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, offer)
+  }
+
+  async #preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview> {
     const { leader, clock, random } = this.#options
     const stack = contextAt(leader.view, stackAddress(path))
     const node = this.#choose(order, stack)
@@ -170,8 +194,9 @@ export class Dispatcher {
 
   /** A plan that nobody waits for any more is ended. */
   #close(path: string): void {
-    this.#open.delete(path)
+    const wasOpen = this.#open.delete(path)
     this.#heard.delete(path)
+    if (wasOpen) for (const user of usersOf(this.#options.leader.view, path)) this.#look(user.path)
     for (const { told, link } of this.#runners.values()) {
       const [task] = told.get(path)?.split(' ') ?? []
       if (task !== undefined) link.send(`stop ${task}`, () => encodeRunnerMessage({ t: 'stop', task }))
@@ -192,6 +217,12 @@ export class Dispatcher {
       leader.submit(preparation => ({
         input: factsInput({ path, task: task.id, events: [deniedApply(preparation, path) ?? event] }),
       }))
+    if (!task.isAssigned) {
+      if (holdOf(leader.view, path, order) !== undefined) return undefined
+      const isUnresolved =
+        order.to !== 'destroy' && order.needs && order.given !== givenNow(leader.view, order)
+      if (isUnresolved) return recordResolution(leader, path, task.id)
+    }
     // An apply never moves: what its runner has done with it, no other one knows.
     const isBound = task.do === 'apply' && task.isAssigned
     const node = isBound ? runner?.node : this.#choose(order, stack)
@@ -270,7 +301,7 @@ export class Dispatcher {
       engine: order.engine,
       module: order.module,
       files: what === 'apply' ? {} : ((offer ?? offerIn(await this.#blob(order.offer.digest))).files ?? {}),
-      values: order.values,
+      ...(await withBlobs(this.#options.leader, preparation => openedValues(preparation, order))),
       prefix: order.spec.prefix ?? '',
       state: copy === null || what === 'apply' ? null : Buffer.from(await this.#blob(copy.digest)).toString(),
       stateKeys: keysOf(stateScope(path)),

@@ -9,7 +9,7 @@ import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { diagnosticText } from '../../../actors/vocabulary/engine-plan.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -17,7 +17,9 @@ import type { EnginePreview } from '../../control/deployment-views.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
 import type { Preparation, Prepared, SealingLeader } from '../../engine/leader.ts'
 import { groupNamed, groupsLayering } from '../../engine/lookups.ts'
+import type { OfferContent } from '../../engine/orders.ts'
 import { type JobRequest, prepareApply, prepareDeleteSet } from '../../engine/prepare-apply.ts'
+import { resolveOrder } from '../../engine/resolve-order.ts'
 import { type DeclareBody, OUTPUTS_ACTION, WITHDRAW_ACTION } from '../../engine/routes/declare-body.ts'
 import { approvalsAt, type StackFacts } from '../../engine/routes/stacks.ts'
 import { denialsOf, denialText } from '../../engine/rules.ts'
@@ -36,6 +38,8 @@ import { newId } from '../writes/writes-context.ts'
 
 /** Changes that the state names of a plan, and of what is unknown; the plan's blob has all. */
 const CHANGES_KEPT_MAX = 50
+/** Characters of the digest of an output that the state keeps. */
+const MARK_LENGTH = 16
 const ORIGIN = { file: 'outputs', line: 1 }
 
 type Planned = Extract<TaskResult, { readonly is: 'planned' }>
@@ -85,6 +89,28 @@ export async function recordProgress(
   // Somebody may have written there meanwhile: then it stays.
   const version = contextAt(leader.view, configSetAddress(path))?.head.version
   await leader.submit(preparation => prepareDeleteSet(preparation, removal, path, version, false))
+}
+
+/** Gives an order the outputs that it refers to, or lets it fail with the reason why they do not fit. */
+export function recordResolution(leader: SealingLeader, path: string, task: string): Promise<unknown> {
+  return leader.submit(preparation => {
+    const order = contextAt(preparation.view, stackAddress(path))?.order ?? null
+    const events = order === null ? [] : [resolutionOf(preparation, order)]
+    return { input: factsInput({ path, task, events }) }
+  })
+}
+
+export function resolutionOf(
+  preparation: Preparation,
+  order: Order,
+  offer?: OfferContent,
+): Extract<StackEvent, { readonly type: 'RESOLVED' | 'FAILED' }> {
+  try {
+    return { type: 'RESOLVED', ...resolveOrder(preparation, order, offer) }
+  } catch (thrown) {
+    if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+    return { type: 'FAILED', diagnostics: [{ summary: thrown.message }] }
+  }
 }
 
 /** A preview as people get it. One of what runs says whether that has drifted, and that is recorded. */
@@ -197,6 +223,9 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
     const isNew = (input.body as unknown as DeclareBody).sets.length + groups.length > 0
     const given: GivenOut = {
       keys: Object.keys(outputs).sort(),
+      marks: Object.fromEntries(
+        Object.entries(outputs).map(([key, value]) => [key, digestOf(value).slice(0, MARK_LENGTH)]),
+      ),
       layered,
       job: isNew ? request.id : before.job,
     }

@@ -16,6 +16,15 @@ import type {
 } from '../../control/deployment-views.ts'
 import type { DeploymentReads } from '../../control/reads.ts'
 import type { StepView } from '../../control/views.ts'
+import {
+  type Hold,
+  holdOf,
+  holdText,
+  isDue,
+  isOutdated,
+  neededPaths,
+  usersOf,
+} from '../../engine/dependencies.ts'
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import type { PositionedState } from '../../engine/leader.ts'
 import { groupNamed } from '../../engine/lookups.ts'
@@ -66,7 +75,7 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
       const shown = view.list('stack').filter(record => keep(contextOf(record).path))
       const all = shown.map(record => {
         const { state } = conditionOf(view, record)
-        return { record, state, isHeld: isHeldIn(state, contextOf(record)) }
+        return { record, state, isHeld: isHeldIn(view, state, contextOf(record)) }
       })
       const { items, ...rest } = listDeployments(view, all, filter, page)
       return { items: await Promise.all(items.map(viewOf)), ...rest }
@@ -130,7 +139,7 @@ export function ordersText(view: StateView, job: JobContext): string {
   return [...open.slice(0, 3), ...(open.length > 3 ? [`and ${open.length - 3} more`] : [])].join('; ')
 }
 
-function conditionOf(
+export function conditionOf(
   view: StateView,
   record: ActorRecord<'stack'>,
 ): { readonly state: DeploymentState; readonly waitsFor?: string; readonly needsPerson: boolean } {
@@ -140,15 +149,36 @@ function conditionOf(
   if (isIn(record, 'paused')) return { state: 'paused', waitsFor: gateText(view, stack), needsPerson: true }
   if (task !== null) {
     const state = order?.to === 'destroy' ? 'deleting' : 'changing'
+    const hold = task.isAssigned || order === null ? undefined : holdOf(view, path, order)
+    if (hold !== undefined)
+      return { state, waitsFor: holdText(hold), needsPerson: isHeldByPerson(view, hold) }
     const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
     if (frozen)
       return { state, waitsFor: `konor thaw: ${frozen.by} has frozen the cluster`, needsPerson: true }
     return { state, waitsFor: runnerText(view, stack), needsPerson: false }
   }
+  if (isDue(view, stack)) {
+    const hold = holdOf(view, path, stack.declared)
+    const waitsFor = `${hold ? holdText(hold) : 'its turn'}: an output that it refers to has changed, so it is planned anew`
+    return { state: 'changing', waitsFor, needsPerson: false }
+  }
   if (trouble === null) return { state: 'ready', needsPerson: false }
   const next = trouble.is === 'drifted' ? 'puts it right' : 'plans anew'
   const waitsFor = `a person: ${trouble.reason}; konor rollout retry ${path} ${next}`
   return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
+}
+
+/** Whether the wait ends, however far along the graph, at a deployment that no runner is about to work on. */
+function isHeldByPerson(view: StateView, first: Hold): boolean {
+  const othersIn = (hold: Hold) => (hold.is === 'used' ? hold.users.map(({ path }) => path) : [hold.path])
+  const awaited = new Set(othersIn(first))
+  for (const path of awaited) {
+    const { task = null, order = null } = contextAt(view, stackAddress(path)) ?? {}
+    if (task === null || order === null || task.isLost) return true
+    const hold = task.isAssigned ? undefined : holdOf(view, path, order)
+    for (const other of hold ? othersIn(hold) : []) awaited.add(other)
+  }
+  return false
 }
 
 /** The order that an undo brings back: what runs, where something else is declared; else what ran before. */
@@ -192,8 +222,11 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const { path, declared, plan, trouble, doubts, outputs, seenAtMs } = stack
   const { spec, labels, offer, engine } = declared
   const { state, waitsFor } = conditionOf(view, record)
-  const isHeld = isHeldIn(state, stack)
-  const held = `what is declared was aborted, and what was ordered before runs: konor rollout retry ${path} tries it again, undo takes it back`
+  const isHeld = isHeldIn(view, state, stack)
+  const held =
+    stack.applied?.digest === declared.digest
+      ? `an output that it refers to has changed, and the plan for that was aborted: konor rollout retry ${path} tries it again`
+      : `what is declared was aborted, and what was ordered before runs: konor rollout retry ${path} tries it again, undo takes it back`
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
     path,
@@ -216,8 +249,8 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     ...(plan !== null && { planDigest: plan.digest }),
     ...(state === 'failed' && trouble !== null && { diagnostics: trouble.diagnostics }),
     ...(state === 'unknown' && { unknown: doubts.length > 0 ? doubts : (plan?.changes ?? []) }),
-    needs: [],
-    usedBy: [],
+    needs: neededPaths(stack),
+    usedBy: usersOf(view, path).map(user => user.path),
     job: stack.job,
     ...(outputs.job !== null && { rollout: outputs.job }),
     ...(seenAtMs !== null && { seenAt: isoTime(seenAtMs) }),
@@ -226,8 +259,8 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   }
 }
 
-function isHeldIn(state: DeploymentState, { applied, declared }: StackContext): boolean {
-  return state === 'ready' && applied?.digest !== declared.digest
+function isHeldIn(view: StateView, state: DeploymentState, stack: StackContext): boolean {
+  return state === 'ready' && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
 }
 
 function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {

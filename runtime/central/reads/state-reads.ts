@@ -19,6 +19,7 @@ import { listActors } from './actor-reads.ts'
 import { createConfigReads } from './config-reads.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { createDeploymentReads } from './deployment-reads.ts'
+import { createPlatformReads } from './platform-reads.ts'
 import { createEffectiveReads } from './effective-reads.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
@@ -51,6 +52,7 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
     ...policyReads(standing),
     ...createDocumentReads(standing),
     ...createDeploymentReads(standing, blobs),
+    ...createPlatformReads(standing),
     ...createRequestReads(standing, blobs),
     actors: (page, filter) => listActors(standing.view, kinds, page, filter),
   }

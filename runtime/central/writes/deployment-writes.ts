@@ -13,6 +13,7 @@ import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
 import { type OfferContent, plainOf } from '../../engine/orders.ts'
 import { type JobRequest, plainJob, prepareApply } from '../../engine/prepare-apply.ts'
+import { refuseUsedDeployment } from '../../engine/references.ts'
 import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.ts'
 import { isUnknown } from '../../engine/routes/stacks.ts'
 import { denialsOf, denialText, refuseDenied } from '../../engine/rules.ts'
@@ -86,6 +87,7 @@ export function prepareDestroy(
         details: { expected: ifVersion, found },
       },
     )
+  refuseUsedDeployment(view, request.caller.principal, path)
   return prepareOrder(request, path, {
     ...(touched ?? declared),
     by: request.caller.principal,
@@ -127,7 +129,7 @@ function prepareUndo(preparation: Preparation, request: JobRequest, path: string
   return prepareApply(preparation, request, [document])
 }
 
-function prepareOrder(request: JobRequest, path: string, order: Order): Prepared {
+export function prepareOrder(request: JobRequest, path: string, order: Order): Prepared {
   const body: DeclareBody = {
     job: { ...plainJob(request, 'deploy', [], []), stacks: [path] },
     sets: [],

@@ -31,6 +31,7 @@ import {
 } from './declare-body.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { refuseListedSet, refuseOnlyNamespace } from './in-use.ts'
+import { overQuota } from './quotas.ts'
 import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
 
@@ -68,6 +69,7 @@ export const declareRoute: Route = (view, input, _, position) => {
     whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
     movedBase(view, body, audit) ??
     stillUsed(view, body, audit, position.foldVersion) ??
+    overQuota(view, input.by, body, audit) ??
     tooMany(view, audit)
   if (refused !== undefined) return refused
   return {

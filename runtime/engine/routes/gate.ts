@@ -30,12 +30,14 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupsUsing } from '../lookups.ts'
 import {
   type DeclareBody,
+  type DocumentChange,
   type PlacedOrder,
   replacedJobs,
   ROLLBACK_ACTION,
   rollingGroups,
   SEAL_ACTION,
 } from './declare-body.ts'
+import { quotaAt } from './quotas.ts'
 
 /**
  * What namespaces have against an input: undefined means nothing. It is asked inside the fold, so a role that was taken
@@ -125,6 +127,7 @@ function checkDeclared(
     firstOf(policies, policy => checkPolicy(view, person, policy)) ??
     firstOf([...retry, ...superseded, ...replaced], group => checkGroup(view, person, group)) ??
     firstOf(documents, ({ kind, name }) => checkDocument(view, person, kind, name)) ??
+    firstOf(documents, change => checkQuota(view, person, change)) ??
     firstOf(body.orders ?? [], placed => checkOrder(view, person, placed))
   )
 }
@@ -160,6 +163,16 @@ function checkAdmin(view: StateView, person: Person, path: string): InputRefusal
 function checkRule(view: StateView, person: Person, path: string): InputRefusal | undefined {
   const above = rulesAt(view, path).flatMap(({ rule, namespace }) => (rule === path ? [namespace] : []))
   return firstOf([path, ...above], at => checkAdmin(view, person, at))
+}
+
+/** A quota binds the admins of its namespace too, so it is set from the namespace above. */
+function checkQuota(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+  if (kind !== 'namespace' || digestOf(quotaAt(view, name) ?? {}) === digestOf(declare?.spec['quota'] ?? {}))
+    return undefined
+  const above = namespacesOf(view, name.slice(0, name.lastIndexOf('/')))
+  if (person.isOperator || isAtLeast(roleIn(above, person), 'admin')) return undefined
+  const message = `${person.principal} may not change the quota of ${name}: that is for an admin of a namespace above it, or the first key`
+  return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } } as const
 }
 
 /** An offer is code that runners run with the cloud's keys. */

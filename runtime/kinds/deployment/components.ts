@@ -96,6 +96,26 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
     },
     held: { ...integer, description: 'of those that are counted as ready' },
   }),
+  Dependencies: object(
+    {
+      nodes: array(
+        object({
+          path: text(),
+          uses: text(),
+          state: oneOf(...DEPLOYMENT_STATES),
+          step: { ...integer, description: 'one more than the last that it needs' },
+          for: texts,
+        }),
+      ),
+      edges: array(object({ from: text('the one that needs'), to: text(), outputs: texts })),
+      unconnected: { ...integer, description: 'deployments without an edge, which are left out' },
+    },
+    { touches: object({ deployments: texts, groups: texts, hasOthers: boolean }) },
+  ),
+  Quota: object({
+    path: text(),
+    limits: array(object({ of: text('`deployments`, or an offer'), max: integer, used: integer })),
+  }),
   EnginePlan: enginePlan,
   JobLog: object({
     job: text(),

@@ -6,6 +6,7 @@ import type { Column } from '../column.ts'
 import { defineKind } from '../kind.ts'
 import { plainKind } from '../plain-kind.ts'
 import { deploymentComponents } from './components.ts'
+import { referencesIn } from './references.ts'
 
 /** `describe` has the whole sentence. */
 const CELL_LENGTH_MAX = 120
@@ -33,7 +34,10 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
         minimum: 1,
         description: 'of the offer; default: the one that made it, or the newest',
       },
-      with: { type: 'object', description: "what is chosen in the offer's form" },
+      with: {
+        type: 'object',
+        description: `what is chosen in the offer's form; a value may be { $output: "PATH#NAME" }`,
+      },
       for: names('groups whose processes get what it gives out'),
       share: names('teams whose deployments may refer to it'),
       prefix: {
@@ -44,7 +48,7 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
   ),
   check: ({ with: chosen = {} }) =>
     JSON.stringify(chosen).length <= CHOSEN_LENGTH_MAX
-      ? []
+      ? referencesIn(chosen).problems
       : [{ pointer: '/spec/with', message: `expected at most ${CHOSEN_LENGTH_MAX} characters as JSON` }],
   refersTo: ({ uses, for: groups = [] }) => [
     ['offer', uses],

@@ -1,6 +1,6 @@
 import { type NamespaceSpec, ROLES } from '../../governance/vocabulary.ts'
 import { pointerOf } from '../../manifest/json-pointer.ts'
-import { array, boolean, closed, oneOf, text } from '../../manifest/json-schema.ts'
+import { array, boolean, closed, mapOf, oneOf, text } from '../../manifest/json-schema.ts'
 import { nameSchema, pathSchema } from '../../manifest/schemas.ts'
 import { isHostOnly, isSealedAddress } from '../../sealing/sealed-address.ts'
 import { webhookUrl } from '../../webhooks/webhook.ts'
@@ -46,6 +46,11 @@ export const namespace = plainKind<NamespaceSpec>({
       rules: { ...array(pathSchema), maxItems: RULES_MAX, uniqueItems: true },
       approvals: { type: 'integer', minimum: 0, maximum: APPROVALS_MAX },
       rollback: oneOf('instant', 'approval'),
+      quota: {
+        ...mapOf({ type: 'integer', minimum: 0 }),
+        propertyNames: nameSchema,
+        description: 'how many may be below it: `deployments` of all offers, or of one by its name',
+      },
       notify: { ...array(notify), maxItems: NOTIFY_MAX },
     },
   ),

@@ -1,0 +1,54 @@
+import type { FastifyInstance } from 'fastify'
+import { ref, text } from '../../manifest/json-schema.ts'
+import type { ApiContext } from '../api-context.ts'
+import { atQuery, readsAt } from '../consistency.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { pageOf } from '../schemas/components.ts'
+import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+
+const tag = 'deployments'
+
+export function dependencyRoutes(app: FastifyInstance, context: ApiContext): void {
+  const schema = routeSchema({
+    tag,
+    summary: 'Which deployment refers to which, in the order of making',
+    query: query({ path: text('only what this one needs, and what a change of it would touch'), ...atQuery }),
+    answers: { 200: ref('Dependencies') },
+  })
+  app.get<{ Querystring: { readonly path?: string } }>(
+    '/api/v1/dependencies',
+    { schema },
+    async (request, reply) => {
+      const { path } = request.query
+      const reads = await readsAt(context, request, reply)
+      return reads.dependencies(path === undefined ? undefined : assertConfigPath(path))
+    },
+  )
+}
+
+export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
+  const list = routeSchema({
+    tag,
+    summary: 'The namespaces that have a quota, and how much of it is used',
+    query: pageQuery(atQuery),
+    answers: { 200: pageOf('Quota') },
+  })
+  app.get<{ Querystring: PageQuery }>('/api/v1/quotas', { schema: list }, async (request, reply) => {
+    const reads = await readsAt(context, request, reply)
+    return sealPage('quotas', reads.quotas(pageRequest('quotas', request.query)))
+  })
+  const one = routeSchema({
+    tag,
+    summary: 'The quota of one namespace',
+    query: query(atQuery),
+    params: { path: text('with its slashes') },
+    answers: { 200: ref('Quota') },
+  })
+  app.get<{ Params: { readonly path: string } }>(
+    '/api/v1/quotas/:path',
+    { schema: one },
+    async (request, reply) =>
+      (await readsAt(context, request, reply)).quota(assertConfigPath(request.params.path)),
+  )
+}

@@ -1,0 +1,108 @@
+import type { StackContext } from '../../../actors/stack/context.ts'
+import { hasKind } from '../../../actors/vocabulary/address.ts'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { givenNow, holdOf, isDue, neededPaths, usersOf } from '../../engine/dependencies.ts'
+import type { Leader } from '../../engine/leader.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import type { CancelTimer, Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { Random } from '../../ports/random.ts'
+import { prepareOrder } from '../writes/deployment-writes.ts'
+import { newId } from '../writes/writes-context.ts'
+
+/** Orders placed here that runners work on at a time: thousands at once would leave no room for those of people. */
+export const FOLLOWING_MAX = 32
+const LOOK_EVERY_MS = 1_000
+const FOLLOW_ACTION = 'deployment.follow'
+
+interface FollowerOptions {
+  readonly leader: Leader
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/**
+ * Orders a deployment again when an output that it refers to has changed; its plan passes the gate like any other. What
+ * is due is read from the state, so a new leader goes on where the last one ended.
+ */
+export class OutputFollower {
+  readonly #options: FollowerOptions
+  readonly #due = new Set<string>()
+  readonly #following = new Set<string>()
+  readonly #unsubscribe: () => void
+  #cancelLook: CancelTimer | undefined
+  #isBusy = false
+  #isStopped = false
+
+  constructor(options: FollowerOptions) {
+    const { leader } = options
+    this.#options = options
+    this.#unsubscribe = leader.onFolded(({ changed }) => {
+      for (const address of changed) {
+        const stack = hasKind(address, 'stack') ? contextAt(leader.view, address) : undefined
+        // Outputs change only when an apply ends.
+        if (stack !== undefined && stack.task?.isAssigned !== true)
+          this.#note([stack, ...usersOf(leader.view, stack.path)])
+      }
+    })
+    this.#note(leader.view.list('stack').map(record => contextOf(record)))
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#unsubscribe()
+    this.#cancelLook?.()
+  }
+
+  #note(stacks: readonly StackContext[]): void {
+    for (const stack of stacks) if (isDue(this.#options.leader.view, stack)) this.#due.add(stack.path)
+    if (this.#isBusy || this.#isStopped || this.#due.size === 0) return
+    this.#isBusy = true
+    void this.#placeOrders()
+      .catch(
+        (err: unknown) =>
+          this.#isStopped || this.#options.logger.warn({ err }, 'deployments follow changed outputs later'),
+      )
+      .finally(() => {
+        this.#isBusy = false
+        this.#cancelLook?.()
+        if (!this.#isStopped && this.#due.size > 0)
+          this.#cancelLook = this.#options.clock.startTimer(LOOK_EVERY_MS, () => this.#note([]))
+      })
+  }
+
+  async #placeOrders(): Promise<void> {
+    const { leader, clock, random } = this.#options
+    for (const path of this.#following)
+      if (!contextAt(leader.view, stackAddress(path))?.task) this.#following.delete(path)
+    for (const path of this.#due) {
+      if (this.#isStopped || this.#following.size >= FOLLOWING_MAX) return
+      const stack = contextAt(leader.view, stackAddress(path))
+      if (stack === undefined || !isDue(leader.view, stack)) this.#due.delete(path)
+      else if (isItsTurn(leader.view, stack)) {
+        const caller = { principal: 'system', scopes: ['admin'] } as const
+        const request = { id: newId(clock, random), caller, action: FOLLOW_ACTION, options: {} }
+        await leader.submit(({ view }) => {
+          // It must not take the place of what a person has ordered meanwhile.
+          if (contextAt(view, stackAddress(path))?.job !== stack.job)
+            throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${path} was ordered meanwhile`)
+          const follows = givenNow(view, stack.declared)
+          return prepareOrder(request, path, { ...stack.declared, to: 'change', follows })
+        })
+        this.#following.add(path)
+      }
+    }
+  }
+}
+
+/** After all that it needs, so that one change of outputs makes one plan. */
+function isItsTurn(view: StateView, stack: StackContext): boolean {
+  const isBehind = (path: string): boolean => {
+    const needed = contextAt(view, stackAddress(path))
+    return needed !== undefined && isDue(view, needed)
+  }
+  return holdOf(view, stack.path, stack.declared) === undefined && !neededPaths(stack).some(isBehind)
+}

@@ -1,0 +1,156 @@
+import { jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
+import type { Caller } from '../../control/caller.ts'
+import { FIRST, TestEngine } from '../../engine/engine.test.kit.ts'
+import { contextAt, valueOf } from '../../kernel/actor-record.ts'
+import type { LongMessages } from '../../links/long-messages.ts'
+import {
+  decodeToRunner,
+  encodeRunnerMessage,
+  type Task,
+  type TaskResult,
+} from '../../links/runner-protocol.ts'
+import { silentLogger } from '../../ports/logger.ts'
+import { SeededRandom } from '../../ports/seeded-random.ts'
+import { sealValue } from '../../sealing/value-key.ts'
+import { conditionOf } from '../reads/deployment-reads.ts'
+import { createPlatformReads } from '../reads/platform-reads.ts'
+import { prepareDestroy, prepareRepair } from '../writes/deployment-writes.ts'
+import { Dispatcher } from './dispatcher.ts'
+
+export function manifest(kind: string, metadata: object, spec: object): string {
+  return `${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n---\n`
+}
+
+export function thing(path: string, chosen: object = {}, more: object = {}): string {
+  return manifest('Deployment', { path }, { uses: 'thing', with: chosen, ...more })
+}
+
+export function output(reference: string): { readonly $output: string } {
+  return { $output: reference }
+}
+
+/**
+ * A real leader and dispatcher, and a runner that is played. Its one offer gives out what it was given, `password`
+ * sealed; a change of `size` replaces, and `fail: plan` or `fail: apply` fails there.
+ */
+export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
+  const engine = given ?? (await TestEngine.start())
+  const { leader, clock } = engine
+  const world = new Map<string, Task['values']>()
+  const applied: string[] = []
+  let dispatcher: Dispatcher
+  const link = {
+    send(_: string, make: () => Uint8Array) {
+      const message = decodeToRunner(make())
+      if (message.t !== 'task') return
+      const { task } = message
+      if (task.do === 'apply') applied.push(`${task.isDestroy ? 'destroy' : 'apply'} ${task.path}`)
+      const progress = {
+        t: 'progress',
+        task: task.id,
+        path: task.path,
+        log: [],
+        result: carryOut(world, task),
+      } as const
+      queueMicrotask(() => dispatcher.heard('r1', link, encodeRunnerMessage(progress)))
+    },
+  } as unknown as LongMessages
+  const lead = (): void => {
+    dispatcher = new Dispatcher({
+      leader,
+      clock,
+      random: new SeededRandom(`d${leader.position.seq}`),
+      logger: silentLogger,
+    })
+    dispatcher.heard('r1', link, encodeRunnerMessage({ t: 'engines', engines: ['script'] }))
+  }
+  const settle = async (): Promise<void> => {
+    for (let still = 0, seq = -1; still < 3; seq = leader.position.seq) {
+      await engine.quiet()
+      still = seq === leader.position.seq ? still + 1 : 0
+      if (still === 1) clock.advanceBy(1_000)
+    }
+  }
+  const settled = async <Result>(doing: Promise<Result>): Promise<Result> => doing.finally(settle)
+  const job = (prepare: typeof prepareRepair, path: string, by: Caller) => {
+    const request = engine.request('deployment', {}, by)
+    return settled(leader.submit(preparation => prepare(preparation, request, path)))
+  }
+  const form = { properties: { count: { type: 'integer' } }, additionalProperties: true }
+  await engine.apply(
+    manifest('Offer', { name: 'thing' }, { form, engines: [{ script: '/thing' }] }),
+    {},
+    FIRST,
+  )
+  lead()
+  t.teardown(async () => {
+    dispatcher.stop()
+    if (given === undefined) await engine.stop()
+  })
+  return {
+    engine,
+    world,
+    applied,
+    settle,
+    reads: createPlatformReads(leader),
+    stack: (path: string) => contextAt(leader.view, stackAddress(path)),
+    condition(path: string) {
+      const record = leader.view.get(stackAddress(path))
+      return record && conditionOf(leader.view, record)
+    },
+    jobState: (id: string) => valueOf(leader.view.get(jobAddress(id)) as never),
+    apply: (text: string, by = FIRST) => settled(engine.apply(text, {}, by)),
+    remove: (path: string, by = FIRST) => job(prepareDestroy, path, by),
+    retry: (path: string) => job(prepareRepair, path, FIRST),
+    steer: (action: 'promote' | 'abort', path: string, by = FIRST) =>
+      settled(engine.submit(by, 'steer-stack', { path, action })),
+    /** What a new leader knows: the state alone. */
+    leadAnew(): void {
+      dispatcher.stop()
+      lead()
+    },
+    async member(name: string, ...teams: readonly string[]): Promise<Caller> {
+      const key = {
+        name,
+        serial: name,
+        digest: name,
+        teams,
+        readOnly: false,
+        expiresAtMs: null,
+        idempotency: null,
+      }
+      await engine.submit(FIRST, 'create-key', key)
+      return { principal: `key/${name}`, scopes: ['admin'] }
+    },
+  }
+}
+
+function carryOut(world: Map<string, Task['values']>, task: Task): TaskResult {
+  const { path, values, isDestroy } = task
+  if (values['fail'] === task.do && !isDestroy) return { is: 'failed', diagnostics: [{ summary: 'no room' }] }
+  if (task.do !== 'apply') {
+    const changes = changesOf(world.get(path), task)
+    return { is: 'planned', counts: countChanges(changes), changes, text: '' }
+  }
+  if (isDestroy) world.delete(path)
+  else world.set(path, values)
+  const sealed = ([name, value]: [string, CborValue]) =>
+    [name, name === 'password' ? sealValue(task.outputKey, name, value) : value] as const
+  return {
+    is: 'done',
+    outputs: encodeCanonical(isDestroy ? {} : Object.fromEntries(Object.entries(values).map(sealed))),
+  }
+}
+
+function changesOf(
+  before: Task['values'] | undefined,
+  { values, isDestroy }: Task,
+): readonly ResourceChange[] {
+  if (isDestroy || before === undefined) return [{ address: 'thing', action: isDestroy ? 'destroy' : 'add' }]
+  if (JSON.stringify(before) === JSON.stringify(values)) return []
+  return [{ address: 'thing', action: before['size'] === values['size'] ? 'change' : 'replace' }]
+}

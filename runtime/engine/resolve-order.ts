@@ -1,0 +1,65 @@
+import type { Need, Order, Resolution } from '../../actors/stack/context.ts'
+import { stackAddress } from '../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { contextAt } from '../kernel/actor-record.ts'
+import { isReference, OUTPUT_KEY, referenceTo, valueAt, withNeeds } from '../kinds/deployment/references.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import { isSealed } from '../sealing/sealed-value.ts'
+import { givenNow } from './dependencies.ts'
+import { declaredSet } from './documents-to-changes.ts'
+import { refuseUnfitValues } from './form-values.ts'
+import type { Preparation } from './leader.ts'
+import { type OfferContent, offerIn } from './orders.ts'
+import { noSuchOutput } from './references.ts'
+
+/** Of the values of an order with the outputs in them, as JSON. Its stack keeps several orders in the state. */
+const RESOLVED_LENGTH_MAX = 64 * 1024
+
+/**
+ * An order's values with the outputs that it refers to. A sealed output stays a reference: it is opened only on its way
+ * to the runner. Throws what makes the order fail.
+ */
+export function resolveOrder(preparation: Preparation, order: Order, offer?: OfferContent): Resolution {
+  const { needs = [], engine, module } = order
+  const found = (need: Need): CborValue => {
+    const value = outputOf(preparation, need)
+    if (value !== undefined) return value
+    const keys = contextAt(preparation.view, stackAddress(need.path))?.outputs.keys ?? []
+    throw new KonorError('KONOR_ENGINE_INVALID', noSuchOutput(need, keys))
+  }
+  const values = withNeeds(order.values, needs, need => {
+    const value = found(need)
+    return isSealed(value) ? { [OUTPUT_KEY]: referenceTo(need) } : value
+  })
+  if (JSON.stringify(values).length > RESOLVED_LENGTH_MAX)
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      `with the outputs that it refers to, its values have more than ${RESOLVED_LENGTH_MAX} characters`,
+    )
+  const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
+  refuseUnfitValues(order.spec.uses, form, openedValues(preparation, { ...order, values }).values)
+  const given = givenNow(preparation.view, order)
+  return { values, given, inputs: digestOf([order.offer.digest, engine, module, values, given]) }
+}
+
+/** What the runner gets of a resolved order, and which of that it must keep secret. */
+export function openedValues(
+  preparation: Preparation,
+  { values, needs = [] }: Order,
+): { readonly values: Entries; readonly secrets: readonly CborValue[] } {
+  const sealed = needs.filter(({ at }) => isReference(valueAt(values, at)))
+  const opened = withNeeds(values, sealed, need => {
+    // An output may be gone by the time that its user is destroyed.
+    const value = outputOf(preparation, need) ?? null
+    return isSealed(value) ? preparation.seals.open(need.path, need.output, value) : value
+  })
+  return { values: opened, secrets: sealed.map(({ at }) => valueAt(opened, at)) }
+}
+
+/** Entries that people added at the path of a deployment are no outputs of it. */
+function outputOf(preparation: Preparation, { path, output }: Need): CborValue | undefined {
+  const isOutput = contextAt(preparation.view, stackAddress(path))?.outputs.keys.includes(output)
+  return isOutput === true ? declaredSet(preparation, path).entries[output] : undefined
+}
