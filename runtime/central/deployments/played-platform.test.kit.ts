@@ -75,7 +75,11 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
       if (still === 1) clock.advanceBy(1_000)
     }
   }
-  const settled = async <Result>(doing: Promise<Result>): Promise<Result> => doing.finally(settle)
+  const settled = async <Result>(doing: Promise<Result>): Promise<Result> => {
+    await doing.catch(() => undefined)
+    await settle()
+    return doing
+  }
   const job = (prepare: typeof prepareRepair, path: string, by: Caller) => {
     const request = engine.request('deployment', {}, by)
     return settled(leader.submit(preparation => prepare(preparation, request, path)))
