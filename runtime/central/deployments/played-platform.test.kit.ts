@@ -133,6 +133,21 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
   }
 }
 
+/** References, a quota and a change that is followed, for the golden journal. */
+export async function tellReferences(engine: TestEngine): Promise<void> {
+  const ends: (() => unknown)[] = []
+  const { apply, steer, remove } = await playedPlatform({ teardown: end => void ends.push(end) }, engine)
+  await apply(manifest('Namespace', { path: '/few' }, { approvals: 0, quota: { thing: 2 } }))
+  await apply(thing('/few/db', { size: output('/few/net#id') }) + thing('/few/net', { id: 1 }))
+  await apply(thing('/few/third')).catch(() => undefined)
+  for (const id of [2, 3]) await apply(thing('/few/net', { id }))
+  await steer('promote', '/few/db')
+  await steer('abort', '/few/db')
+  for (const path of ['/few/db', '/few/net']) await remove(path)
+  for (const path of ['/few/db', '/few/net']) await steer('promote', path)
+  for (const end of ends) await end()
+}
+
 function carryOut(world: Map<string, Task['values']>, task: Task): TaskResult {
   const { path, values, isDestroy } = task
   if (values['fail'] === task.do && !isDestroy) return { is: 'failed', diagnostics: [{ summary: 'no room' }] }
