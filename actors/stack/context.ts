@@ -1,6 +1,12 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import type { ChangeCounts, Diagnostic, EngineName, ResourceChange } from '../vocabulary/engine-plan.ts'
+import type {
+  ChangeCounts,
+  Diagnostic,
+  EngineName,
+  EngineOptions,
+  ResourceChange,
+} from '../vocabulary/engine-plan.ts'
 
 /** The `spec` of a Deployment. */
 export interface DeploymentSpec {
@@ -38,6 +44,8 @@ export interface Order {
   readonly offer: { readonly version: number; readonly digest: Digest }
   readonly engine: EngineName
   readonly module: string
+  /** Kept here, since two choices of an offer may differ in nothing else. */
+  readonly options?: EngineOptions
   /** The group whose agents may run it; null: any. */
   readonly runners: string | null
   /** `spec.with`, and the defaults of the form. Once `given` is set, only references to sealed outputs are left. */

@@ -1,11 +1,12 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { type EngineName, ENGINES } from '../vocabulary/engine-plan.ts'
+import { type EngineName, type EngineOptions, ENGINES } from '../vocabulary/engine-plan.ts'
 
 /** One way to make what is offered: `{ terraform: 'modules/rds' }`, and where it holds. */
-export type EngineChoice = Readonly<Partial<Record<EngineName, string>>> & {
-  readonly where?: Readonly<Record<string, string>>
-  readonly runners?: string
-}
+export type EngineChoice = Readonly<Partial<Record<EngineName, string>>> &
+  EngineOptions & {
+    readonly where?: Readonly<Record<string, string>>
+    readonly runners?: string
+  }
 
 /** The `spec` of an Offer. */
 export interface OfferSpec {
@@ -20,4 +21,12 @@ export interface OfferSpec {
 export function engineOf(one: EngineChoice): { readonly engine: EngineName; readonly module: string } {
   const engine = ENGINES.find(name => name in one) ?? 'script'
   return { engine, module: one[engine] ?? '' }
+}
+
+/** Undefined where the choice has none. */
+export function optionsOf(one: EngineChoice): EngineOptions | undefined {
+  const given = Object.entries(one).filter(([name]) =>
+    ['namespace', 'outputs', 'ready', 'timeout'].includes(name),
+  )
+  return given.length === 0 ? undefined : Object.fromEntries(given)
 }

@@ -1,6 +1,17 @@
 /** The programs that make infrastructure, by the names that offers and `konor agent --engine` use. */
-export const ENGINES = ['terraform', 'script'] as const
+export const ENGINES = ['terraform', 'script', 'helm', 'kubernetes', 'crossplane'] as const
 export type EngineName = (typeof ENGINES)[number]
+
+/** Those that work on a Kubernetes cluster. Only they take options. */
+export const CLUSTER_ENGINES: readonly EngineName[] = ['helm', 'kubernetes', 'crossplane']
+
+/** What an offer says to its engine beside the folder; docs/guides/kubernetes-engines.md has the forms. */
+export type EngineOptions = {
+  readonly namespace?: string
+  readonly outputs?: Readonly<Record<string, string>>
+  readonly ready?: readonly string[]
+  readonly timeout?: string
+}
 
 /** What the folder of the engine `script` holds. */
 export const SCRIPT_PROGRAMS = ['plan', 'apply', 'destroy', 'outputs'] as const

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import type { ExecutionContext } from 'ava'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { diagnosticText, type EngineName } from '../../actors/vocabulary/engine-plan.ts'
+import { diagnosticText, type EngineName, type EngineOptions } from '../../actors/vocabulary/engine-plan.ts'
 import type { Task } from '../../runtime/links/runner-protocol.ts'
 import type { SealedValue } from '../../runtime/sealing/sealed-value.ts'
 import { openValue, valueKeyOf } from '../../runtime/sealing/value-key.ts'
@@ -16,12 +16,26 @@ import { type Report, TaskWork } from './task-work.ts'
 
 type Declare = (title: string, body: (t: ExecutionContext) => Promise<void>) => void
 
+/** What a module works on, and the options that lead an engine there. */
+type World = ReturnType<typeof worldOf> & { options?(): EngineOptions }
+
 const KEY = valueKeyOf(new Uint8Array(32), '/db')
 
-/** What every engine has to do with its module of `modules.test.kit.ts`. */
-export function engineConformance(test: Declare, name: EngineName, engine: Engine): void {
+/** What every engine has to do with its module of `modules.test.kit.ts`. `onCluster` makes another world. */
+export function engineConformance(
+  test: Declare,
+  name: EngineName,
+  engine: Engine,
+  onCluster?: (t: ExecutionContext, log: () => string) => Promise<World>,
+): void {
+  const start = async (t: ExecutionContext) => {
+    const log = (): string => runner.reports.flatMap(report => report.log).join('\n')
+    const runner: ReturnType<typeof runnerOf> = runnerOf(t, name, engine, {}, await onCluster?.(t, log))
+    return runner
+  }
+
   test(`${name}: makes, finds nothing to do, changes, replaces and destroys, each as planned`, async t => {
-    const { world, plan, apply, reports } = runnerOf(t, name, engine)
+    const { world, plan, apply, reports } = await start(t)
     t.like(await plan(), { result: { is: 'planned', counts: { add: 1, replace: 0 } } })
     t.deepEqual(world.effects(), [], 'a plan changes nothing')
     const { result, log } = await apply()
@@ -37,7 +51,7 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
     t.deepEqual((await apply()).result, result, 'an empty plan gives the outputs')
     t.like(await plan({ note: 'x' }), { result: { counts: { change: 1, replace: 0 } } })
     const replacing = (await plan({ size: 'large' })).result
-    t.regex(JSON.stringify(replacing), /"action":"replace","why":"\w+ cannot be changed in place"/)
+    t.regex(JSON.stringify(replacing), /"action":"replace","why":"[\w.]+ cannot be changed in place"/)
     t.like(await plan({}, { isDestroy: true }), { result: { counts: { destroy: 1 } } })
     t.like(await apply(), { result: { is: 'done' } })
     t.deepEqual(world.effects(), ['made', 'destroyed'])
@@ -45,16 +59,17 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
   })
 
   test(`${name}: another runner goes on from the mirrored state`, async t => {
-    const { world, plan, apply, move } = runnerOf(t, name, engine)
+    const { world, plan, apply, move } = await start(t)
     await plan()
-    const { state = null } = await apply()
+    const { state = null, result } = await apply()
+    t.is(result?.is, 'done', JSON.stringify(result))
     move()
     t.like(await plan({}, { state, lease: 2 }), { result: { changes: [] } })
     t.deepEqual(world.effects(), ['made'])
   })
 
   test(`${name}: a failure comes in the words of the cloud`, async t => {
-    const { world, plan, apply, reports } = runnerOf(t, name, engine)
+    const { world, plan, apply, reports } = await start(t)
     world.set('fail')
     await plan()
     const { result } = await apply()
@@ -62,8 +77,19 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
     t.false(JSON.stringify(reports).includes(PASSWORD))
   })
 
+  test(`${name}: a runner that has lost the plan does not apply another one`, async t => {
+    const { world, plan, apply, move } = await start(t)
+    await plan()
+    move()
+    t.like(await apply(), { result: { is: 'cut-off', unknown: [{ address: '/db' }] } })
+    t.deepEqual(world.effects(), [])
+  })
+
+  // A cluster can be asked what has happened, so a kill leaves nothing unknown there.
+  if (onCluster !== undefined) return
+
   test(`${name}: killed in an effect, it takes its children along and names what is unknown`, async t => {
-    const { world, plan, apply } = runnerOf(t, name, engine)
+    const { world, plan, apply } = await start(t)
     world.set('hold')
     await plan()
     const applying = apply()
@@ -78,14 +104,6 @@ export function engineConformance(test: Declare, name: EngineName, engine: Engin
     t.deepEqual((await apply()).result, result)
     t.deepEqual(world.effects(), ['made'])
   })
-
-  test(`${name}: a runner that has lost the plan does not apply another one`, async t => {
-    const { world, plan, apply, move } = runnerOf(t, name, engine)
-    await plan()
-    move()
-    t.like(await apply(), { result: { is: 'cut-off', unknown: [{ address: '/db' }] } })
-    t.deepEqual(world.effects(), [])
-  })
 }
 
 /** A runner without a central. `changed` takes the place of files of the module. */
@@ -94,8 +112,8 @@ export function runnerOf(
   name: EngineName,
   engine: Engine,
   changed: Readonly<Record<string, string>> = {},
+  world: World = worldOf(t),
 ) {
-  const world = worldOf(t)
   const files = Object.fromEntries(
     Object.entries({ ...MODULES[name], ...changed }).map(([path, text]) => [path, Buffer.from(text)]),
   )
@@ -127,6 +145,7 @@ export function runnerOf(
   }
   return {
     world,
+    files,
     reports,
     move: () => void (folder = tempDir(t)),
     plan(values: Task['values'] = {}, more: Partial<Task> = {}): Promise<Report> {
@@ -134,6 +153,7 @@ export function runnerOf(
         ...first,
         id: `plan ${reports.length}`,
         values: { world: world.folder, ...values },
+        ...(world.options && { options: world.options() }),
         ...more,
       }
       return run(planned)

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { accessSync, constants, readFileSync } from 'node:fs'
 import { mkdir, open, rm } from 'node:fs/promises'
 import { uptime } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import process from 'node:process'
 import type { Writable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
@@ -141,6 +141,20 @@ export class EngineRun {
 export async function readIfThere(file: string): Promise<Buffer | undefined> {
   const bytes = await nodeDisk.readFile(file, FILE_BYTES_MAX)
   return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+}
+
+export function findOnPath(name: string): string | undefined {
+  const folders = (process.env['PATH'] ?? '').split(delimiter).filter(folder => folder !== '')
+  return folders.map(folder => resolve(folder, name)).find(isProgram)
+}
+
+function isProgram(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK)
+    return true
+  } catch {
+    return false
+  }
 }
 
 function lives({ pid, startedAt }: Leader): boolean {

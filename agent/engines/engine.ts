@@ -1,5 +1,10 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Diagnostic, diagnosticText, type ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
+import {
+  type Diagnostic,
+  diagnosticText,
+  type EngineOptions,
+  type ResourceChange,
+} from '../../actors/vocabulary/engine-plan.ts'
 import type { Program } from './engine-process.ts'
 
 /**
@@ -45,6 +50,7 @@ export interface Workplace {
   /** Holds what was ordered, as JSON. */
   readonly valuesFile: string
   readonly values: Readonly<Record<string, CborValue>>
+  readonly options: EngineOptions
   /** Runs a program that changes nothing, to its end. It is ended when the task is. */
   run(program: Program): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }>
 }

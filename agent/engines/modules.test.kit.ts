@@ -13,9 +13,14 @@ const MAKE = `echo made >>$W/effects; echo $PPID >$W/engine; echo $$ >$W/child; 
 while [ -e $W/hold ]; do sleep 0.05; done
 if [ -e $W/fail ]; then echo "no room in eu-1" >&2; exit 1; fi`
 
+const DATABASE = `apiVersion: test.example/v1
+kind: Database
+spec: { size: { $with: size }, note: { $with: note } }
+`
+
 /**
  * The same database for each engine: `size` cannot be changed in place, `note` can. Its world is a folder, in which
- * the file `tampered` is a change by hand.
+ * the file `tampered` is a change by hand. On a cluster it is `kubernetes/operator.test.kit.ts`.
  */
 export const MODULES: Readonly<Record<EngineName, Readonly<Record<string, string>>>> = {
   terraform: {
@@ -69,6 +74,17 @@ echo "$want $KONOR_WITH_NOTE" >"$KONOR_STATE"
 echo '{ "host": "'\${KONOR_WITH_SIZE:-small}'.db.example", "password": { "value": "${PASSWORD}", "sensitive": true } }'
 `,
   },
+  helm: {
+    'db/Chart.yaml': '{ apiVersion: v2, name: db, version: 1.0.0 }',
+    'db/values.yaml': '{ size: small, note: "" }',
+    'db/templates/db.yaml': `apiVersion: test.example/v1
+kind: Database
+metadata: { name: {{ .Release.Name }} }
+spec: { size: {{ .Values.size | toJson }}, note: {{ .Values.note | toJson }} }
+`,
+  },
+  kubernetes: { 'db/db.yaml': DATABASE },
+  crossplane: { 'db/db.yaml': DATABASE },
 }
 
 /** What the modules above work on. */

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type EngineName, ENGINES } from '../../actors/vocabulary/engine-plan.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { EngineName } from '../../actors/vocabulary/engine-plan.ts'
 import type { LongMessages } from '../../runtime/links/long-messages.ts'
 import {
   decodeToRunner,
@@ -13,10 +12,8 @@ import {
 import type { Logger } from '../../runtime/ports/logger.ts'
 import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
 import type { Engine } from './engine.ts'
-import { scriptEngine } from './script.ts'
 import { Site } from './site.ts'
 import { type Report, TaskWork } from './task-work.ts'
-import { findTerraform, terraformEngine } from './terraform.ts'
 
 /** Tasks at one time: each may be a Terraform with providers of some hundred megabytes. */
 export const TASKS_AT_ONCE_MAX = 8
@@ -37,22 +34,6 @@ interface Working {
   last?: Report
   /** The state that central has heard on this link. */
   sentState?: string | undefined
-}
-
-/** The engines of these names. Throws `KONOR_CLI_USAGE` for one that is unknown, or not installed. */
-export function enginesNamed(names: readonly string[]): RunnerOptions['engines'] {
-  const engines = names.map((name): [EngineName, Engine] => {
-    if (name === 'script') return [name, scriptEngine]
-    if (name !== 'terraform')
-      throw new KonorError(
-        'KONOR_CLI_USAGE',
-        `--engine: expected ${ENGINES.join(' or ')}, got ${JSON.stringify(name)}`,
-      )
-    const file = findTerraform()
-    if (file !== undefined) return [name, terraformEngine(file)]
-    throw new KonorError('KONOR_CLI_USAGE', '--engine terraform: neither tofu nor terraform is on the PATH')
-  })
-  return new Map(engines)
 }
 
 /** The part of an agent that plans and applies deployments, as central tells it to; one task at a time for each. */

@@ -144,11 +144,12 @@ export class Site {
   }
 
   workplace(stop: AbortSignal): Workplace {
-    const { path, module, values } = this.#task
+    const { path, module, values, options = {} } = this.#task
     const scratch = join(this.folder, 'scratch')
     return {
       path,
       values,
+      options,
       module: isAbsolute(module) ? this.#root() : join(this.#root(), module),
       scratch,
       cache: join(this.folder, 'cache'),

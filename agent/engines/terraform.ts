@@ -1,11 +1,10 @@
-import { accessSync, constants } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import process from 'node:process'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ChangeAction, Diagnostic, ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
 import { type Engine, EngineFailure, type EnginePlan, lastWords, type Workplace } from './engine.ts'
-import { type Program, readIfThere } from './engine-process.ts'
+import { findOnPath, type Program, readIfThere } from './engine-process.ts'
 
 // The forms below are Terraform's "JSON output format" and "machine-readable UI", as far as they are read here.
 
@@ -68,9 +67,8 @@ const HOOK_ACTIONS: Readonly<Record<string, ChangeAction>> = {
 const PROVISIONER_WORDS = 'provision_progress'
 
 /** OpenTofu where it is installed, otherwise Terraform; undefined where neither is. */
-export function findTerraform(path = process.env['PATH'] ?? ''): string | undefined {
-  const folders = path.split(delimiter).filter(folder => folder !== '')
-  return ['tofu', 'terraform'].flatMap(name => folders.map(folder => join(folder, name))).find(isProgram)
+export function findTerraform(): string | undefined {
+  return findOnPath('tofu') ?? findOnPath('terraform')
 }
 
 /**
@@ -283,14 +281,5 @@ function jsonIn(text: string): unknown {
     return JSON.parse(text)
   } catch {
     return undefined
-  }
-}
-
-function isProgram(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK)
-    return true
-  } catch {
-    return false
   }
 }

@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 import type { KeyEdit } from '../../actors/job/context.ts'
 import type { DeploymentSpec, Order, StackContext } from '../../actors/stack/context.ts'
-import { engineOf, type OfferSpec } from '../../actors/stack/offer.ts'
+import { engineOf, type OfferSpec, optionsOf } from '../../actors/stack/offer.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
@@ -46,7 +46,7 @@ export function ordersOf(
     const spec = given as unknown as DeploymentSpec
     const stack = contextAt(preparation.view, stackAddress(path))
     const offer = offerFor(preparation, by, spec, stack, documents)
-    const { engine, module, runners } = engineFor(spec.uses, offer.spec, path, {
+    const { engine, module, runners, options } = engineFor(spec.uses, offer.spec, path, {
       ...labels,
       ...labelsAbove(preparation.view, path, documents),
     })
@@ -60,12 +60,13 @@ export function ordersOf(
     const values = withDefaults(form, spec.with ?? {}) as Entries
     const { needs } = referencesIn(values)
     refuseUnfitValues(spec.uses, form, values, needs)
-    const inputs = digestOf([offer.digest, engine, module, values])
+    const inputs = digestOf([offer.digest, engine, module, values, ...(options ? [options] : [])])
     const pin = { version: offer.version, digest: offer.digest }
     const made = {
       offer: pin,
       engine,
       module,
+      ...(options && { options }),
       runners,
       values,
       inputs,
@@ -195,7 +196,12 @@ function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: L
   )
   if (choice !== undefined) {
     const { engine, module } = engineOf(choice)
-    return { engine, module: posix.normalize(module), runners: choice.runners ?? null }
+    return {
+      engine,
+      module: posix.normalize(module),
+      runners: choice.runners ?? null,
+      options: optionsOf(choice),
+    }
   }
   const wanted = engines.map(({ where }) => JSON.stringify(where)).join(' or ')
   const message = `offer ${uses} is made where the labels are ${wanted}; those of ${path} and its namespaces are ${JSON.stringify(labels)}`

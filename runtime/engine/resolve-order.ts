@@ -41,7 +41,8 @@ export function resolveOrder(preparation: Preparation, order: Order, offer?: Off
   const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
   refuseUnfitValues(order.spec.uses, form, openedValues(preparation, { ...order, values }).values)
   const given = givenNow(preparation.view, order)
-  return { values, given, inputs: digestOf([order.offer.digest, engine, module, values, given]) }
+  const options = order.options ? [order.options] : []
+  return { values, given, inputs: digestOf([order.offer.digest, engine, module, values, given, ...options]) }
 }
 
 /** What the runner gets of a resolved order, and which of that it must keep secret. */

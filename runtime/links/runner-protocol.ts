@@ -6,6 +6,7 @@ import {
   type ChangeCounts,
   type Diagnostic,
   type EngineName,
+  type EngineOptions,
   ENGINES,
   type ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
@@ -46,6 +47,7 @@ export interface Task {
   readonly engine: EngineName
   /** The folder of the module among `files`, or an absolute one on the runner. */
   readonly module: string
+  readonly options?: EngineOptions
   readonly files: Readonly<Record<string, Uint8Array>>
   readonly values: Readonly<Record<string, CborValue>>
   /** Those of the values that are sealed outputs of other deployments. Centrals before fold version 9 send none. */

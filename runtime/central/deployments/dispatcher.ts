@@ -300,6 +300,7 @@ export class Dispatcher {
       isDestroy: order.to === 'destroy',
       engine: order.engine,
       module: order.module,
+      ...(order.options && { options: order.options }),
       files: what === 'apply' ? {} : ((offer ?? offerIn(await this.#blob(order.offer.digest))).files ?? {}),
       ...(await withBlobs(this.#options.leader, preparation => openedValues(preparation, order))),
       prefix: order.spec.prefix ?? '',

@@ -340,7 +340,7 @@ export const SETTINGS: readonly Setting[] = [
     section: 'agent',
     type: 'list',
     value: 'name',
-    help: 'terraform or script: this agent plans and applies deployments with it, and has the keys of the cloud for that.',
+    help: 'terraform, script, helm, kubernetes or crossplane: this agent plans and applies deployments with it, and has the keys of the cloud for that.',
   },
   {
     name: 'apps',

@@ -124,7 +124,8 @@ async function servedMetrics(settings: Settings, dataDir: string, ports: { clock
 async function runnerOf(settings: Settings, dataDir: string, logger: Logger) {
   const names = settings.list('engine')
   if (names.length === 0) return undefined
-  const { enginesNamed, Runner } = await import('../../../agent/engines/runner.ts')
+  const { enginesNamed } = await import('../../../agent/engines-named.ts')
+  const { Runner } = await import('../../../agent/engines/runner.ts')
   return new Runner({ folder: resolve(dataDir, 'engines'), engines: enginesNamed(names), logger })
 }
 

@@ -1,5 +1,6 @@
-import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
-import { ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { engineOf, type OfferSpec, optionsOf } from '../../../actors/stack/offer.ts'
+import { DURATION_PATTERN } from '../../../actors/vocabulary/duration.ts'
+import { CLUSTER_ENGINES, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
 import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
@@ -8,6 +9,8 @@ import { plainKind } from '../plain-kind.ts'
 
 const ENGINES_MAX = 16
 const TEAMS_MAX = 100
+const OUTPUTS_MAX = 64
+const READY_MAX = 32
 /** Of all modules of one offer. */
 export const OFFER_FILES_MAX = 2_000
 export const OFFER_BYTES_MAX = 8 * 1024 * 1024
@@ -18,12 +21,40 @@ const folder = {
   maxLength: 1_024,
 }
 
+/** `Service/{name}-db`: a name may hold the deployment's, and nothing that people choose. */
+const OBJECT_NAME = '([a-zA-Z0-9.:-]|\\{name\\})+'
+const shaped = (pattern: string, description: string) => ({ ...text(description), pattern, maxLength: 512 })
+
+const clusterOptions = {
+  namespace: shaped(
+    '^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$',
+    'a namespace of Kubernetes, such as shop-staging',
+  ),
+  outputs: {
+    ...mapOf(
+      shaped(`^[A-Z][A-Za-z0-9]*(\\.[a-z0-9.-]+)?/${OBJECT_NAME}#.+$`, 'KIND/NAME#/POINTER or KIND/NAME#KEY'),
+    ),
+    maxProperties: OUTPUTS_MAX,
+  },
+  ready: {
+    ...array(
+      shaped(
+        `^([A-Z][A-Za-z0-9]*(/${OBJECT_NAME})?#)?[A-Za-z0-9./_-]+$`,
+        'CONDITION, KIND#CONDITION or KIND/NAME#CONDITION',
+      ),
+    ),
+    maxItems: READY_MAX,
+  },
+  timeout: shaped(DURATION_PATTERN, 'a time that an apply may wait, such as 10m'),
+}
+
 const choice = closed(
   {},
   {
     where: { ...mapOf(text()), description: 'labels that the deployment or its namespaces must have' },
     runners: { ...nameSchema, description: 'the group whose agents may run it' },
     ...Object.fromEntries(ENGINES.map(name => [name, folder])),
+    ...clusterOptions,
   },
 )
 
@@ -51,6 +82,12 @@ export const offer = plainKind<OfferSpec>({
       ENGINES.filter(name => name in one).length === 1
         ? []
         : [{ pointer: `/spec/engines/${index}`, message: `expected exactly one of ${ENGINES.join(', ')}` }],
+    ),
+    ...engines.flatMap((one, index): Problem[] =>
+      Object.keys(CLUSTER_ENGINES.some(name => name in one) ? {} : (optionsOf(one) ?? {})).map(name => ({
+        pointer: `/spec/engines/${index}/${name}`,
+        message: `is only for ${CLUSTER_ENGINES.join(', ')}`,
+      })),
     ),
     ...checks.schema(form, ['spec', 'form']),
     ...secretFields(form, ['spec', 'form']),

@@ -1,0 +1,168 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import process from 'node:process'
+import { fileURLToPath } from 'node:url'
+import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import type { Diagnostic, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import { readIfThere } from '../engine-process.ts'
+import { type Engine, EngineFailure, type EnginePlan, lastWords, type Workplace } from '../engine.ts'
+import { Secrets } from '../secrets.ts'
+import { Cluster, type Run } from './cluster.ts'
+import { addressOf, failure, type KubeObject, type Names, namesOf, refOf, secretsIn } from './objects.ts'
+import { sourcesOf } from './outputs.ts'
+import { look, readState, type State, type Work } from './work.ts'
+
+const APPLY_PROGRAM = fileURLToPath(new URL('./apply-main.js', import.meta.url))
+/** The releases are read as Secrets, whatever the shell of the agent says. */
+const STEADY = { HELM_DRIVER: 'secret', HELM_DEBUG: undefined, HELM_NAMESPACE: undefined }
+/** Lines of a plan's text for the fields of one object. */
+const FIELDS_SHOWN_MAX = 40
+
+/** What an engine plans with. */
+export interface Planning {
+  readonly place: Workplace
+  readonly isDestroy: boolean
+  readonly cluster: Cluster
+  readonly run: Run
+  readonly names: Names
+  readonly state: State
+  /** To be called with objects as soon as they are known: an error about them may quote their secrets. */
+  readonly seen: (objects: Iterable<KubeObject>) => void
+}
+
+export interface Planned extends Pick<Work, 'owner' | 'steps' | 'awaited' | 'helm'> {
+  /** Changes of what is no object. */
+  readonly others?: readonly ResourceChange[]
+  readonly notes: readonly string[]
+}
+
+/** A line of the program that applies. */
+export interface ApplyLine {
+  readonly say?: string
+  readonly diagnostics?: readonly Diagnostic[]
+}
+
+/** What helm, kubernetes and crossplane have in common. `timeout` holds where the offer names none. */
+export function clusterEngine(
+  kubectl: string,
+  timeout: string,
+  plan: (on: Planning) => Promise<Planned>,
+): Engine {
+  const workFile = ({ scratch }: Workplace): string => join(scratch, 'work.json')
+  const clusterOf = (place: Workplace): Cluster => new Cluster(kubectl, runIn(place))
+  return {
+    async plan(place, isDestroy) {
+      const { options, stateFile } = place
+      const [cluster, names] = [clusterOf(place), namesOf(place.path, options.namespace)]
+      const known: KubeObject[] = []
+      const seen = (objects: Iterable<KubeObject>): void => void known.push(...objects)
+      try {
+        const state = await readState(stateFile)
+        const planned = await plan({ place, isDestroy, cluster, run: runIn(place), names, state, seen })
+        const objects = planned.awaited.map(({ object }) => object)
+        const isHomeNeeded =
+          planned.helm?.upgrade || objects.some(one => one.metadata.namespace === names.namespace)
+        const isHomeMade = objects.some(
+          one => one.kind === 'Namespace' && one.metadata.name === names.namespace,
+        )
+        const work: Work = {
+          ...planned,
+          kubectl,
+          stateFile,
+          timeoutMs: durationMs(options.timeout ?? timeout),
+          isNamespaceNew:
+            Boolean(isHomeNeeded) && !isHomeMade && !(await cluster.hasNamespace(names.namespace)),
+          awaited: planned.awaited.map(one => ({ ...one, object: refOf(one.object) })),
+          sources: isDestroy ? [] : await sourcesOf(cluster, options.outputs ?? {}, objects, names),
+        }
+        await writeFile(workFile(place), JSON.stringify(work), { mode: 0o600 })
+        return await shown(cluster, work, planned, secretsIn(known))
+      } catch (thrown) {
+        throw thrown instanceof EngineFailure ? covered(thrown, secretsIn(known)) : thrown
+      }
+    },
+    applying: place => ({
+      file: process.execPath,
+      args: [APPLY_PROGRAM, workFile(place)],
+      cwd: place.module,
+      env: STEADY,
+    }),
+    readLine(line) {
+      const { say } = applyLine(line)
+      return say === undefined ? undefined : { text: say, isFree: false }
+    },
+    isOrderlyEnd: code => code === 0 || code === 1,
+    diagnostics(_, lines, code) {
+      const found = lines.flatMap(line => applyLine(line).diagnostics ?? [])
+      return found.length > 0 ? found : [lastWords(`the apply ended with code ${code}`, lines.join('\n'))]
+    },
+    unknownAfter: async () => [],
+    async outputs(place) {
+      const saved = await readIfThere(workFile(place))
+      if (saved === undefined) throw failure({ summary: 'outputs are known after a plan' })
+      const work = JSON.parse(saved.toString()) as Work
+      const { outputs, lacking } = await look(clusterOf(place), { ...work, awaited: [] })
+      if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
+      return outputs
+    },
+    // The plan has them, and the program that applies covers those that are made later.
+    secrets: async () => [],
+    isWhole: () => true,
+  }
+}
+
+/** A plan without changes is not empty while something is not ready: its apply waits for that. */
+async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: readonly string[]) {
+  const { home } = work.owner
+  const changes: (ResourceChange & { fields?: readonly string[] })[] = [
+    ...(work.isNamespaceNew ? [{ address: `Namespace/${home}`, action: 'add' } as const] : []),
+    ...(planned.others ?? []),
+    ...work.steps.map(({ action, object, why, fields = [] }) => ({
+      address: addressOf(object, home),
+      action,
+      ...(why && { why }),
+      fields,
+    })),
+  ]
+  const now = await look(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
+  const waits = changes.length === 0 ? now.waits : []
+  const lines = changes.flatMap(({ action, address, why, fields = [] }) => [
+    `${action} ${address}${why ? ` (${why})` : ''}`,
+    ...fields.slice(0, FIELDS_SHOWN_MAX).map(field => `  ${field}`),
+    ...(fields.length > FIELDS_SHOWN_MAX ? [`  and ${fields.length - FIELDS_SHOWN_MAX} more fields`] : []),
+  ])
+  const all = [...lines, ...waits.map(({ address, why }) => `wait for ${address}: ${why}`), ...planned.notes]
+  return {
+    changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
+    isEmpty: changes.length === 0 && waits.length === 0,
+    text: all.length === 0 ? '' : [`in the namespace ${home}:`, ...all].join('\n'),
+    secrets: [...new Set([...secrets, ...now.secrets])],
+    makesSecrets: false,
+  } satisfies EnginePlan
+}
+
+function runIn(place: Workplace): Run {
+  return async (file, args, text) => {
+    const program = { file, args, cwd: place.module, env: STEADY }
+    if (text === undefined) return place.run(program)
+    const input = join(place.scratch, 'input.json')
+    await writeFile(input, text, { mode: 0o600 })
+    return place.run({ ...program, input })
+  }
+}
+
+function covered({ diagnostics }: EngineFailure, known: readonly string[]): EngineFailure {
+  const secrets = new Secrets()
+  secrets.add(known)
+  return failure(
+    ...diagnostics.map(one => ({ ...one, ...(one.detail && { detail: secrets.cover(one.detail) }) })),
+  )
+}
+
+function applyLine(line: string): ApplyLine {
+  try {
+    return Object(JSON.parse(line)) as ApplyLine
+  } catch {
+    return {}
+  }
+}

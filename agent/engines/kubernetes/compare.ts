@@ -1,0 +1,163 @@
+import type { ChangeAction } from '../../../actors/vocabulary/engine-plan.ts'
+import { type Cluster, type Live, printed, type Ran, refusalOf } from './cluster.ts'
+import { addressOf, distinct, failure, groupOf, idOf, isSecret, type KubeObject, refOf } from './objects.ts'
+import { type Conflict, conflictsIn, conflictsText, immutableFieldsIn } from './refusals.ts'
+
+/** A longer value is not shown in a plan. It is not clipped either, since half a secret could not be covered. */
+const SHOWN_LENGTH_MAX = 120
+const NOT_COMPARED = /^\.(status|metadata\.(generation|resourceVersion|managedFields))$/
+const TAKES_ALONG: Readonly<Record<string, string>> = {
+  Namespace: ', and all that is in it goes with it',
+  CustomResourceDefinition: ', and all objects of its kind go with it',
+}
+
+/** What is done to one object. */
+export interface Step {
+  readonly action: ChangeAction
+  readonly object: KubeObject
+  /** Of the object that the plan saw. */
+  readonly uid?: string | undefined
+  readonly why?: string
+  readonly fields?: readonly string[]
+  readonly hasConflicts?: boolean
+}
+
+/** How the objects of one deployment are told from all others. */
+export interface Owner {
+  /** The deployment's namespace. */
+  readonly home: string
+  /** Its field manager. */
+  readonly manager: string
+  readonly annotations: Readonly<Record<string, string>>
+  readonly labels: Readonly<Record<string, string>>
+}
+
+export function owns({ annotations }: Owner, { metadata }: KubeObject): boolean {
+  return Object.entries(annotations).every(([name, value]) => metadata.annotations?.[name] === value)
+}
+
+/** It does not say whose the object is: the reader may be of a team that must not know. */
+export function refuseForeign(owner: Owner, live: Iterable<KubeObject>): void {
+  const foreign = [...live].filter(one => !owns(owner, one))
+  const marks = Object.entries({ ...owner.annotations, ...owner.labels }).map(pair => pair.join('='))
+  const summary = 'it exists, and does not belong to this deployment'
+  const detail = `Remove it, or hand it over by marking it with ${marks.join(' ')}`
+  if (foreign.length > 0)
+    throw failure(...foreign.map(one => ({ address: addressOf(one, owner.home), summary, detail })))
+}
+
+export function conflictsOf({ manager }: Owner, { stderr }: Ran): readonly Conflict[] {
+  return conflictsIn(stderr).filter(one => one.manager !== manager)
+}
+
+/** The objects as they are sent: in their namespace, and marked as the owner's. */
+export async function placed(cluster: Cluster, owner: Owner, objects: readonly KubeObject[]) {
+  const all = new Map<string, KubeObject>()
+  for (const one of objects) {
+    const address = addressOf(one, owner.home)
+    const defined = objects.find(
+      ({ spec }) => Object(spec?.['names']).kind === one.kind && spec?.['group'] === groupOf(one),
+    )
+    const known = await cluster.kindOf(one.kind, groupOf(one))
+    if (known === undefined && defined === undefined)
+      throw failure({ address, summary: `the cluster has no kind ${one.kind} in ${one.apiVersion}` })
+    const isNamespaced = known?.isNamespaced ?? defined?.spec?.['scope'] === 'Namespaced'
+    const metadata = {
+      ...one.metadata,
+      namespace: isNamespaced ? one.metadata.namespace || owner.home : undefined,
+      labels: { ...one.metadata.labels, ...owner.labels },
+      annotations: { ...one.metadata.annotations, ...owner.annotations },
+    }
+    const made = { ...one, metadata }
+    if (all.has(idOf(made))) throw failure({ address, summary: 'the offer has it twice' })
+    all.set(idOf(made), made)
+  }
+  return [...all.values()]
+}
+
+/** What it takes to get from `live` to `wanted`, as the API server itself tells in a dry run. */
+export async function stepsTo(cluster: Cluster, owner: Owner, wanted: readonly KubeObject[], live: Live) {
+  const lacking = new Set<string | undefined>()
+  const absent = wanted.filter(one => !live.has(idOf(one)))
+  for (const name of new Set(absent.flatMap(({ metadata }) => metadata.namespace ?? [])))
+    if (!(await cluster.hasNamespace(name))) lacking.add(name)
+  const served = new Set((await cluster.served(wanted)).map(idOf))
+  const askable = wanted.filter(one => served.has(idOf(one)) && !lacking.has(one.metadata.namespace))
+  // Mostly all pass, and one call does for all.
+  const together = askable.length > 0 ? await cluster.dryRun(askable, owner.manager) : undefined
+  const results = new Map((together?.code === 0 ? printed(together) : []).map(one => [idOf(one), one]))
+  const steps: Step[] = []
+  for (const object of wanted) {
+    const [before, after] = [live.get(idOf(object)), results.get(idOf(object))]
+    const step =
+      after === undefined && askable.includes(object)
+        ? await stepAlone(cluster, owner, object, before)
+        : stepOf(object, before, after)
+    // What a controller wrote between the look and the dry run is no change of ours.
+    const hasMoved =
+      after !== undefined && after.metadata.resourceVersion !== before?.metadata.resourceVersion
+    const sure =
+      step?.action === 'change' && hasMoved
+        ? await stepAlone(cluster, owner, object, (await cluster.get([object])).get(idOf(object)))
+        : step
+    if (sure !== undefined) steps.push(sure)
+  }
+  return steps
+}
+
+/** What the deployment once had, does not want any more, and is still there; the last made goes first. */
+export async function leftOver(cluster: Cluster, had: readonly KubeObject[], wanted: readonly KubeObject[]) {
+  const staying = new Set(wanted.map(idOf))
+  const leaving = distinct(had).filter(one => !staying.has(idOf(one)))
+  return [...(await cluster.get(await cluster.served(leaving))).values()].toReversed()
+}
+
+export function destroying(live: KubeObject, why: string): Step {
+  const { kind, metadata } = live
+  return { action: 'destroy', object: refOf(live), uid: metadata.uid, why: why + (TAKES_ALONG[kind] ?? '') }
+}
+
+async function stepAlone(cluster: Cluster, owner: Owner, object: KubeObject, before: KubeObject | undefined) {
+  const first = await cluster.dryRun([object], owner.manager)
+  const ran =
+    conflictsIn(first.stderr).length > 0 ? await cluster.dryRun([object], owner.manager, true) : first
+  const conflicts = conflictsOf(owner, first)
+  const inTheWay = conflicts.length > 0 ? { why: conflictsText(conflicts), hasConflicts: true } : {}
+  if (ran.code === 0) {
+    const step = stepOf(object, before, printed(ran)[0])
+    return step && { ...step, ...inTheWay }
+  }
+  const fixed = immutableFieldsIn(ran.stderr)
+  if (before === undefined || fixed.length === 0)
+    throw refusalOf('kubectl apply', ran, addressOf(object, owner.home))
+  const why = `${fixed.join(', ')} cannot be changed in place${TAKES_ALONG[object.kind] ?? ''}`
+  return { action: 'replace', object, uid: before.metadata.uid, why } satisfies Step
+}
+
+function stepOf(object: KubeObject, before?: KubeObject, after?: KubeObject): Step | undefined {
+  if (before === undefined) return { action: 'add', object }
+  const { uid, deletionTimestamp } = before.metadata
+  if (deletionTimestamp !== undefined) return { action: 'replace', object, uid, why: 'it is being deleted' }
+  const fields = changedFields(before, after, !isSecret(object))
+  return fields.length === 0 ? undefined : { action: 'change', object, uid, fields }
+}
+
+/** A line for each field that differs. Old values are never shown: they may be secrets that nobody knows any more. */
+export function changedFields(before: unknown, after: unknown, isShown: boolean, at = ''): readonly string[] {
+  if (before === after || NOT_COMPARED.test(at)) return []
+  if (after === undefined) return [`${at} is removed`]
+  const text = JSON.stringify(after)
+  if (typeof after !== 'object' || after === null)
+    return [isShown && text.length <= SHOWN_LENGTH_MAX ? `${at} = ${text}` : `${at} changes`]
+  const old = (typeof before === 'object' && before !== null ? before : {}) as Record<string, unknown>
+  const keys = [...new Set([...Object.keys(after), ...Object.keys(old)])]
+  if (keys.length === 0 && JSON.stringify(before) !== text) return [`${at} = ${text}`]
+  return keys.flatMap(key =>
+    changedFields(
+      old[key],
+      Reflect.get(after, key),
+      isShown,
+      at + (Array.isArray(after) ? `[${key}]` : `.${key}`),
+    ),
+  )
+}

@@ -1,0 +1,256 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import process from 'node:process'
+import test, { type ExecutionContext } from 'ava'
+import { diagnosticText, type EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
+import {
+  type KubernetesApi,
+  missingForKubernetes,
+  startKubernetes,
+} from '../../../simulations/kit/kubernetes-api.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { testWithout } from '../../../simulations/kit/test-with.ts'
+import { engineConformance, runnerOf } from '../conformance.ts'
+import { findOnPath } from '../engine-process.ts'
+import type { Report } from '../task-work.ts'
+import { helmEngine } from './helm.ts'
+import { crossplaneEngine, kubernetesEngine } from './kubernetes.ts'
+import { type KubeObject, namesOf } from './objects.ts'
+import { DEFINITIONS, definitionOf, startOperator } from './operator.test.kit.ts'
+
+const missing = missingForKubernetes()
+const withCluster = missing === undefined ? test.serial : testWithout(missing)
+const [helm, kubectl] = [findOnPath('helm') ?? '', findOnPath('kubectl') ?? '']
+const ENGINES = {
+  helm: helmEngine(helm, kubectl),
+  kubernetes: kubernetesEngine(kubectl),
+  crossplane: crossplaneEngine(kubectl),
+}
+const NAME = namesOf('/db').name
+const LONG = { timeoutMs: 120_000 }
+const teardowns: (() => void | Promise<void>)[] = []
+let api: KubernetesApi
+
+test.before(async () => {
+  if (missing !== undefined) return
+  api = await startKubernetes({ teardown: one => teardowns.unshift(one) }, DEFINITIONS)
+  process.env['KUBECONFIG'] = api.kubeconfig
+})
+test.after.always(async () => {
+  for (const one of teardowns) await one()
+})
+
+for (const name of ['helm', 'kubernetes', 'crossplane'] as const)
+  engineConformance(withCluster, name, ENGINES[name], (t, log) => startOperator(t, api, log))
+
+/** A runner and its operator. `more` are objects beside the Database of the module. */
+async function start(t: ExecutionContext, name: keyof typeof ENGINES, more: readonly string[] = []) {
+  const log = (): string => runner.reports.flatMap(one => one.log).join('\n')
+  const world = await startOperator(t, api, log)
+  const file = name === 'helm' ? 'db/templates/more.yaml' : 'db/more.yaml'
+  const runner = runnerOf(t, name, ENGINES[name], { [file]: more.join('\n---\n') }, world)
+  const logged = (what: RegExp) =>
+    pollUntil(`the log has ${what}`, () => what.test(runner.reports.at(-1)?.log.join('\n') ?? ''), {
+      ...LONG,
+      onTimeout: log,
+    })
+  const having = (objects: readonly string[], options: EngineOptions = {}) => ({
+    files: { ...runner.files, [file]: Buffer.from(objects.join('\n---\n')) },
+    options: { ...world.options(), ...options },
+  })
+  return { ...runner, world, logged, having }
+}
+
+/** A report in one line: the changes of a plan, or the diagnostics, or how it has ended. */
+async function said(report: Promise<Report>): Promise<string> {
+  const { result } = await report
+  if (result?.is === 'failed') return result.diagnostics.map(diagnosticText).join('; ')
+  if (result?.is !== 'planned') return result?.is ?? ''
+  return result.changes.map(({ action, address }) => `${action} ${address.replace(NAME, 'NAME')}`).join(', ')
+}
+
+const map = (name: string, data = '{ color: blue }'): string =>
+  `{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} }, data: ${data} }`
+
+/** The helm that upgrades in this namespace, which only this test uses. */
+function killHelm(namespace: string): void {
+  const commandOf = (pid: string): string => {
+    try {
+      return readFileSync(`/proc/${pid}/cmdline`, 'utf8')
+    } catch {
+      return ''
+    }
+  }
+  const [pid] = readdirSync('/proc').filter(
+    one => commandOf(one).startsWith(`${helm}\0upgrade`) && commandOf(one).includes(namespace),
+  )
+  if (pid === undefined) throw new Error('no helm runs')
+  process.kill(Number(pid), 'SIGKILL')
+}
+
+for (const name of ['helm', 'kubernetes'] as const) {
+  withCluster(
+    `${name}: what leaves is destroyed, and a change by hand is shown and never forced`,
+    async t => {
+      const { world, plan, apply, having } = await start(t, name, [
+        map('a'),
+        map('b', '{ x: "1", z: "2" }'),
+        map('c'),
+      ])
+      await plan()
+      t.is(await said(apply()), 'done')
+      const fewer = having([map('a'), map('b', '{ x: "1" }')])
+      t.is(await said(plan({}, fewer)), 'destroy ConfigMap/c, change ConfigMap/b')
+      t.is(await said(apply()), 'done')
+      t.is(await api.call('GET', `${world.core}/configmaps/c`), undefined)
+      await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: 'red' } })
+      await api.call('DELETE', `${world.core}/configmaps/b`)
+      t.is(await said(plan({}, fewer)), 'change ConfigMap/a, add ConfigMap/b')
+      t.regex(await said(apply()), /^ConfigMap\/a: conflict: by-hand has set \.data\.color/)
+      t.like(await api.call('GET', `${world.core}/configmaps/a`), { data: { color: 'red' } })
+      t.is(await api.call('GET', `${world.core}/configmaps/b`), undefined, 'nothing else was done')
+      await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: null } })
+      await plan({}, fewer)
+      t.is(await said(apply()), 'done')
+      t.is(await said(plan({}, fewer)), '')
+    },
+  )
+
+  withCluster(
+    `${name}: an object of somebody else is not taken, also if it comes after the plan`,
+    async t => {
+      const { world, plan, apply } = await start(t, name, [map('a')])
+      await plan()
+      await api.call('POST', `${world.core}/configmaps`, { metadata: { name: 'a' } })
+      t.regex(await said(apply()), /^ConfigMap\/a: it exists, and does not belong to this deployment/)
+      t.regex(await said(plan()), /does not belong to this deployment|cannot be imported/)
+      t.deepEqual(world.effects(), [])
+    },
+  )
+
+  withCluster(`${name}: the data of a Secret is in no plan, log or error`, async t => {
+    const secret = (value: string) =>
+      `{ apiVersion: v1, kind: Secret, metadata: { name: s }, stringData: { key: ${value} } }`
+    const { plan, apply, having, reports } = await start(t, name, [secret('first-hush')])
+    await plan()
+    await apply()
+    t.is(await said(plan({}, having([secret('second-hush')]))), 'change Secret/s')
+    t.regex(await said(plan({}, having([secret('[third-hush]').replace('stringData', 'data')]))), /Secret\/s/)
+    t.notRegex(JSON.stringify(reports), new RegExp(`hush|${btoa('second-hush').slice(0, 12)}`))
+  })
+
+  withCluster(`${name}: what is not ready is waited for again, and a deletion until it is gone`, async t => {
+    const { world, plan, apply, logged, having } = await start(t, name)
+    world.set('hold')
+    await plan({}, having([], { timeout: '5s' }))
+    t.regex(await said(apply()), /Database\/.*Ready is False/)
+    await plan()
+    const again = said(apply())
+    await logged(/waits for Database.*Ready is False/)
+    world.unset('hold')
+    t.is(await again, 'done')
+    world.set('hold')
+    await plan({}, { isDestroy: true })
+    const deleting = said(apply())
+    await logged(/not gone yet, held by .*test\.example\/data/)
+    world.unset('hold')
+    t.is(await deleting, 'done')
+    t.is(await api.call('GET', `${world.own}/databases/${NAME}`), undefined)
+  })
+}
+
+withCluster('kubernetes: makes its namespace, and a kind before the objects of it', async t => {
+  const { plan, apply, having } = await start(t, 'kubernetes')
+  const objects = ['{ apiVersion: test.example/v1, kind: Cache }', JSON.stringify(definitionOf('Cache'))]
+  const order = { ...having(objects), options: {} }
+  t.regex(
+    await said(plan({}, order)),
+    /^add Namespace\/konor-\w+, add CustomResourceDefinition.*add Cache\/NAME$/,
+  )
+  t.is(await said(apply()), 'done')
+  t.is(await said(plan({}, order)), '')
+})
+
+withCluster('helm: a chart with a random value is planned as empty the second time', async t => {
+  const { plan, apply } = await start(t, 'helm', [map('a', '{ salt: {{ randAlpha 9 | quote }} }')])
+  await plan()
+  await apply()
+  t.is(await said(plan()), '')
+})
+
+withCluster(
+  'helm: killed in an install it begins anew as a loss, and in an upgrade it loses nothing',
+  async t => {
+    const { world, plan, apply, logged, having } = await start(t, 'helm')
+    const stuck =
+      '{ apiVersion: batch/v1, kind: Job, metadata: { name: stuck }, spec: { template: { spec: { restartPolicy: Never, containers: [{ name: c, image: none }] } } } }'
+    const kill = async (): Promise<void> => {
+      await plan({}, having([stuck]))
+      const applying = apply()
+      await logged(/waits for Job\/stuck: it has not completed/)
+      killHelm(world.namespace)
+      t.deepEqual((await applying).result, { is: 'cut-off', unknown: [] })
+    }
+    await kill()
+    t.is(await said(plan()), 'replace release/NAME, replace Database/NAME, destroy Job/stuck')
+    t.is(await said(apply()), 'done')
+    await kill()
+    t.is(await said(plan({ note: 'x' })), 'destroy Job/stuck, change release/NAME, change Database/NAME')
+    t.is(await said(apply()), 'done')
+    t.is(await said(plan({ note: 'x' })), '')
+    t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
+  },
+)
+
+withCluster('helm: a pending revision of somebody else is not touched, though it has our labels', async t => {
+  const { world, plan, apply } = await start(t, 'helm')
+  await plan()
+  await apply()
+  const name = (revision: number): string => `sh.helm.release.v1.${NAME}.v${revision}`
+  const first = await api.call<KubeObject>('GET', `${world.core}/secrets/${name(1)}`)
+  const labels = { ...first?.metadata.labels, version: '2', status: 'pending-upgrade' }
+  await plan({ note: 'x' })
+  await api.call('POST', `${world.core}/secrets`, { ...first, metadata: { name: name(2), labels } })
+  t.regex(await said(apply()), /has changed since the plan was made/)
+  for (const isDestroy of [false, true])
+    t.regex(
+      await said(plan({}, { isDestroy })),
+      /revision 2 is pending-upgrade, and was begun by somebody else/,
+    )
+})
+
+withCluster(
+  'crossplane: the first part that is not synced is the reason, in the log and in the end',
+  async t => {
+    const { world, plan, apply, logged, having } = await start(t, 'crossplane')
+    await plan()
+    await apply()
+    const refs = (...names: string[]) => ({
+      crossplane: {
+        resourceRefs: names.map(name => ({ apiVersion: 'test.example/v1', kind: 'Part', name })),
+      },
+    })
+    for (const [name, status, spec] of [
+      ['network', 'True', {}],
+      ['inner', 'True', refs('disk')],
+      ['disk', 'False', {}],
+      ['user', 'False', {}],
+    ] as const) {
+      await api.call('POST', `${world.own}/parts`, {
+        apiVersion: 'test.example/v1',
+        kind: 'Part',
+        metadata: { name },
+        spec,
+      })
+      const conditions = [{ type: 'Synced', status, reason: 'ReconcileError', message: `no ${name} in eu-1` }]
+      await api.call('PATCH', `${world.own}/parts/${name}/status`, { status: { conditions } })
+    }
+    await api.call('PATCH', `${world.own}/databases/${NAME}`, { spec: refs('network', 'inner', 'user') })
+    t.is(await said(plan({}, having([], { timeout: '1s' }))), '')
+    t.regex(
+      await said(apply()),
+      /^Part\/disk: Synced is False: ReconcileError: no disk in eu-1: still so after/,
+    )
+    await logged(/waits for Part\/disk/)
+    t.regex(await said(plan({}, having([map('a')]))), /expected one composite resource/)
+  },
+)

@@ -1,0 +1,111 @@
+import test from 'ava'
+import fc from 'fast-check'
+import { changedFields } from './compare.ts'
+import { manifestsOf } from './manifests.ts'
+import { documentsIn, type KubeObject, namesOf } from './objects.ts'
+import { awaitedOf, unready } from './readiness.ts'
+import { conflictsIn, immutableFieldsIn, withoutSecretData } from './refusals.ts'
+
+const NAMES = { path: '/shop/db', name: 'db-1', namespace: 'shop-1' }
+const mapWith = (data: string, values = {}) =>
+  manifestsOf([['a.yaml', `{ apiVersion: v1, kind: ConfigMap, data: ${data} }`]], NAMES, values)
+
+test('every path has a name and a namespace that Kubernetes and Helm take', t => {
+  const word = fc.oneof(fc.stringMatching(/^[\w.-]{1,70}$/), fc.constant('kube'))
+  const fits = (words: string[]): boolean => {
+    const { name, namespace } = namesOf(`/${words.join('/')}`)
+    return (
+      /^[a-z][a-z0-9-]{1,51}[a-z0-9]$/.test(name) && /^(?!kube-)[a-z][a-z0-9-]{1,61}[a-z0-9]$/.test(namespace)
+    )
+  }
+  t.notThrows(() => fc.assert(fc.property(fc.array(word, { minLength: 1, maxLength: 4 }), fits)))
+})
+
+test('paths that read alike have different names in a cluster, and neighbours share a namespace', t => {
+  const all = ['/a/b-c/db', '/a-b/c/db', '/a/b/c/db', '/a/b_c/db'].map(path => namesOf(path))
+  t.is(new Set(all.flatMap(({ name, namespace }) => [name, namespace])).size, 8)
+  t.is(namesOf('/shop/db').namespace, namesOf('/shop/cache').namespace)
+})
+
+test('a chosen value arrives in a manifest as it is, whatever it looks like', t => {
+  for (const note of ['x\nkind: Secret', '"}, { a: b', '{name}', '{with.note}', '$&', { $with: 'note' }]) {
+    t.deepEqual<unknown, unknown>(mapWith('{ a: { $with: note } }', { note })[0]?.data, { a: note })
+    if (typeof note === 'string')
+      t.deepEqual(mapWith('{ a: { $text: "{name}/{with.note}" } }', { note })[0]?.data, { a: `db-1/${note}` })
+  }
+})
+
+test('what was not chosen is left out of a manifest, and is an error in a text', t => {
+  t.like(mapWith('{ a: { $with: constructor }, b: "{name}" }'), [{ metadata: { name: 'db-1' } }])
+  t.deepEqual(mapWith('{ a: { $with: constructor }, b: "{name}" }')[0]?.data, { b: '{name}' })
+  t.throws(() => mapWith('{ a: { $text: "{with.size}" } }'), {
+    message: /^a\.yaml: \{with\.size\} in a \$text/,
+  })
+})
+
+test('YAML is read as Kubernetes reads it, and its errors quote nothing', t => {
+  t.deepEqual(documentsIn('---\n---\n[0644, 2024-01-02, 12:30, yes]', 'a'), [
+    [420, '2024-01-02', '12:30', true],
+  ])
+  t.throws(() => documentsIn('a: 1\nkey: "hush\n', 'a.yaml'), {
+    message: /^a\.yaml:\d: this is no YAML: [a-z ]+$/,
+  })
+})
+
+test('a plan names the fields that change, and no value of a Secret or of before', t => {
+  const [before, after] = [
+    { data: { a: 'old', b: 'x' }, status: 1 },
+    { data: { a: 'new', c: ['y'] }, status: 2 },
+  ]
+  t.deepEqual(changedFields(before, after, true), [
+    '.data.a = "new"',
+    '.data.c[0] = "y"',
+    '.data.b is removed',
+  ])
+  t.notRegex(changedFields(before, after, false).join(), /old|new|"y"/)
+})
+
+test('conflicts are read with manager and field, and only what is immutable alone is replaced', t => {
+  const two =
+    'error: Apply failed with 3 conflicts: conflicts with "edit" using v1:\n- .data.a\n- .data.b\nconflicts with "hpa":\n- .spec.replicas\nPlease review: .x'
+  t.deepEqual(conflictsIn(two), [
+    { manager: 'edit', fields: ['.data.a', '.data.b'] },
+    { manager: 'hpa', fields: ['.spec.replicas'] },
+  ])
+  const invalid = 'The Job "a" is invalid: \n* spec.selector: Invalid value: 1: field is immutable\n'
+  t.deepEqual(immutableFieldsIn(invalid), ['spec.selector'])
+  t.deepEqual(immutableFieldsIn(`${invalid}* spec.x: Required value\n`), [])
+  t.deepEqual(immutableFieldsIn('connection refused'), [])
+})
+
+test('an error of the API server about a Secret loses the data that it quotes', t => {
+  for (const words of [
+    '(default/b; /v1, Kind=Secret): .stringData.a: expected string, got &value.valueUnstructured{Value:hush}',
+    'cannot patch "b" with kind Secret: patch: Invalid value: "{\\"data\\":{\\"a\\":\\"hush\\"}}": bad',
+  ])
+    t.notRegex(withoutSecretData(words), /hush/)
+})
+
+test('the status of the order before does not make an object ready', t => {
+  const object = (status: object, kind = 'Database', apiVersion = 'test.example/v1') =>
+    ({
+      apiVersion,
+      kind,
+      metadata: { name: 'a', generation: 2 },
+      spec: { replicas: 2 },
+      status,
+    }) as KubeObject
+  const ready = { type: 'Ready', status: 'True' }
+  t.is(unready(object({ observedGeneration: 2, conditions: [ready] }), ['Ready']), undefined)
+  for (const status of [
+    { observedGeneration: 1, conditions: [ready] },
+    { conditions: [{ ...ready, observedGeneration: 1 }] },
+    {},
+  ])
+    t.truthy(unready(object(status), ['Ready']))
+  const pods = { observedGeneration: 2, replicas: 2, updatedReplicas: 2, availableReplicas: 2 }
+  t.is(unready(object(pods, 'Deployment', 'apps/v1'), []), undefined)
+  for (const less of [{ replicas: 3 }, { updatedReplicas: 1 }, { availableReplicas: 1 }])
+    t.truthy(unready(object({ ...pods, ...less }, 'Deployment', 'apps/v1'), []))
+  t.throws(() => awaitedOf([object({})], ['Databse#Ready'], 'a'), { message: /makes no such object/ })
+})

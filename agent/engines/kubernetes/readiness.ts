@@ -1,0 +1,158 @@
+import type { Cluster, Live } from './cluster.ts'
+import { addressOf, type Condition, failure, groupOf, idOf, type KubeObject } from './objects.ts'
+
+/** How far composite resources of Crossplane are followed into each other. */
+const COMPOSITE_DEPTH_MAX = 5
+
+/** An object that has to be ready, with the conditions that must be true for that. */
+export interface Awaited {
+  readonly object: KubeObject
+  readonly conditions: readonly string[]
+  /** The resources that it is composed of count too. */
+  readonly isComposite?: boolean
+}
+
+/** Why something is not as it should be yet. */
+export interface Wait {
+  readonly address: string
+  readonly why: string
+  /** Its controller has given up. */
+  readonly isFinal?: boolean
+  readonly isAbsent?: boolean
+}
+
+/** `ready` is that of an offer: `CONDITION`, `KIND#CONDITION` or `KIND/NAME#CONDITION`. */
+export function awaitedOf(objects: readonly KubeObject[], ready: readonly string[], name: string): Awaited[] {
+  const meant = ready.map(entry => {
+    const [condition = '', target] = entry.replaceAll('{name}', name).split('#').toReversed()
+    const found = objects.filter(({ kind, metadata, spec }) =>
+      target === undefined
+        ? spec !== undefined && kind !== 'Service'
+        : [kind, `${kind}/${metadata.name}`].includes(target),
+    )
+    if (found.length > 0) return { condition, found }
+    throw failure({ summary: `ready has ${entry}, and the offer makes no such object` })
+  })
+  return objects.map(object => ({
+    object,
+    conditions: meant.filter(({ found }) => found.includes(object)).map(({ condition }) => condition),
+  }))
+}
+
+export async function waitsOf(cluster: Cluster, awaited: readonly Awaited[], live: Live, home: string) {
+  const waits: Wait[] = []
+  for (const { object, conditions, isComposite } of awaited) {
+    const found = live.get(idOf(object))
+    const own =
+      found === undefined ? { why: 'it does not exist', isAbsent: true } : unready(found, conditions)
+    const parts = found !== undefined && isComposite === true ? await partsOf(cluster, found) : []
+    const child = firstUntrue(parts, 'Synced', home) ?? (own && firstUntrue(parts, 'Ready', home))
+    const wait = child ?? (own && { address: addressOf(object, home), ...own })
+    if (wait !== undefined) waits.push(wait)
+  }
+  return waits
+}
+
+/** A status counts only where it speaks of the newest generation: an older one tells of the order before. */
+export function unready(
+  object: KubeObject,
+  conditions: readonly string[],
+): Omit<Wait, 'address'> | undefined {
+  const { generation = 0 } = object.metadata
+  const isOld = (seen: unknown): boolean => typeof seen === 'number' && seen < generation
+  const behind = { why: `its controller has not seen generation ${generation} yet` }
+  if (isOld(object.status?.['observedGeneration'])) return behind
+  const all = conditionsOf(object)
+  const fatal = all.find(one => isFatal(object, one) && !isOld(one.observedGeneration))
+  if (fatal !== undefined) return { why: conditionText(fatal), isFinal: true }
+  for (const type of conditions) {
+    const found = all.find(one => one.type === type)
+    if (found === undefined) return { why: `it has no condition ${type} yet` }
+    if (isOld(found.observedGeneration)) return behind
+    if (found.status !== 'True') return { why: conditionText(found) }
+  }
+  const why = rollingOut(object)
+  return why === undefined ? undefined : { why }
+}
+
+function isFatal({ kind }: KubeObject, { type, status, reason }: Condition): boolean {
+  if (kind === 'Deployment' && reason === 'ProgressDeadlineExceeded') return true
+  return status === 'True' && (type === 'Stalled' || (kind === 'Job' && type === 'Failed'))
+}
+
+/** The kinds of Kubernetes itself. `Available` would not do for a Deployment: its old pods keep that true. */
+function rollingOut(object: KubeObject): string | undefined {
+  const { kind, spec = {}, status = {} } = object
+  const count = (name: string): number => Number(status[name] ?? 0)
+  const isTrue = (type: string) =>
+    conditionsOf(object).some(one => one.type === type && one.status === 'True')
+  const pods = (wanted: number, updated: number, ready: number, all: number): string | undefined => {
+    if (status['observedGeneration'] === undefined) return 'its controller has not seen it yet'
+    const strategy = Object(spec['updateStrategy'])
+    const isByHand = strategy.type === 'OnDelete' || strategy.rollingUpdate?.partition > 0
+    if (updated < wanted && !isByHand) return `${updated} of ${wanted} pods are up to date`
+    if (all > wanted) return `${all - wanted} old pods are still there`
+    return ready < wanted ? `${ready} of ${wanted} pods are available` : undefined
+  }
+  const daemons = count('desiredNumberScheduled')
+  switch (`${groupOf(object)}/${kind}`) {
+    case 'apps/Deployment':
+    case 'apps/StatefulSet':
+      return pods(
+        Number(spec['replicas']),
+        count('updatedReplicas'),
+        count('availableReplicas'),
+        count('replicas'),
+      )
+    case 'apps/DaemonSet':
+      return pods(daemons, count('updatedNumberScheduled'), count('numberAvailable'), daemons)
+    case 'batch/Job':
+      return isTrue('Complete') || spec['suspend'] === true ? undefined : 'it has not completed'
+    case 'apiextensions.k8s.io/CustomResourceDefinition':
+      return isTrue('Established') ? undefined : 'it is not established'
+    default:
+      return undefined
+  }
+}
+
+/** What a composite resource is made of, in its order; the parts of a part stand before that, as they say more. */
+async function partsOf(
+  cluster: Cluster,
+  { spec = {}, metadata }: KubeObject,
+  depth = 1,
+): Promise<KubeObject[]> {
+  // Crossplane 2 has them under `crossplane`, Crossplane 1 beside the user's fields, and a claim has one.
+  const named: unknown =
+    Object(spec['crossplane']).resourceRefs ?? spec['resourceRefs'] ?? spec['resourceRef']
+  const refs: KubeObject[] = []
+  for (const { apiVersion, kind, name, namespace = metadata.namespace } of [named ?? []].flat().map(Object)) {
+    const known = apiVersion && name ? await cluster.kindOf(kind, groupOf({ apiVersion })) : undefined
+    if (known !== undefined)
+      refs.push({
+        apiVersion,
+        kind,
+        metadata: { name, namespace: known.isNamespaced ? namespace : undefined },
+      })
+  }
+  const parts = []
+  for (const part of (await cluster.get(refs)).values())
+    parts.push(...(depth < COMPOSITE_DEPTH_MAX ? await partsOf(cluster, part, depth + 1) : []), part)
+  return parts
+}
+
+/** A part without that condition, such as a Secret, is passed over. */
+function firstUntrue(parts: readonly KubeObject[], type: string, home: string): Wait | undefined {
+  for (const part of parts) {
+    const found = conditionsOf(part).find(one => one.type === type && one.status !== 'True')
+    if (found !== undefined) return { address: addressOf(part, home), why: conditionText(found) }
+  }
+  return undefined
+}
+
+function conditionsOf({ status }: KubeObject): readonly Condition[] {
+  return Array.isArray(status?.conditions) ? status.conditions : []
+}
+
+function conditionText({ type, status, reason, message }: Condition): string {
+  return [`${type} is ${status}`, reason, message].filter(Boolean).join(': ')
+}

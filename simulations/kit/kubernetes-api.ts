@@ -1,0 +1,116 @@
+import { generateKeyPairSync, randomUUID } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { request } from 'node:https'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { ChildProgram } from './child-program.ts'
+import { freePort } from './free-port.ts'
+import { pollUntil } from './poll-until.ts'
+import { findProgram } from './system-program.ts'
+import type { TeardownContext } from './teardown-context.ts'
+import { tempDir } from './temp-dir.ts'
+
+const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm']
+const START_TIMEOUT_MS = 150_000
+
+export interface KubernetesApi {
+  readonly kubeconfig: string
+  /** A body with `PATCH` is a merge patch, by the manager `by-hand`. Undefined for 404; throws for other refusals. */
+  call<Answer>(method: string, path: string, body?: object): Promise<Answer | undefined>
+}
+
+/** A sentence that says what this machine lacks for tests with Kubernetes; undefined where it has all. */
+export function missingForKubernetes(): string | undefined {
+  const missing = PROGRAMS.filter(name => findProgram(name) === undefined)
+  if (missing.length === 0) return undefined
+  return `The tests with Kubernetes need ${missing.join(', ')} on the PATH: docs/contributing.md says how to get them.`
+}
+
+/**
+ * A real API server on loopback, with the garbage collector and no other controller. The collector learns of new kinds
+ * only twice a minute, so it starts after `definitions` are there.
+ */
+export async function startKubernetes(
+  t: TeardownContext,
+  definitions: readonly object[],
+): Promise<KubernetesApi> {
+  const folder = tempDir(t)
+  const file = (name: string, content: string | Buffer): string => {
+    writeFileSync(join(folder, name), content, { mode: 0o600 })
+    return join(folder, name)
+  }
+  const start = (name: string, flags: Readonly<Record<string, string | number>>) =>
+    new ChildProgram(
+      t,
+      findProgram(name) ?? name,
+      Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
+    )
+  const [store, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`]
+  const [port, token] = [await freePort(), randomUUID()]
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 })
+  const key = file('key.pem', privateKey.export({ type: 'pkcs1', format: 'pem' }))
+  start('etcd', {
+    'data-dir': join(folder, 'etcd'),
+    'listen-client-urls': store,
+    'advertise-client-urls': store,
+    'listen-peer-urls': peer,
+    'initial-advertise-peer-urls': peer,
+    'initial-cluster': `default=${peer}`,
+  })
+  const server = start('kube-apiserver', {
+    'etcd-servers': store,
+    'secure-port': port,
+    'bind-address': '127.0.0.1',
+    'advertise-address': '127.0.0.1',
+    'endpoint-reconciler-type': 'none',
+    'cert-dir': join(folder, 'certs'),
+    'service-account-issuer': 'konor-test',
+    'service-account-key-file': key,
+    'service-account-signing-key-file': key,
+    'service-cluster-ip-range': '10.0.0.0/24',
+    'token-auth-file': file('tokens.csv', `${token},admin,admin,system:masters\n`),
+  })
+  const cluster = { server: `https://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true }
+  const config = {
+    clusters: [{ name: 'test', cluster }],
+    users: [{ name: 'test', user: { token } }],
+    contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
+    'current-context': 'test',
+  }
+  const kubeconfig = file('kubeconfig', JSON.stringify({ apiVersion: 'v1', kind: 'Config', ...config }))
+  const call = callerOf(cluster.server, token)
+  const isUp = () => call('GET', '/api/v1/namespaces/default').catch(() => undefined)
+  await pollUntil('the API server answers', isUp, {
+    timeoutMs: START_TIMEOUT_MS,
+    onTimeout: () => server.stderr,
+  })
+  for (const one of definitions)
+    await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', one)
+  start('kube-controller-manager', {
+    kubeconfig,
+    'secure-port': 0,
+    'leader-elect': 'false',
+    controllers: 'garbagecollector',
+  })
+  return { kubeconfig, call }
+}
+
+function callerOf(server: string, token: string): KubernetesApi['call'] {
+  return (method, path, body) =>
+    new Promise((resolve, reject) => {
+      const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
+      const headers = { authorization: `Bearer ${token}`, 'content-type': type, 'user-agent': 'by-hand' }
+      request(server + path, { method, headers, rejectUnauthorized: false }, response => {
+        const { statusCode = 500 } = response
+        const read = (said: string) =>
+          statusCode === 404
+            ? resolve(undefined)
+            : statusCode < 300
+              ? resolve(JSON.parse(said))
+              : reject(new Error(said))
+        text(response).then(read).catch(reject)
+      })
+        .on('error', reject)
+        .end(body && JSON.stringify(body))
+    })
+}
