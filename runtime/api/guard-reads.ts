@@ -1,15 +1,15 @@
 import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
-import type { DeploymentView } from '../control/deployment-views.ts'
-import type { DiffView, PlanView, PlatformReads, StateReads } from '../control/reads.ts'
+import type { DiffView, PlanView, StateReads } from '../control/reads.ts'
 import type { RequestView } from '../control/request-views.ts'
-import type { DocumentView, GroupView, JobView, RevisionView } from '../control/views.ts'
+import type { DocumentView, GroupView, RevisionView } from '../control/views.ts'
 import { notifyIn } from '../governance/notify.ts'
 import { kept } from '../governance/reader.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import type { Plan } from '../planner/plan.ts'
 import { hostOf, shownAddress } from '../sealing/sealed-address.ts'
+import { guardDeployments } from './guard-deployments.ts'
 
 /**
  * Reads as a person may do them: what a namespace keeps from them is refused, and lists leave it out before they are
@@ -20,13 +20,18 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     reads.actors(page, { ...filter, keep: address => !reader.isKept(address) })
   const document: StateReads['document'] = (kind, name) => {
     if (isPath(name)) demandPath(reader, name)
+    // As in the catalog, an offer for other teams is not found.
+    if (kind === 'offer') always.offer(name)
     return hideWebhooks(reader, kind, reads.document(kind, name))
   }
   const documents: StateReads['documents'] = (kind, page) => {
-    const { items, next } = reads.documents(kind, page, name => !isPath(name) || reader.may('viewer', name))
+    const { items, next } = reads.documents(kind, page, name =>
+      kind === 'offer' ? reader.seesOffer(name) : !isPath(name) || reader.may('viewer', name),
+    )
     return { items: items.map(one => hideWebhooks(reader, kind, one)), next }
   }
-  if (reader.seesAll) return over(reads, { actors, document, documents })
+  const always = { ...guardDeployments(reads, reader), actors, document, documents }
+  if (reader.seesAll) return over(reads, always)
   const ofPath = <Rest extends readonly unknown[], Result>(read: (path: string, ...rest: Rest) => Result) => {
     return (path: string, ...rest: Rest): Result => {
       demandPath(reader, path)
@@ -61,42 +66,10 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     },
     effective: ofGroup(reads.effective),
     groupDiff: ofGroup(reads.groupDiff),
-    deployment: ofPath(async path => hideOthers(reader, await reads.deployment(path))),
-    deploymentPlan: ofPath(reads.deploymentPlan),
-    deployments: async (page, filter) => {
-      const { items, ...rest } = await reads.deployments(page, filter, path => reader.may('viewer', path))
-      return { items: items.map(one => hideOthers(reader, one)), ...rest }
-    },
-    ...guardPlatform(reads, reader),
-    job: id => hideOrders(reader, reads.job(id)),
-    jobs: (page, filter) => {
-      const { items, next } = reads.jobs(page, filter)
-      return { items: items.map(one => hideOrders(reader, one)), next }
-    },
-    jobLog: id => {
-      for (const { path } of reads.job(id).deployments ?? []) demandPath(reader, path)
-      return reads.jobLog(id)
-    },
-    jobPlan: async id => shownPlan(reads, reader, await reads.jobPlan(id)),
-    document,
-    documents,
-    actors,
+    // A job that is kept from the reader is not found.
+    jobPlan: async id => shownPlan(reads, reader, await reads.jobPlan(always.job(id).id)),
+    ...always,
   })
-}
-
-function guardPlatform(reads: StateReads, reader: Reader): PlatformReads {
-  const isOpen = (path: string): boolean => reader.may('viewer', path)
-  return {
-    dependencies(path) {
-      if (path !== undefined) demandPath(reader, path)
-      return reads.dependencies(path, { isShown: isOpen, isOpen })
-    },
-    quota(path) {
-      demandPath(reader, path)
-      return reads.quota(path)
-    },
-    quotas: page => reads.quotas(page, isOpen),
-  }
 }
 
 /** Copying would lose the reads of a central whose role may change: they are looked up at each call. */
@@ -134,7 +107,7 @@ export function shownPlan(reads: Pick<StateReads, 'group'>, reader: Reader, view
 export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff: DiffView): DiffView {
   for (const { address, changes } of diff.documents ?? []) {
     const path = `/${restOf(address as Address)}`
-    if (reader.isKept(address)) throw kept(path)
+    if (reader.isKept(address)) throw kept(address.startsWith('offer/') ? address : path)
     const tellsWebhooks =
       kindOf(address as Address) === 'namespace' && changes.some(({ key }) => key === 'notify')
     if (tellsWebhooks && !reader.may('admin', path)) throw kept(`the webhooks of ${path}`)
@@ -207,21 +180,6 @@ export function hidePins(reader: Reader, group: GroupView): GroupView {
     ...(previous === undefined ? {} : { previous: hideRevisionPins(reader, previous) }),
     held: held.filter(({ path }) => reader.may('viewer', path)),
   }
-}
-
-/** A job without what engines said of deployments that are kept from somebody. */
-function hideOrders(reader: Reader, job: JobView): JobView {
-  const { reason: _, deployments = [], ...rest } = job
-  const shown = deployments.filter(({ path }) => reader.may('viewer', path))
-  if (shown.length === deployments.length) return job
-  const steps = job.plan.steps.filter(({ target }) => !reader.isKept(target))
-  return { ...rest, plan: { ...job.plan, steps }, deployments: shown }
-}
-
-function hideOthers(reader: Reader, { overridden, ...rest }: DeploymentView): DeploymentView {
-  const shown = overridden?.filter(({ by }) => reader.may('viewer', by)) ?? []
-  const usedBy = rest.usedBy.filter(path => reader.may('viewer', path))
-  return { ...rest, usedBy, ...(shown.length > 0 && { overridden: shown }) }
 }
 
 function hideRevisionPins(reader: Reader, revision: RevisionView): RevisionView {

@@ -208,7 +208,14 @@ export function createMemoryControl() {
     freeze: async () => void (frozen = true),
     thaw: async () => void (frozen = false),
     frozen: () => frozen,
-    readerOf: () => ({ seesAll: true, may: () => true, sightOf: () => 'all', isKept: () => false }),
+    readerOf: () => ({
+      seesAll: true,
+      may: () => true,
+      sightOf: () => 'all',
+      seesOffer: () => true,
+      seesJob: () => true,
+      isKept: () => false,
+    }),
     index: () => `1-${seq}`,
     async waitForIndex(index, timeoutMs) {
       const deadline = AbortSignal.timeout(timeoutMs)

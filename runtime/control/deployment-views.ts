@@ -36,6 +36,11 @@ export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]
 
 export interface DeploymentView {
   readonly path: string
+  /**
+   * It is only shared with the reader. Then path, offer, engine, state and outputs are told, and all else is empty,
+   * whatever it holds. Of sensitive outputs only the names are told, in `sealed`.
+   */
+  readonly shared?: { readonly sealed: readonly string[] }
   readonly labels: Readonly<Record<string, string>>
   readonly uses: string
   /** Of the offer: the one that it is pinned to, and the newest. */
@@ -92,11 +97,13 @@ export interface DeploymentFilter {
   readonly search?: string
   /** Whether its offer has a newer version. */
   readonly behind?: boolean
+  /** Those that others share with the reader's teams, in place of the reader's own. */
+  readonly shared?: boolean
   /** `trouble`: what stands still, then what is under way, then what is ready. Default: by path. */
   readonly sort?: 'path' | 'trouble'
 }
 
-/** A page of deployments. The numbers are of all pages, and of all states: the filter `state` leaves them as they are. */
+/** A page of deployments. The numbers are of all pages and states: the filter `state` leaves them as they are. */
 export interface DeploymentsView {
   readonly items: readonly DeploymentView[]
   readonly next: string | null

@@ -41,8 +41,13 @@ import type {
 
 /** What can be asked of any state: the present one, or one that was. */
 export interface StateReads extends DeploymentReads, PlatformReads {
-  job(id: string): JobView
-  jobs(page: PageRequest, filter?: { readonly state?: string; readonly group?: string }): Page<JobView>
+  /** A job that `keep` leaves out is as if it were not there. */
+  job(id: string, keep?: Reader['seesJob']): JobView
+  jobs(
+    page: PageRequest,
+    filter?: { readonly state?: string; readonly group?: string },
+    keep?: Reader['seesJob'],
+  ): Page<JobView>
   jobPlan(id: string): Promise<PlanView>
   key(path: string, key: string, version?: number): Promise<KeyView>
   path(path: string, version?: number): Promise<PathView>
@@ -85,9 +90,9 @@ export interface PlatformReads {
 }
 
 export interface DeploymentReads {
-  /** The offers that the teams of a principal may order, and in which all words of `search` stand. */
-  catalog(principal: string, page: PageRequest, search?: string): Page<OfferView>
-  offer(principal: string, name: string): OfferView
+  /** The offers in which all words of `search` stand. What `keep` leaves out is as if it were not there. */
+  catalog(page: PageRequest, search?: string, keep?: (name: string) => boolean): Page<OfferView>
+  offer(name: string, keep?: (name: string) => boolean): OfferView
   deployment(path: string): Promise<DeploymentView>
   /** What `keep` leaves out is in no count either. */
   deployments(

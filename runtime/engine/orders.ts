@@ -7,8 +7,7 @@ import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { EVERYONE, isPerson, personOf } from '../governance/person.ts'
-import { hiddenAt, kept } from '../governance/reader.ts'
+import { hiddenAt, isOfferedTo, kept } from '../governance/reader.ts'
 import { sameBehind } from '../governance/seal-entries.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -135,17 +134,6 @@ export function refuseEditedOutputs(
   }
 }
 
-/** Whether the catalog of a principal has an offer. */
-export function isOfferedTo(
-  view: StateView,
-  principal: string,
-  { for: teams = [EVERYONE], owner }: OfferSpec,
-): boolean {
-  if (!isPerson(principal)) return true
-  const person = personOf(view, principal)
-  return person.isOperator || [...teams, owner ?? ''].some(team => person.teams.has(team))
-}
-
 export function offerIn(bytes: Uint8Array): OfferContent {
   const content = decodedOffers.get(bytes) ?? (decodeCanonical(bytes) as unknown as OfferContent)
   decodedOffers.set(bytes, content)
@@ -162,8 +150,9 @@ function offerFor(
 ): OfferVersion {
   const known = declaredDocument(view, 'offer', uses)
   const coming = plainOf(together, 'offer').find(({ name }) => name === uses)
-  const spec = (coming ?? known)?.spec as OfferSpec | undefined
-  if (spec === undefined || !isOfferedTo(view, by, spec))
+  // Both: an offer that comes with the order must not open the older versions of one that is for other teams.
+  const specs = [coming, known].filter(one => one !== undefined).map(one => one.spec)
+  if (specs.length === 0 || !specs.every(spec => isOfferedTo(view, by, spec)))
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `your catalog has no offer ${uses}: konor get catalog`, {
       details: { offer: uses },
     })

@@ -4,6 +4,7 @@ import { rulesAt } from '../governance/namespaces.ts'
 import { personOf } from '../governance/person.ts'
 import type { NamespaceSpec } from '../governance/vocabulary.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { isReference } from '../kinds/deployment/references.ts'
 import type { RuleSpec } from '../manifest/document-kind.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import {
@@ -27,6 +28,7 @@ export interface Denial {
   readonly fault?: string
 }
 
+type Place = readonly string[]
 type NamedRule = RuleSpec & { readonly rule: string }
 
 /** Throws for the first order that a rule denies before there is a plan. `together` is declared in the same record. */
@@ -59,8 +61,8 @@ export function denialsOf(
   const { rules, missing } = rulesFor(view, placed.path, together)
   if (rules.length === 0) return missing
   const isDeletion = placed.order.to === 'destroy'
-  const later =
-    planOf === undefined ? [['plan'], ...referencesIn(placed.order.values, ['deployment', 'with'])] : []
+  const references = referencesIn(placed.order.values, ['deployment', 'with'])
+  const later = planOf === undefined ? [['plan'], ...references] : []
   const asked = rules.filter(({ expression }) =>
     isDeletion && planOf !== undefined
       ? mayRead(expression, ['plan'])
@@ -72,7 +74,8 @@ export function denialsOf(
     { ...factsOf(view, placed, together), ...(plan && { plan: planFacts(plan, isDeletion) }) },
   )
   const denials = asked.flatMap(({ rule, message, expression }, index): Denial[] => {
-    const answer = unseenChanges(expression, plan) ?? answers[index] ?? true
+    const answer =
+      unseenOutput(expression, references) ?? unseenChanges(expression, plan) ?? answers[index] ?? true
     return answer === true ? [] : [{ rule, message, ...(answer !== false && answer) }]
   })
   return [...missing, ...denials]
@@ -124,10 +127,19 @@ function factsOf(
 }
 
 /** The places of `{ $output: … }` in a value. */
-function referencesIn(value: unknown, at: readonly string[]): readonly (readonly string[])[] {
+function referencesIn(value: unknown, at: Place): readonly Place[] {
   if (typeof value !== 'object' || value === null) return []
-  if (Object.hasOwn(value, '$output')) return [at]
+  if (isReference(value)) return [at]
   return Object.entries(value).flatMap(([name, inner]) => referencesIn(inner, [...at, name]))
+}
+
+/** A sensitive output stays a reference until it reaches the runner, and would pass every `!=`. */
+function unseenOutput(
+  expression: string,
+  references: readonly Place[],
+): { readonly fault: string } | undefined {
+  const place = references.find(one => mayRead(expression, one))
+  return place && { fault: `${place.join('.')} is a sensitive output, which no rule sees` }
 }
 
 /** A runner names only so many changes. The one that a rule looks for may be among the others. */

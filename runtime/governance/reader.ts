@@ -1,4 +1,6 @@
-import { type Address, hasKind, kindOf, restOf } from '../../actors/vocabulary/address.ts'
+import type { JobContext } from '../../actors/job/context.ts'
+import type { OfferSpec } from '../../actors/stack/offer.ts'
+import { type Address, addressNamed, hasKind, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
@@ -8,38 +10,89 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Wording } from '../../actors/request/chart.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
-import { isPerson, type Person, personOf } from './person.ts'
+import { EVERYONE, isPerson, type Person, personOf } from './person.ts'
 import type { Reader, Role, RoleAt, Sight } from './vocabulary.ts'
 
-const SEES_ALL: Reader = { seesAll: true, may: () => true, sightOf: () => 'all', isKept: () => false }
+const SEES_ALL: Reader = {
+  seesAll: true,
+  may: () => true,
+  sightOf: () => 'all',
+  seesOffer: () => true,
+  seesJob: () => true,
+  isKept: () => false,
+}
 /** Kinds whose addresses end with a path. */
 const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack'])
 
+/** Who sees what is said here alone; lists, counts, events and refusals ask a reader. */
 export function readerOf(view: StateView, principal: string): Reader {
   const governed = namespacePaths(view)
-  if (governed.length === 0) return SEES_ALL
+  // Every key may change every offer then, so `for` only chooses what its lists show.
+  if (governed.length === 0)
+    return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
   const person = personOf(view, principal)
+  if (person.isOperator) return SEES_ALL
   const may = (role: Role, path: string): boolean => {
     const namespaces = namespacesOf(view, path)
     return namespaces.length === 0 || isAtLeast(roleIn(namespaces, person), role)
   }
-  if (person.isOperator) return SEES_ALL
-  const sightOf = (path: string): Sight => {
-    if (may('viewer', path)) return 'all'
-    const { share = [] } = contextAt(view, stackAddress(path))?.declared.spec ?? {}
-    return share.some(team => person.teams.has(team)) ? 'shared' : 'none'
+  const seesOffer = (name: string): boolean => {
+    const offer = offerAt(view, name)
+    // Of a deleted offer the state does not say any more whom it was for.
+    return offer === undefined || (!offer.head.deleted && isFor(person, offer.spec))
+  }
+  const seesJob = ({ by, groups, touched, stacks = [], documents = [] }: JobContext): boolean => {
+    const subjects = [...touched, ...stacks, ...documents.map(({ address }) => address)]
+    if (groups.length > 0 || subjects.length === 0 || !subjects.every(isKept)) return true
+    return personOf(view, by).identity === person.identity
+  }
+  const isKeptText = (text: string): boolean => {
+    const address = text as Address
+    if (hasKind(address, 'proposal')) return !maySeeRequest(view, address, person, may)
+    if (hasKind(address, 'job')) {
+      const job = contextAt(view, address)
+      return job !== undefined && !seesJob(job)
+    }
+    if (text.startsWith('offer/')) return !seesOffer(restOf(address))
+    const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : text
+    return isPath(path) && !may('viewer', path)
   }
   const isKept = (data: CborValue | undefined): boolean => {
-    if (typeof data === 'string') {
-      const address = data as Address
-      if (hasKind(address, 'proposal')) return !maySeeRequest(view, address, person, may)
-      const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : data
-      return isPath(path) && !may('viewer', path)
-    }
+    if (typeof data === 'string') return isKeptText(data)
     if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return false
     return Object.entries(data).some(([key, value]) => isKept(key) || isKept(value as CborValue))
   }
-  return { seesAll: governed.every(path => may('viewer', path)), may, sightOf, isKept }
+  const seesAll =
+    governed.every(path => may('viewer', path)) &&
+    view.list('offer').every(record => isFor(person, contextOf(record).spec))
+  const sightOf = (path: string): Sight =>
+    may('viewer', path) ? 'all' : isSharedWith(view, person, path) ? 'shared' : 'none'
+  return { seesAll, may, sightOf, seesOffer, seesJob, isKept }
+}
+
+type Audience = Pick<OfferSpec, 'for' | 'owner'>
+
+/** Whether the catalog of a principal has an offer. */
+export function isOfferedTo(view: StateView, principal: string, offer: Audience): boolean {
+  return !isPerson(principal) || isFor(personOf(view, principal), offer)
+}
+
+function isFor(person: Person, { for: teams = [EVERYONE], owner = '' }: Audience): boolean {
+  return person.isOperator || [...teams, owner].some(team => person.teams.has(team))
+}
+
+function offerAt(view: StateView, name: string) {
+  return contextAt(view, addressNamed('offer', name))
+}
+
+/** An order that adds a share has to pass the gate first; one that takes it away holds at once. */
+function isSharedWith(view: StateView, { teams }: Person, path: string): boolean {
+  const stack = contextAt(view, stackAddress(path))
+  if (stack === undefined) return false
+  const { declared, applied } = stack
+  return (declared.spec.share ?? []).some(
+    team => teams.has(team) && (applied ?? declared).spec.share?.includes(team),
+  )
 }
 
 /**

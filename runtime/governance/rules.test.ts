@@ -84,6 +84,8 @@ test('a rule waits for an output that it reads, and denies what it cannot see of
   t.is(denials({ size: reference }).length, 0)
   t.is(denials({ size: 2, net: reference }).length, 1)
   t.is(denials({ size: 2 }, []).length, 1)
+  await rule('deployment.with.size != 2')
+  t.regex(denials({ size: reference }, [])[0]?.fault ?? '', /sensitive output/)
   await rule('plan.add < 5000')
   t.is(denials({}, [], 2_000).length, 0)
   await rule('plan.changes.all(c, c.address != "iam")')

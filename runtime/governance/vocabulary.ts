@@ -1,3 +1,4 @@
+import type { JobContext } from '../../actors/job/context.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 
 /** The lowest first: each may do all that the ones before it may. */
@@ -58,7 +59,11 @@ export interface Reader {
   readonly seesAll: boolean
   may(role: Role, path: string): boolean
   sightOf(deployment: string): Sight
-  /** Whether data names a path that is kept from them: as text of its own, or as the end of an address. */
+  /** By `for` and `owner` as they are now, also for what an offer was. */
+  readonly seesOffer: (name: string) => boolean
+  /** Any job but one of somebody else that moves no group, and is only about what is kept from them. */
+  readonly seesJob: (job: JobContext) => boolean
+  /** Whether data names what is kept from them: a path, or an address. */
   isKept(data: CborValue | undefined): boolean
 }
 

@@ -38,7 +38,7 @@ test('what an expression reads is found however it is written', t => {
   const changes = ['plan', 'changes']
   const readers = ['has(plan.changes)', 'size(plan["changes"]) == 0', '[plan].all(p, size(p.changes) == 0)']
   for (const expression of readers) t.true(mayRead(expression, changes), expression)
-  for (const expression of ['plan.add == 0', 'deployment.with.plan == "plan"'])
+  for (const expression of ['plan["add"] == 0', 'deployment.with.plan == "plan"'])
     t.false(mayRead(expression, changes), expression)
 })
 

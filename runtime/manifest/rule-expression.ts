@@ -134,9 +134,11 @@ function chainsIn(part: unknown): readonly Chain[] {
 
 function chainOf(node: Cel.ASTNode): Chain | undefined {
   if (node.op === 'id') return [node.args]
-  if (node.op !== '.' && node.op !== '.?') return undefined
-  const before = chainOf(node.args[0])
-  return before && [...before, node.args[1]]
+  if (node.op !== '.' && node.op !== '.?' && node.op !== '[]' && node.op !== '[?]') return undefined
+  const [holder, key] = node.args
+  const name = typeof key === 'string' ? key : key.op === 'value' ? key.args : undefined
+  const before = chainOf(holder)
+  return before !== undefined && typeof name === 'string' ? [...before, name] : undefined
 }
 
 /** Inside `has()` a misspelt field would be no error, and the rule would allow everything. */

@@ -53,15 +53,14 @@ export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
     async (request, reply) => {
       const reads = await readsAt(context, request, reply)
       const page = pageRequest('catalog', request.query)
-      return sealPage('catalog', reads.catalog(callerOf(request).principal, page, request.query.search))
+      return sealPage('catalog', reads.catalog(page, request.query.search))
     },
   )
   const one = { tag, summary: 'One offer, with its form', query: query(atQuery), params: nameParam }
   app.get<ByName>(
     '/api/v1/catalog/:name',
     { schema: routeSchema({ ...one, answers: { 200: ref('CatalogEntry') } }) },
-    async (request, reply) =>
-      (await readsAt(context, request, reply)).offer(callerOf(request).principal, request.params.name),
+    async (request, reply) => (await readsAt(context, request, reply)).offer(request.params.name),
   )
 }
 
@@ -81,6 +80,10 @@ function listRoute(app: FastifyInstance, context: ApiContext): void {
       below: text('at this path, or below it'),
       search: { ...text('words of path, offer, state, groups and labels'), maxLength: SEARCH_LENGTH_MAX },
       behind: { ...boolean, description: 'whether the offer has a newer version' },
+      shared: {
+        ...boolean,
+        description: "those that others share with the caller's teams, in place of the caller's own",
+      },
       sort: {
         ...oneOf('path', 'trouble'),
         description:

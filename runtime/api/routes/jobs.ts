@@ -1,9 +1,11 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
+import { kept } from '../../governance/reader.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { atQuery, readsAt } from '../consistency.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import { jobAnswers, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { closed, nullable, oneOf, ref, text } from '../../manifest/json-schema.ts'
@@ -23,11 +25,11 @@ interface ById {
 
 const tag = 'jobs'
 const params = { id: text() }
+const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
 
 export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
 
-  const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
   const listSchema = routeSchema({
     tag,
     summary: 'Jobs, newest first',
@@ -85,7 +87,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     { schema: cancelSchema },
     async (request, reply) => {
       const mode = request.body?.mode ?? 'stop-after-current'
-      const job = await control.cancelJob(request.params.id, mode, callerOf(request))
+      const job = await control.cancelJob(shownId(context, request), mode, callerOf(request))
       return answerJob(context, request, reply, job)
     },
   )
@@ -94,6 +96,18 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/jobs/:id/retry',
     { schema: routeSchema({ tag, summary: 'Retry what is paused or failed', params, answers: jobAnswers }) },
     async (request, reply) =>
-      answerJob(context, request, reply, await control.retryJob(request.params.id, callerOf(request))),
+      answerJob(
+        context,
+        request,
+        reply,
+        await control.retryJob(shownId(context, request), callerOf(request)),
+      ),
   )
+}
+
+/** A refusal would name the paths of a job that is kept from the caller. */
+function shownId(context: ApiContext, request: FastifyRequest<ById>): string {
+  const { id } = request.params
+  if (readerOf(context, request).isKept(jobAddress(id))) throw kept(`job ${id}`)
+  return id
 }

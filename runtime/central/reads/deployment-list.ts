@@ -46,7 +46,7 @@ function troubleRankOf({ state, isHeld }: Listed): number {
   return state === 'ready' && !isHeld ? 2 : 0
 }
 
-function matcherOf(view: StateView, { uses, below, search = '', behind }: DeploymentFilter) {
+function matcherOf(view: StateView, { uses, below, search = '', behind, shared }: DeploymentFilter) {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean)
   const prefix = below === undefined || below.endsWith('/') ? below : `${below}/`
   return ({ record, state, isHeld }: Listed): boolean => {
@@ -59,7 +59,9 @@ function matcherOf(view: StateView, { uses, below, search = '', behind }: Deploy
     if (behind !== undefined && behind !== isBehind) return false
     const marks = [state, isHeld ? 'held' : '', isBehind ? 'behind' : '']
     const labelled = Object.entries(labels).map(pair => pair.join('='))
-    const text = [path, spec.uses, ...(spec.for ?? []), ...labelled, ...marks].join(' ').toLowerCase()
+    // What a search finds must not tell more of a shared deployment than its view does.
+    const own = shared === true ? [] : [...(spec.for ?? []), ...labelled]
+    const text = [path, spec.uses, ...own, ...marks].join(' ').toLowerCase()
     return words.every(word => text.includes(word))
   }
 }

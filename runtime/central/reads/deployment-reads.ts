@@ -28,7 +28,6 @@ import {
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import type { PositionedState } from '../../engine/leader.ts'
 import { groupNamed } from '../../engine/lookups.ts'
-import { isOfferedTo } from '../../engine/orders.ts'
 import { approvalsAt, approvalsGiven, isUnknown } from '../../engine/routes/stacks.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -57,15 +56,15 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
     return { ...rest, outputs: Object.fromEntries(given), ...(overridden.length > 0 && { overridden }) }
   }
   return {
-    catalog(principal, page, search = '') {
+    catalog(page, search = '', keep = () => true) {
       const words = search.toLowerCase().split(/\s+/)
-      const items = catalogOf(standing.view, principal).filter(({ name, about }) =>
+      const items = catalogOf(standing.view, keep).filter(({ name, about }) =>
         words.every(word => `${name} ${about}`.toLowerCase().includes(word)),
       )
       return pageOf({ items, keyOf: ({ name }) => name, view: one => one }, page)
     },
-    offer(principal, name) {
-      const found = catalogOf(standing.view, principal).find(one => one.name === name)
+    offer(name, keep = () => true) {
+      const [found] = catalogOf(standing.view, one => one === name && keep(one))
       if (found === undefined) throw notFound('offer', name, 'konor get catalog lists those for your teams')
       return found
     },
@@ -75,7 +74,7 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
       const shown = view.list('stack').filter(record => keep(contextOf(record).path))
       const all = shown.map(record => {
         const { state } = conditionOf(view, record)
-        return { record, state, isHeld: isHeldIn(view, state, contextOf(record)) }
+        return { record, state, isHeld: filter.shared !== true && isHeldIn(view, state, contextOf(record)) }
       })
       const { items, ...rest } = listDeployments(view, all, filter, page)
       return { items: await Promise.all(items.map(viewOf)), ...rest }
@@ -205,11 +204,11 @@ async function overriddenOutputs(
   return found
 }
 
-function catalogOf(view: StateView, principal: string): readonly OfferView[] {
+function catalogOf(view: StateView, keep: (name: string) => boolean): readonly OfferView[] {
   return view.list('offer').flatMap(record => {
     const { name, head, spec: given } = contextOf(record)
     const spec = given as unknown as OfferSpec
-    if (head.deleted || !isOfferedTo(view, principal, spec)) return []
+    if (head.deleted || !keep(name)) return []
     const { about = '', owner, for: teams = ['everyone'], form = {} } = spec
     const engines = [...new Set(spec.engines.map(one => engineOf(one).engine))]
     const newest = { version: head.version, updatedAt: isoTime(head.atMs) }

@@ -1,3 +1,4 @@
+import type { JobContext } from '../../../actors/job/context.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../control/control.ts'
 import type { PositionedState } from '../../engine/leader.ts'
@@ -13,18 +14,17 @@ export type JobReads = Pick<Control, 'job' | 'jobs' | 'jobPlan'>
 
 /** Reads of jobs: those under way and the ended ones that are still readable. */
 export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): JobReads {
-  const recordOf = (id: string): ActorRecord<'job'> => jobRecord(leader, id)
   const viewOf = (record: ActorRecord<'job'>): JobView =>
     jobView(leader.view, record, leader.position.timeline)
   return {
-    job: id => viewOf(recordOf(id)),
-    jobs: (page, filter = {}) =>
+    job: (id, keep) => viewOf(jobRecord(leader, id, keep)),
+    jobs: (page, filter = {}, keep = () => true) =>
       pageOf(
         {
           // Ids rise with time: the newest job is the one that people look for.
           items: leader.view
             .list('job')
-            .filter(record => isWanted(leader.view, record, filter))
+            .filter(record => isWanted(leader.view, record, filter) && keep(contextOf(record)))
             .toReversed(),
           newestFirst: true,
           keyOf: record => contextOf(record).id,
@@ -33,7 +33,7 @@ export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): Jo
         page,
       ),
     async jobPlan(id) {
-      const { plan } = contextOf(recordOf(id))
+      const { plan } = contextOf(jobRecord(leader, id))
       if (plan === null) throw notFound('plan', `of job ${id}`, 'it was not compiled, or needs none')
       return { digest: plan.digest, plan: await blobs.get(plan.blob) }
     },
@@ -56,9 +56,14 @@ export function waitForJob(
   })
 }
 
-function jobRecord({ view }: PositionedState, id: string): ActorRecord<'job'> {
+function jobRecord(
+  { view }: PositionedState,
+  id: string,
+  keep?: (job: JobContext) => boolean,
+): ActorRecord<'job'> {
   const record = view.get(jobAddress(id))
-  if (record === undefined) throw notFound('job', id, 'or it ended long ago and is in the audit only')
+  if (record === undefined || keep?.(contextOf(record)) === false)
+    throw notFound('job', id, 'or it ended long ago and is in the audit only')
   return record
 }
 

@@ -62,7 +62,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return warned(job, [
         ...mistakes,
-        ...deploymentWarnings(leader.view, documents),
+        ...deploymentWarnings(leader.view, caller.principal, documents),
         ...broken,
         ...(await plainSecretsLeft(leader, sets)),
       ])
@@ -84,7 +84,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const asked = jobRequest(context, caller, `${kind}.delete`)
       const prepare = deletionOf(asked, kind, name, ifMatchVersion, force)
       return submitJob(context, asked, preparation => {
-        refuseUsed(preparation.view, addressNamed(kind, name), kinds)
+        refuseUsed(preparation.view, addressNamed(kind, name), kinds, caller.principal)
         return prepare(preparation)
       })
     },
@@ -154,7 +154,7 @@ function dryRunWrites(
     const broken = [
       ...(await valuesThatBreak(context, shownTo, documents, rules)),
       ...policyWarnings(context.leader.view, documents),
-      ...deploymentWarnings(context.leader.view, documents),
+      ...deploymentWarnings(context.leader.view, shownTo, documents),
     ]
     // An engine's plan runs code with the cloud's keys: it is made for people who may order.
     const planned =

@@ -16,6 +16,7 @@ import { type JobRequest, plainJob, prepareApply } from '../../engine/prepare-ap
 import { refuseUsedDeployment } from '../../engine/references.ts'
 import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.ts'
 import { isUnknown } from '../../engine/routes/stacks.ts'
+import { resolveOrder } from '../../engine/resolve-order.ts'
 import { denialsOf, denialText, refuseDenied } from '../../engine/rules.ts'
 import { hiddenAt, kept } from '../../governance/reader.ts'
 import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
@@ -25,6 +26,7 @@ import { OFFER_CLIMBS_MAX } from '../../links/runner-protocol.ts'
 import type { ManifestDocument, ManifestSource, PlainDocument } from '../../manifest/manifest-document.ts'
 import { undoOrderOf } from '../reads/deployment-reads.ts'
 import { notFound } from '../reads/look-up.ts'
+import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 
 /** Plans that one diff asks for at a time: as many as a runner makes side by side. */
@@ -162,8 +164,11 @@ export async function withEnginePlans(
     const some = orders.slice(from, from + PREVIEWS_AT_ONCE).map(async ({ path, order }) => {
       const coming = plainOf(documents, 'offer').find(one => documentDigest(one) === order.offer.digest)
       const plan = await runners.preview(path, order, coming as OfferContent | undefined)
-      const denials =
-        'unplanned' in plan ? [] : denialsOf(leader.view, { path, order }, () => plan, documents)
+      if ('unplanned' in plan) return plan
+      const denials = await withBlobs(leader, preparation => {
+        const resolved = order.needs && resolveOrder(preparation, order, coming as OfferContent | undefined)
+        return denialsOf(preparation.view, { path, order: { ...order, ...resolved } }, () => plan, documents)
+      })
       return denials.length === 0 ? plan : { ...plan, denied: denials.map(denialText) }
     })
     deployments.push(...(await Promise.all(some)))
@@ -183,6 +188,7 @@ export function withoutEnginePlans(diff: DiffView, orders: readonly PlacedOrder[
 /** What is valid in offers and deployments, and likely a mistake. */
 export function deploymentWarnings(
   view: StateView,
+  shownTo: string,
   documents: readonly ManifestDocument[],
 ): readonly string[] {
   const open = plainOf(documents, 'offer')
@@ -197,7 +203,8 @@ export function deploymentWarnings(
       at !== path &&
       other.uses === spec.uses &&
       other.prefix === spec.prefix &&
-      (other.for ?? []).some(group => spec.for?.includes(group))
+      (other.for ?? []).some(group => spec.for?.includes(group)) &&
+      !hiddenAt(view, shownTo, at)
     if (!view.list('stack').some(record => isTwin(contextOf(record)))) return []
     return [
       `a group of ${path} has another ${spec.uses} already, whose outputs have the same names: give one a prefix`,

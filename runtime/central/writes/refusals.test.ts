@@ -18,7 +18,7 @@ spec: { uses: constrained, with: { then: rest } }
 test('a policy that another hands over to is not deleted under it', async t => {
   const engine = await TestEngine.start()
   await engine.apply(POLICIES)
-  const remove = (name: string) => () => refuseUsed(engine.leader.view, policyAddress(name), [])
+  const remove = (name: string) => () => refuseUsed(engine.leader.view, policyAddress(name), [], 'system')
   t.throws(remove('rest'), { code: 'KONOR_ENGINE_IN_USE', message: /policy\/rest is used by policy\/hours/ })
   t.notThrows(remove('hours'))
   await engine.stop()

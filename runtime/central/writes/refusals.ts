@@ -6,6 +6,7 @@ import { type Address, documentKind } from '../../../actors/vocabulary/address.t
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
+import { kept, readerOf } from '../../governance/reader.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Kind } from '../../kinds/kind.ts'
@@ -29,9 +30,9 @@ export function refuseUnfit(set: Readonly<Record<string, CborValue>>, at: readon
 
 /**
  * Refuses to delete what a plain document refers to, or a policy or Check that a policy names (`KONOR_ENGINE_IN_USE`).
- * What is deleted refers to nothing.
+ * What is deleted refers to nothing. The refusal names only what `by` may see.
  */
-export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[]): void {
+export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[], by: string): void {
   const documents = kinds.flatMap(({ singular, refersTo }) =>
     refersTo === undefined
       ? []
@@ -52,11 +53,15 @@ export function refuseUsed(view: StateView, address: Address, kinds: readonly Ki
       return isCheck || namedBy(options).some(next => policyAddress(next) === address)
     })
     .map(record => record.address)
-  const users = [...documents, ...policies]
-  if (users.length === 0) return
+  const all = [...documents, ...policies]
+  if (all.length === 0) return
+  const reader = readerOf(view, by)
+  if (reader.isKept(address)) throw kept(address)
+  const users = all.filter(user => !reader.isKept(user))
+  const others = users.length === all.length ? [] : ['what other teams have declared']
   throw new KonorError(
     'KONOR_ENGINE_IN_USE',
-    `${address} is used by ${users.join(', ')}: change that first`,
+    `${address} is used by ${[...users, ...others].join(', ')}: change that first`,
     {
       details: { users },
     },

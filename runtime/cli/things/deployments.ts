@@ -23,7 +23,7 @@ export async function enginePlanOf(
 
 export const deployments: Thing = {
   ...thing(deployment, ['get', 'describe', 'delete', 'wait']),
-  filters: ['state', 'uses', 'below', 'search', 'behind'],
+  filters: ['state', 'uses', 'below', 'search', 'behind', 'shared'],
   async list(client, _isWide, filter) {
     const found = await client.list<DeploymentView>('/api/v1/deployments', filter)
     return listOf(found, deployment.columns, ({ path }) => `deployment${path}`)
@@ -32,7 +32,8 @@ export const deployments: Thing = {
     const view = await client.get<DeploymentView>(deployments.route(path))
     const enginePlan = await enginePlanOf(client, view)
     const rowsOf = (entries: object) => Object.entries(entries).map(([key, value]) => ({ key, value }))
-    const outputs = rowsOf(view.outputs)
+    const sealed = (view.shared?.sealed ?? []).map(key => ({ key, value: 'sealed' }))
+    const outputs = [...rowsOf(view.outputs), ...sealed]
     const text = (isWide: boolean, isCovered: boolean): string =>
       [
         renderTable([view], deploymentRowColumns, isWide),
@@ -48,6 +49,8 @@ export const deployments: Thing = {
 }
 
 function orderLines(view: DeploymentView): readonly string[] {
+  if (view.shared !== undefined)
+    return ['It is shared with one of your teams, which may refer to its outputs.']
   const facts = {
     by: view.by,
     engine: view.engine,

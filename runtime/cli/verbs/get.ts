@@ -26,6 +26,7 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .option('--below <path>', 'of deployments: at this path, or below it')
     .option('--search <words>', 'of deployments: with these words in path, offer, state, groups or labels')
     .option('--behind', 'of deployments: those whose offer has a newer version')
+    .option('--shared', 'of deployments: those that others share with your teams')
     .option('--actor <who>', 'of the audit: what this one did, as in key/ana')
     .option('--resource <address>', 'of the audit: what happened to it, as in group/payments-prod')
     .option('--action <action>', 'of the audit: as in config.change')

@@ -74,6 +74,11 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
     },
     {
       pinned: { ...boolean, description: 'its document names `version`' },
+      shared: {
+        ...object({ sealed: { ...texts, description: 'the names of its sensitive outputs' } }),
+        description:
+          'it is only shared with the caller: all but path, offer, engine, state and outputs is left empty',
+      },
       prefix: text(),
       waitsFor: text('what has to happen next, and why'),
       held: text('what is declared was aborted, and what ran before still does'),

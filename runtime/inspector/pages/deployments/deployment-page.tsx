@@ -42,9 +42,21 @@ export function DeploymentPage({ path }: { readonly path: string }) {
         {data !== undefined && <DeploymentStatus of={data} />}
       </Heading>
       <Loaded of={deployment}>
-        {found => (isChanging ? <Change of={found} /> : <Details of={found} />)}
+        {found =>
+          found.shared ? <Shared of={found} /> : isChanging ? <Change of={found} /> : <Details of={found} />
+        }
       </Loaded>
     </>
+  )
+}
+
+function Shared({ of: { uses, outputs, shared } }: Of) {
+  const sealed = Object.fromEntries((shared?.sealed ?? []).map(name => [name, 'sealed']))
+  return (
+    <Panel title="Outputs">
+      <p>It is a {uses} that is shared with one of your teams: your deployments may refer to these.</p>
+      <Values caption="Outputs" values={{ ...outputs, ...sealed }} empty="It has given out nothing." />
+    </Panel>
   )
 }
 

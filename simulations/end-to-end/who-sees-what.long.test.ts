@@ -1,0 +1,81 @@
+import test from 'ava'
+import type { DeploymentsView, DeploymentView } from '../../runtime/control/deployment-views.ts'
+import type { JobView } from '../../runtime/control/views.ts'
+import { HELD, NAMED, routesThatTell } from './walk-routes.test.kit.ts'
+import { startPlatform } from './platform.test.kit.ts'
+
+const [HIDDEN, SHARED, RULE] = [`/a/${NAMED}`, '/a/network', `/a/${NAMED}-rule`]
+
+test('no route tells a member of another team what a team has, apart from what it shares', async t => {
+  const platform = await startPlatform(t, 'script')
+  const { ask, apply, offer, world, ended } = platform
+  await platform.runner('r1', 'runners')
+  const keyOf = async (name: string, team: string) =>
+    (await ask<{ key: string }>('POST', 'keys', { name, teams: [team] })).key
+  const [ana, ben] = [await keyOf('ana', 'a'), await keyOf('ben', 'b')]
+  await apply('Namespace', { path: '/b' }, { approvals: 0, roles: { admin: ['b'] } })
+  const ofA = { approvals: 0, roles: { admin: ['a'] }, quota: { deployments: 9 } }
+  await apply('Namespace', { path: '/a' }, ofA)
+  const order = (path: string, uses: string, chosen: object, more = {}) =>
+    apply(
+      'Deployment',
+      { path, labels: { tier: HELD } },
+      { uses, with: { world: world.folder, ...chosen }, ...more },
+      ana,
+    )
+  const jobs: JobView[] = [
+    await apply('Offer', { name: `${NAMED}-db` }, { ...offer, about: HELD, for: ['a'] }),
+    await apply('Rule', { path: RULE }, { expression: 'plan.replace == 0', message: HELD }, ana),
+    await apply('Namespace', { path: '/a' }, { ...ofA, rules: [RULE] }, ana),
+  ]
+  const host = { $output: `${SHARED}#host` }
+  const orders = [
+    () => order(SHARED, 'postgres', {}, { share: ['b'] }),
+    () => order(HIDDEN, `${NAMED}-db`, { size: 'small', note: host }),
+    () => order(HIDDEN, `${NAMED}-db`, { size: 'large', note: host }),
+    () => order(HIDDEN, `${NAMED}-db`, { size: 'small', note: host }),
+  ]
+  for (const next of orders) jobs.push(await ended(await next()))
+  t.deepEqual(
+    jobs.slice(-4).map(({ state }) => state),
+    ['succeeded', 'succeeded', 'failed', 'succeeded'],
+  )
+  const last = await apply('Team', { name: 'the-last-one' }, { members: [] })
+  const walk = {
+    url: platform.url,
+    guesses: [
+      HIDDEN,
+      RULE,
+      `${NAMED}-db`,
+      `stack${HIDDEN}`,
+      `offer/${NAMED}-db`,
+      ...jobs.map(({ id }) => id),
+    ],
+    seq: Number(last.index.split('-')[1]) - 1,
+    lastEvent: 'the-last-one',
+  }
+  t.deepEqual(await routesThatTell(t, walk, ben), [])
+  const toOwner = await routesThatTell(t, walk, ana)
+  for (const route of [
+    'catalog',
+    'offers',
+    'rules',
+    'deployments',
+    'engine-plans/{path}',
+    'jobs/{id}/log',
+    'events',
+    'audit',
+  ])
+    t.true(toOwner.includes(`/api/v1/${route}`), route)
+
+  const read = <Answer>(route: string) => ask<Answer>('GET', route, undefined, ben)
+  const shared = await read<DeploymentView>(`deployments${SHARED}`)
+  t.like(shared, { state: 'ready', shared: { sealed: ['password'] }, with: {}, usedBy: [] })
+  t.true('host' in shared.outputs)
+  t.notRegex(JSON.stringify(shared), new RegExp(`${HELD}|${NAMED}|\\$sealed`))
+  t.is((await read(`engine-plans${SHARED}`)).status, 403)
+  const counts = []
+  for (const query of ['', 'shared=true', `shared=true&search=${HELD}`])
+    counts.push((await read<DeploymentsView>(`deployments?${query}`)).counts.ready)
+  t.deepEqual(counts, [0, 1, 0])
+})
