@@ -16,6 +16,7 @@ import { KeyRotation } from './membership/key-rotation.ts'
 import { openAnalytics } from './open-analytics.ts'
 import { openChecks } from './open-checks.ts'
 import { createReads } from './reads/create-reads.ts'
+import { followSources } from './sources/follow-sources.ts'
 import { type SharedLease, takeLead } from './take-lead.ts'
 import { createWrites } from './writes/create-writes.ts'
 import { createTokenMint } from './writes/token-mint.ts'
@@ -82,7 +83,7 @@ export async function composeLeader(
     kinds,
     ...(options.healthChecks === undefined ? {} : { healthChecks: options.healthChecks }),
   })
-  const writes = createWrites({
+  const context = {
     leader: options.leaderForPeople?.(leader) ?? leader,
     clock,
     random,
@@ -91,7 +92,8 @@ export async function composeLeader(
     reads,
     runners,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
-  })
+  }
+  const writes = createWrites(context)
   const parts = { leader, links, linkAddress, gossip }
   if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
   const conditions = [otherVersions(version, clock), ...(options.conditions ?? []), ...history.conditions]
@@ -102,6 +104,7 @@ export async function composeLeader(
     ...writes,
     ...health.reads,
     ...history.reads,
+    ...followSources(context, options, closers),
     ...gossipControl({ leader, gossip, rotation }),
     ...appsControl(board, { leader }, (node, message) => links.tell(node, message)),
   }

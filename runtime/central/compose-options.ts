@@ -14,6 +14,7 @@ import type { Faults } from '../ports/fault-points.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
 import type { KeyRing } from '../sealing/key-ring.ts'
+import type { SourceDisk } from '../sources/source-disk.ts'
 import type { ClusterKeys } from './keys/cluster-keys.ts'
 import type { CentralMember, CentralMemberOptions } from './membership/central-member.ts'
 import type { HealthCheck } from './reads/health-view.ts'
@@ -45,6 +46,8 @@ export interface ComposeOptions {
   readonly kinds?: readonly Kind[]
   /** As in `WritesContext`. */
   readonly readManifests?: ReadManifests
+  /** How sources are read; left out: none can be. */
+  readonly sourceDisk?: SourceDisk
   /** How the health of nodes is kept and told; left out: in memory, to nobody but readers. */
   readonly analytics?: CentralAnalyticsOptions
   /** What this central raises alerts for while it leads, beside what analytics finds. */

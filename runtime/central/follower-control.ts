@@ -13,6 +13,7 @@ import { HealthFleet } from '../analytics/health-fleet.ts'
 import { principalOfVouched } from './reads/key-reads.ts'
 import type { ControlWrites } from '../control/writes.ts'
 import { isNews } from './writes/person-writes.ts'
+import { sourceReads } from './sources/source-views.ts'
 
 /**
  * What a central that follows answers: reads from what it has folded, which may lag behind the leader; everything that
@@ -84,5 +85,6 @@ export function followerControl(
   }
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
   const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
-  return { ...reads, ...writes, ...health, ...gossip, ...apps, rotateGossipKey: refuse, fleetDiff: refuse }
+  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse, syncSource: refuse, wakeSources: refuse }
+  return { ...reads, ...writes, ...health, ...gossip, ...apps, ...sourceReads(follower), ...ofLeader }
 }

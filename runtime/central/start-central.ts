@@ -38,6 +38,7 @@ import { createThreadReader } from './writes/read-in-thread.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
 import { adminKey, keepAdminKey, whenKeyRotated } from './keys/admin-key.ts'
 import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
+import { createSourceDisk } from '../sources/source-disk.ts'
 
 export interface CentralOptions extends RestOptions, CheckSettings {
   readonly dataDir: string
@@ -138,6 +139,7 @@ async function open(
       version,
       kinds,
       ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
+      sourceDisk: createSourceDisk(dataDir),
       clock,
       random,
       logger,

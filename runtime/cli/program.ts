@@ -36,6 +36,7 @@ import { declareRollout } from './verbs/rollout.ts'
 import { declareRule } from './verbs/rule.ts'
 import { declareRun } from './verbs/run.ts'
 import { declareSeal } from './verbs/seal.ts'
+import { declareSource } from './verbs/source.ts'
 import { declareToken } from './verbs/token.ts'
 import { declareUi } from './verbs/ui.ts'
 import { declareUp } from './verbs/up.ts'
@@ -62,7 +63,7 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareDelete,
     declareRequest,
   ],
-  'Order infrastructure:': [declareDeploy],
+  'Order infrastructure:': [declareDeploy, declareSource],
   'Look at what runs:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
   'Steer or stop a change:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
   'Use configuration on a node:': [declareRead, declareRun],

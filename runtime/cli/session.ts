@@ -28,8 +28,8 @@ export interface Session {
   readonly timeoutMs?: number | undefined
   /** How long a verb may take that waits for something which nobody decides on. */
   readonly followTimeoutMs: number
-  /** With `manifests` that may hold a Deployment, it waits as long as engines may take to plan them. */
-  client(manifests?: Body): Client
+  /** With `manifests` that may hold a Deployment, it waits as long as engines may take to plan them; so does a `patient` one. */
+  client(manifests?: Body | 'patient'): Client
   /** Prints an answer in the wanted format. */
   print(printable: Printable): Promise<void>
 }
@@ -49,7 +49,9 @@ export async function openSession(command: Command): Promise<Session> {
       const { url, apiKey } = endpoint(settings)
       const requestTimeoutMs =
         timeoutMs ??
-        (manifests?.text.includes('Deployment') === true ? ENGINE_TIMEOUT_MS : REQUEST_TIMEOUT_MS)
+        (manifests === 'patient' || manifests?.text.includes('Deployment') === true
+          ? ENGINE_TIMEOUT_MS
+          : REQUEST_TIMEOUT_MS)
       const message = settings.text('message')
       return createClient({
         url,

@@ -3,6 +3,7 @@ import type { AnalyticsReads } from './analytics-views.ts'
 import type { Caller } from './caller.ts'
 import type { AppView, FleetDiffView, GossipView } from './fleet-views.ts'
 import type { ControlReads } from './reads.ts'
+import type { SourceControl } from './source-views.ts'
 import type { Page, PageRequest } from './views.ts'
 import type { ControlWrites } from './writes.ts'
 
@@ -10,7 +11,7 @@ import type { ControlWrites } from './writes.ts'
  * All that REST, the command line and tests may ask of a central. Every member throws `KonorError`. Code that needs a
  * part takes that part: `StateReads` serves a moment of the past as well as the present.
  */
-export interface Control extends ControlReads, ControlWrites, FleetControl, AnalyticsReads {}
+export interface Control extends ControlReads, ControlWrites, FleetControl, SourceControl, AnalyticsReads {}
 
 /** What is known of the nodes by their links and by gossip, and is in no journal. */
 export interface FleetControl {

@@ -68,11 +68,6 @@ export interface KeptDocument {
   readonly reason: string
 }
 
-/** Where a document comes from: `source` in the view of a document or policy that a source owns. */
-export interface FromSource extends Omit<SourceDocument, 'address'> {
-  readonly name: string
-}
-
 /** What one sync did: `POST sources/{name}/sync`. */
 export interface SyncView {
   /** `adopted`: it was declared by hand or by another source before. */

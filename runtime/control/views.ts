@@ -291,6 +291,15 @@ export interface PolicyView {
   readonly unverified?: string
   /** Why it is not proved, though nothing refuted it. */
   readonly bounded?: string
+  readonly source?: FromSource
+}
+
+/** Where a document comes from: `source` in the view of a document or policy that a source owns. */
+export interface FromSource {
+  readonly name: string
+  readonly file: string
+  /** The commit that brought it as it is now; a plain folder has none. */
+  readonly commit?: string
 }
 
 /** A plain document: the fields of its `spec`, and what central knows of it. */

@@ -246,10 +246,10 @@ export function sealedDocuments(
 }
 
 /** Of plain documents only Namespaces hold secrets: the addresses of their webhooks. */
-function sealedPlain(
-  { view, seals }: Preparation,
+export function sealedPlain(
+  { view, seals }: Pick<Preparation, 'view' | 'seals'>,
   document: PlainDocument,
-  sealed: SealEntries['sealed'],
+  sealed?: SealEntries['sealed'],
 ): PlainDocument {
   const { of: kind, name, spec } = document
   const notify = notifyIn(kind, spec)

@@ -12,7 +12,7 @@ export interface Person {
   /** Who it is, whichever key or token they came with: nobody counts twice. */
   readonly identity: string
   readonly teams: ReadonlySet<string>
-  /** The first key of the cluster, and the cluster itself: admin everywhere. */
+  /** The first key of the cluster, its sources, and the cluster itself: admin everywhere. */
   readonly isOperator: boolean
   /** A key that was made to read only, whatever its teams may do. */
   readonly isReader: boolean
@@ -29,6 +29,9 @@ export function isPerson(principal: string): boolean {
 
 export function personOf(view: StateView, principal: string): Person {
   if (kindOf(principal as Address) === 'person') return signedIn(view, principal)
+  // Only an operator declares a source, and it acts for that operator.
+  if (kindOf(principal as Address) === 'source')
+    return { principal, identity: principal, teams: new Set([EVERYONE]), isOperator: true, isReader: false }
   const name = restOf(principal as Address)
   const own = isPerson(principal) ? view.get(principal as Address<'key'>) : undefined
   const key = own === undefined ? undefined : contextOf(own)

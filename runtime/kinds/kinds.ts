@@ -8,6 +8,7 @@ import { offer } from './offer/offer.ts'
 import { policy } from './policy/policy.ts'
 import { rule } from './rule/rule.ts'
 import { schema } from './schema/schema.ts'
+import { source } from './source/source.ts'
 import { team } from './team/team.ts'
 
 /** Every kind that can be declared. */
@@ -22,4 +23,5 @@ export const KINDS: readonly Kind[] = [
   rule,
   offer,
   deployment,
+  source,
 ]

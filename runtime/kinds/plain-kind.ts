@@ -1,5 +1,5 @@
 import { type Address, addressNamed } from '../../actors/vocabulary/address.ts'
-import type { DocumentView } from '../control/views.ts'
+import type { DocumentView, FromSource } from '../control/views.ts'
 import { atLeastBytes } from '../manifest/canonical-entries.ts'
 import type { Checks } from '../manifest/document-kind.ts'
 import { integer, mapOf, object, type Schema, text, time } from '../manifest/json-schema.ts'
@@ -34,6 +34,21 @@ export type Reference = readonly [kind: string, name: string]
 /** What central says of every document itself, beside the members of its `spec`. */
 const OWN = { kind: text(), labels: mapOf(text()), version: integer, updatedAt: time, by: text() }
 
+/** The field `source` of a document that a source owns. */
+export const fromSource = object({ name: text(), file: text() }, { commit: text('that brought it as it is') })
+
+export const sourceColumn: Column<object> = {
+  title: 'SOURCE',
+  sparse: true,
+  cell({ source }: { readonly source?: FromSource }) {
+    return source && [`${source.name}:${source.file}`, shortCommit(source.commit)].filter(Boolean).join('@')
+  },
+}
+
+export function shortCommit(commit: string | undefined): string | undefined {
+  return commit?.slice(0, 12)
+}
+
 /**
  * A kind that central only keeps: versioned, audited, listed, and refused for deletion while something refers to it. A
  * kind with behaviour has an actor of its own and is a `defineKind`.
@@ -42,7 +57,8 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   const { kind, plural, namedBy, spec } = shape
   const singular = kind.toLowerCase()
   const { properties = {}, required = [] } = spec as MemberSchemas
-  const taken = Object.keys(properties).find(name => (name in OWN && !shape.hasOwnView) || name === namedBy)
+  const isOwn = (name: string): boolean => (name in OWN || name === 'source') && !shape.hasOwnView
+  const taken = Object.keys(properties).find(name => isOwn(name) || name === namedBy)
   if (taken !== undefined) throw new TypeError(`${kind}: spec.${taken} would hide what central says of it`)
   const refersTo = (of: unknown): readonly Address[] =>
     (shape.refersTo?.(of as Spec) ?? []).map(([kind, name]) => addressNamed(kind, name))
@@ -75,7 +91,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     components: {
       [kind]: object(
         { [namedBy]: text(), ...Object.fromEntries(always), ...OWN },
-        Object.fromEntries(optional),
+        { ...Object.fromEntries(optional), source: fromSource },
       ),
     },
     routes: {
@@ -95,6 +111,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       { title: 'VERSION', cell: view => view.version },
       { title: 'BY', cell: view => view.by, wide: true },
       { title: 'DECLARED', cell: view => view.updatedAt },
+      sourceColumn,
     ],
     parts: [
       dataOf('Spec', (view: DocumentView) =>

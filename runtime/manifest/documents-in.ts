@@ -83,7 +83,8 @@ function configSet(read: ReadDocument, view: Fields, items: readonly Fields[]): 
 
 /** A kind without behaviour shows the fields of its `spec` beside what central says of it. */
 function plain(read: ReadDocument, view: Fields): ReadDocument {
-  const { kind, name, path, labels = {}, version: _, updatedAt: __, by: ___, ...spec } = view
+  const { kind, name, path, labels = {}, version: _, updatedAt: __, by: ___, ...rest } = view
+  const { source: _source, status: _status, ...spec } = rest
   const metadata = { ...(path === undefined ? { name: name ?? null } : { path }), labels }
   return {
     value: { apiVersion: API_VERSION, kind: kind ?? null, metadata, spec },

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
 import { ENGINES } from '../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -18,19 +18,24 @@ interface Offer {
   readonly name: string
   readonly base: string
   readonly at: string
+  /** No folder of it may lie outside of this one. */
+  readonly root?: string | undefined
   readonly modules: readonly { readonly engine: string; readonly folder: string }[]
   /** The paths of `spec.files`. */
   readonly inline: readonly string[]
 }
 
-/** A manifest with the modules of its offers, and the folders that they were taken from. */
-export function withModules(source: ManifestSource): {
+/** A manifest with the modules of its offers, and the folders that they were taken from: all within `root`, if given. */
+export function withModules(
+  source: ManifestSource,
+  root?: string,
+): {
   readonly source: ManifestSource
   readonly folders: readonly string[]
 } {
   const packed = offersIn(source).map(offer => {
     try {
-      const folders = foldersOf(offer)
+      const folders = foldersOf({ ...offer, root })
       return { offer, folders, files: pack(offer, folders) }
     } catch (cause) {
       if (cause instanceof KonorError) throw cause
@@ -80,6 +85,12 @@ function foldersOf(offer: Offer): readonly string[] {
     const folder = posix.join(named, '.')
     const place = join(offer.base, folder)
     if (found.has(`${engine} ${folder}`)) return
+    if (offer.root !== undefined && !isWithin(offer.root, existsSync(place) ? realpathSync(place) : place))
+      throw refusal(
+        offer,
+        `needs the folder ${folder}, which is outside of the path of its source`,
+        MISSING_HELP,
+      )
     if (statSync(place, { throwIfNoEntry: false })?.isDirectory() !== true) {
       if (offer.inline.some(path => isWithin(folder, path))) return
       const by = caller === undefined ? 'names' : `calls in ${caller}`

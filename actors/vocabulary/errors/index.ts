@@ -16,6 +16,7 @@ import { requestErrors } from './request.ts'
 import { replayErrors } from './replay.ts'
 import { sealErrors } from './seal.ts'
 import { socketErrors } from './socket.ts'
+import { sourceErrors } from './source.ts'
 
 /** The one table of errors: problem documents, exit codes and the error reference are made from it. */
 export const errors = {
@@ -36,6 +37,7 @@ export const errors = {
   ...requestErrors,
   ...sealErrors,
   ...socketErrors,
+  ...sourceErrors,
 } as const satisfies Record<string, ErrorSpec>
 
 export type ErrorCode = keyof typeof errors

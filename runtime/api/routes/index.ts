@@ -23,6 +23,7 @@ import { rehearsalRoutes } from './rehearsals.ts'
 import { requestRoutes, whoAmIRoute } from './requests.ts'
 import { sealRoutes } from './seal.ts'
 import { sessionRoutes, sessionTicketRoutes } from './session.ts'
+import { gitHookRoute, sourceRoutes } from './sources.ts'
 
 /**
  * Declares the routes of one resource; each runs in a scope of its own. `../route-facts.ts` says what their
@@ -57,6 +58,8 @@ export const routes: readonly DeclareRoutes[] = [
   quotaRoutes,
   deploymentRoutes,
   jobLogRoutes,
+  sourceRoutes,
+  gitHookRoute,
   analyticsRoutes,
   centralRoutes,
   clusterRoutes,

@@ -1,6 +1,6 @@
 import type { DocumentContext } from '../../../actors/document/chart.ts'
 import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
-import { documentKind } from '../../../actors/vocabulary/address.ts'
+import { documentAddress, documentKind } from '../../../actors/vocabulary/address.ts'
 import { nodeAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -11,6 +11,7 @@ import type { DocumentView, PolicyView } from '../../control/views.ts'
 import { policyNamed } from '../../engine/compile-job.ts'
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import type { PositionedState } from '../../engine/leader.ts'
+import { sourceField } from '../../engine/synced.ts'
 import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Kind } from '../../kinds/kind.ts'
@@ -99,7 +100,7 @@ function createDocumentReads(leader: PositionedState): Pick<Control, 'document' 
     document(kind, name) {
       const found = declaredDocument(leader.view, kind, name)
       if (found === undefined) throw notFound(kind, name)
-      return documentView(found)
+      return documentView(leader.view, found)
     },
     documents: (kind, page, keep = () => true) =>
       pageOf(
@@ -108,14 +109,14 @@ function createDocumentReads(leader: PositionedState): Pick<Control, 'document' 
             .list(documentKind(kind))
             .filter(record => !isIn(record, 'deleted') && keep(contextOf(record).name)),
           keyOf: record => contextOf(record).name,
-          view: record => documentView(contextOf(record)),
+          view: record => documentView(leader.view, contextOf(record)),
         },
         page,
       ),
   }
 }
 
-function documentView({ name, labels, spec, head }: DocumentContext): DocumentView {
+function documentView(view: StateView, { kind, name, labels, spec, head }: DocumentContext): DocumentView {
   return {
     ...(name.startsWith('/') ? { path: name } : { name }),
     ...spec,
@@ -123,6 +124,7 @@ function documentView({ name, labels, spec, head }: DocumentContext): DocumentVi
     version: head.version,
     updatedAt: isoTime(head.atMs),
     by: head.by,
+    ...sourceField(view, documentAddress(kind, name)),
   }
 }
 
@@ -146,6 +148,7 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
     builtIn: declared === undefined,
     ...(declared?.unverified === undefined ? {} : { unverified: declared.unverified }),
     ...(declared?.bounded === undefined ? {} : { bounded: declared.bounded }),
+    ...sourceField(view, policyAddress(name)),
   }
 }
 

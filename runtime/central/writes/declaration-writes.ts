@@ -82,12 +82,24 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     },
     async remove(kind, name, ifMatchVersion, caller, { force = false } = {}) {
       const asked = jobRequest(context, caller, `${kind}.delete`)
-      const prepare = deletionOf(asked, kind, name, ifMatchVersion, force)
-      return submitJob(context, asked, preparation => {
-        refuseUsed(preparation.view, addressNamed(kind, name), kinds, caller.principal)
-        return prepare(preparation)
-      })
+      return submitJob(context, asked, prepareRemoval(context, asked, kind, name, ifMatchVersion, force))
     },
+  }
+}
+
+/** The deletion of anything that is declared; it is refused while a document refers to it. */
+export function prepareRemoval(
+  { kinds }: WritesContext,
+  asked: JobRequest,
+  kind: string,
+  name: string,
+  ifVersion?: number,
+  force = false,
+): (preparation: Preparation) => Prepared {
+  const prepare = deletionOf(asked, kind, name, ifVersion, force)
+  return preparation => {
+    refuseUsed(preparation.view, addressNamed(kind, name), kinds, asked.caller.principal)
+    return prepare(preparation)
   }
 }
 

@@ -34,6 +34,7 @@ import { refuseListedSet, refuseOnlyNamespace } from './in-use.ts'
 import { overQuota } from './quotas.ts'
 import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
+import { releaseDocuments } from './sources.ts'
 
 /** Jobs that may be under way at once: past it an apply is told to come back. */
 export const JOBS_OPEN_MAX = 10_000
@@ -80,6 +81,7 @@ export const declareRoute: Route = (view, input, _, position) => {
         declared(view, policyAddress(policy.name), { ...policy, by: input.by }, 'DECLARE'),
       ),
       ...documents.map(change => declareDocument(view, change, input.by, body.job.id)),
+      ...releaseDocuments(view, body),
       ...body.sets.map(change => declareSet(view, change, input.by, body.job.id)),
       ...body.groups.map(group => declareGroup(view, group)),
       ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),

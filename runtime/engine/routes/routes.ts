@@ -37,6 +37,7 @@ import {
 import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
 import { requestRoute } from './requests.ts'
 import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
+import { checkSources, syncRoute } from './sources.ts'
 import { stackFactsRoute, steerStackRoute } from './stacks.ts'
 import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
 
@@ -84,6 +85,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     'stack-facts': stackFactsRoute,
     'steer-app': steerAppRoute,
     'steer-stack': steerStackRoute,
+    sync: syncRoute,
     thaw: thawRoute,
     timer: timerRoute,
     'undrain-node': undrainNodeRoute,
@@ -165,7 +167,7 @@ function authorise(
     const message = `${input.by} ${why}: nothing was changed`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed, route: input.route } }
   }
-  if (input.scopes.includes(needed)) return gate(view, input, foldVersion)
+  if (input.scopes.includes(needed)) return gate(view, input, foldVersion) ?? checkSources(view, input)
   return {
     code: 'KONOR_ENGINE_DENIED',
     message: `${input.by} lacks the scope ${needed} that ${input.route} needs`,

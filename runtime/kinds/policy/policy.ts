@@ -24,6 +24,7 @@ import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { defineKind, type Kind } from '../kind.ts'
 import { dataOf } from '../part.ts'
+import { fromSource, sourceColumn } from '../plain-kind.ts'
 
 const verdict = oneOf('proved', 'refuted', 'bounded')
 const promises = array(
@@ -61,7 +62,7 @@ const components = {
       machine: anyValue,
       builtIn: boolean,
     },
-    { unverified: text('why it may be used although it was refuted'), bounded },
+    { unverified: text('why it may be used although it was refuted'), bounded, source: fromSource },
   ),
   PolicyVerdict: object({
     verdict,
@@ -128,6 +129,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
         cell: policy => (policy.unverified ? 'unverified' : policy.bounded ? 'bounded' : ''),
       },
       { title: 'DIGEST', cell: policy => policy.digest, wide: true },
+      sourceColumn,
     ],
     parts: [dataOf('Machine', (policy: PolicyView) => policy.machine)],
   })

@@ -1,0 +1,104 @@
+import type { FastifyInstance } from 'fastify'
+import { boolean, object, oneOf, ref } from '../../manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { readerOf } from '../consistency.ts'
+import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { demandAll } from '../guard-reads.ts'
+import { demandedVersion } from '../representations.ts'
+import { pageOf } from '../schemas/components.ts'
+import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+
+interface ByName {
+  readonly Params: { readonly name: string }
+}
+
+/** Anybody may send a webhook, and it is held in memory until it is checked. */
+const HOOK_BYTES_MAX = 5 * 1024 * 1024
+/** A source names the documents of all teams, and its problems quote them. */
+const ALL = 'sources, which hold the documents of all teams'
+
+const tag = 'sources'
+const url = '/api/v1/sources'
+const params = nameParam
+/** Only the leader looks at sources. */
+const config = { answeredBy: 'leader' } as const
+
+export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const list = routeSchema({
+    tag,
+    summary: 'Sources, and what was last read from them; none for callers who may not see everything',
+    query: pageQuery(),
+    answers: { 200: pageOf('Source') },
+  })
+  app.get<{ Querystring: PageQuery }>(url, { config, schema: list }, async request =>
+    readerOf(context, request).seesAll
+      ? sealPage(tag, control.sources(pageRequest(tag, request.query)))
+      : { items: [], next: null },
+  )
+  const one = routeSchema({ tag, summary: 'One source', params, answers: { 200: ref('Source') } })
+  app.get<ByName>(`${url}/:name`, { config, schema: one }, async request => {
+    demandAll(readerOf(context, request), ALL)
+    return control.source(request.params.name)
+  })
+  const summary = 'Stop following a source; its documents stay, and can be edited by hand'
+  const remove = routeSchema({ tag, summary, query: query(forceQuery), params, answers: jobAnswers })
+  app.delete<ByName>(`${url}/:name`, { schema: remove }, async (request, reply) => {
+    const version = demandedVersion(request.headers)
+    const job = await control.remove('source', request.params.name, version, callerOf(request))
+    return answerJob(context, request, reply, job)
+  })
+  const sync = routeSchema({
+    tag,
+    summary: 'Look at a source now, and wait; `source.status.state` says whether all was taken',
+    query: query({
+      prune: { ...boolean, description: 'also remove when most of the source is gone at once' },
+    }),
+    params,
+    answers: { 200: ref('Sync') },
+  })
+  app.post<ByName & { Querystring: { readonly prune?: boolean } }>(
+    `${url}/:name/sync`,
+    { schema: sync },
+    async request => {
+      demandAll(readerOf(context, request), ALL)
+      return control.syncSource(
+        request.params.name,
+        { prune: request.query.prune === true },
+        callerOf(request),
+      )
+    },
+  )
+}
+
+export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): void {
+  // The signature is over the bytes as they came, whatever their type.
+  app.removeAllContentTypeParsers()
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
+  const answer = object({ outcome: oneOf('woken', 'other-branch') })
+  const schema = routeSchema({
+    tag,
+    summary:
+      'A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it',
+    answers: { 200: answer },
+    isPublic: true,
+  })
+  app.post<{ Body: Buffer | undefined }>(
+    '/api/v1/hooks/git',
+    { schema, bodyLimit: HOOK_BYTES_MAX },
+    async (request, reply) => {
+      const outcome = await control.wakeSources({
+        headers: request.headers,
+        body: request.body ?? Buffer.alloc(0),
+      })
+      if (outcome !== 'unsigned') return { outcome }
+      return app.deny(
+        request,
+        reply,
+        'this webhook is not signed with the secret in the webhookSecretFile of any source',
+      )
+    },
+  )
+}

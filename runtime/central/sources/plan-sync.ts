@@ -1,0 +1,87 @@
+import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
+import type { SourceProblem } from '../../control/source-views.ts'
+import { type OwnedDocument, ownerOf, syncedOf } from '../../engine/synced.ts'
+import { isDone, isIn } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { addressOfDocument } from '../../manifest/manifest-document.ts'
+import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
+
+export interface SyncPlan {
+  /** Files whose documents no other file or source has. */
+  readonly files: readonly GoodFile[]
+  readonly problems: readonly SourceProblem[]
+  /** What the source owned before and still owns, with what is gone from its files marked so. */
+  readonly owned: ReadonlyMap<string, OwnedDocument>
+}
+
+/** Which files of a source may be declared, and what is gone from it. */
+export function planSync(
+  view: StateView,
+  source: string,
+  { good, bad }: CheckedFiles,
+  prune: boolean,
+): SyncPlan {
+  const before = Object.entries(syncedOf(view, source).documents).filter(
+    ([address]) => isDeclared(view, address) && ownerOf(view, address)?.name === source,
+  )
+  const places = placesOf(good, new Map(before))
+  const clashes = good.map(one => clashesOf(view, source, one, places))
+  const isGone = ([address, { file }]: (typeof before)[number]): boolean =>
+    !places.has(address) && !bad.some(one => one.file === file || mayDeclare(one, address))
+  const present = before.filter(([, { gone }]) => gone === undefined)
+  const isMostGone = present.filter(isGone).length * 2 > present.length
+  const owned = before.map((entry): (typeof before)[number] => {
+    const [address, { gone, reason: _, ...place }] = entry
+    if (!isGone(entry)) return [address, places.has(address) || gone === undefined ? place : entry[1]]
+    // What was held stays held: new files must not make "most" into "some".
+    const isHeld = !prune && (gone === undefined ? isMostGone : gone === 'held')
+    return [address, { ...place, gone: isHeld ? 'held' : 'due' }]
+  })
+  return {
+    files: good.filter((_, index) => clashes[index]?.length === 0),
+    problems: [...bad.flatMap(one => one.problems), ...clashes.flat()],
+    owned: new Map(owned),
+  }
+}
+
+export function isDeclared(view: StateView, address: string): boolean {
+  const record = view.get(address as Address)
+  return record !== undefined && !isDone(record) && !isIn(record, 'deleted')
+}
+
+/** Address → the file that counts for it: of several the one that had it before, or else the first. */
+function placesOf(files: readonly GoodFile[], before: SyncPlan['owned']): ReadonlyMap<string, string> {
+  const places = new Map<string, string>()
+  for (const { file, documents } of files)
+    for (const address of documents.map(addressOfDocument))
+      if (!places.has(address) || before.get(address)?.file === file) places.set(address, file)
+  return places
+}
+
+function clashesOf(
+  view: StateView,
+  source: string,
+  { file, documents }: GoodFile,
+  places: ReadonlyMap<string, string>,
+): readonly SourceProblem[] {
+  return documents.flatMap(document => {
+    const address = addressOfDocument(document)
+    const owner = ownerOf(view, address)
+    const isOthers = owner !== undefined && owner.name !== source && owner.gone === undefined
+    if (!isOthers && places.get(address) === file) return []
+    const where = isOthers ? `${owner.file} of the source ${owner.name}` : places.get(address)
+    return [
+      problemAt(
+        file,
+        document.origin.line,
+        `${address} is declared in ${where} already: remove one of the two`,
+      ),
+    ]
+  })
+}
+
+/** A document may have moved into a file that cannot be parsed: it is not gone while such a file has its name. */
+function mayDeclare({ text }: BadFile, address: string): boolean {
+  const name = restOf(address as Address).replaceAll('.', '\\.')
+  return new RegExp(`(name|path)["']?\\s*:\\s*["']?/?${name}(?![\\w./-])`).test(text)
+}

@@ -1,0 +1,95 @@
+import { addressNamed, documentAddress, documentKind } from '../../../actors/vocabulary/address.ts'
+import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { Instruction, InputRefusal } from '../../../actors/vocabulary/instruction.ts'
+import { personOf } from '../../governance/person.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
+import type { Input, Route } from '../../kernel/input.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { ownerOf, SYNC_KIND } from '../synced.ts'
+import {
+  type DeclareBody,
+  declareDocument,
+  type DocumentChange,
+  SEAL_ACTION,
+  versionOf,
+} from './declare-body.ts'
+import { firstOf } from './gate.ts'
+
+/** Each one is a copy on the disk of central, and a secret that every webhook is tried with. */
+export const SOURCES_MAX = 32
+
+/** Records what a look at a source found, where no job does. */
+export const syncRoute: Route = (view, { body, by }) => {
+  const change = body as unknown as DocumentChange
+  const { commit = null } = change.declare?.spec ?? {}
+  return {
+    audit: { action: 'source.sync', resource: addressNamed('source', change.name), detail: { commit } },
+    instructions: [declareDocument(view, change, by, '')],
+    reply: null,
+  }
+}
+
+/** A source that is deleted owns nothing any more. Its documents stay, and can be edited by hand. */
+export function releaseDocuments(view: StateView, { documents = [], job }: DeclareBody): Instruction[] {
+  return documents.flatMap(({ kind, name, declare }) => {
+    const base = kind === 'source' && declare === null ? versionOf(view, documentAddress(SYNC_KIND, name)) : 0
+    return base === 0 ? [] : [declareDocument(view, { kind: SYNC_KIND, name, base, declare }, job.by, job.id)]
+  })
+}
+
+/** What sources have against an input, with or without namespaces: undefined means nothing. */
+export function checkSources(view: StateView, { route, by, body }: Input): InputRefusal | undefined {
+  if (route === 'delete-policy')
+    return checkOwned(view, by, policyAddress((body as { readonly policy: string }).policy), true)
+  if (route !== 'declare') return undefined
+  const { documents = [], policies = [], action } = body as unknown as Partial<DeclareBody>
+  // Sealing anew changes no value.
+  if (action === SEAL_ACTION) return undefined
+  const changed = policies.filter(
+    ({ name, digest }) => contextAt(view, policyAddress(name))?.digest !== digest,
+  )
+  return (
+    checkDeclaredSources(view, by, documents) ??
+    firstOf(documents, one =>
+      checkOwned(view, by, documentAddress(one.kind, one.name), one.declare === null),
+    ) ??
+    firstOf(changed, ({ name }) => checkOwned(view, by, policyAddress(name), false))
+  )
+}
+
+function checkDeclaredSources(
+  view: StateView,
+  by: string,
+  documents: readonly DocumentChange[],
+): InputRefusal | undefined {
+  const sources = documents.filter(({ kind }) => kind === 'source')
+  if (sources.length === 0) return undefined
+  if (!personOf(view, by).isOperator) {
+    const message = `${by} may not change a Source: it reads files of central and gives rights, so it needs the first key of the cluster`
+    return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
+  }
+  const declared = view.list(documentKind('source')).map(record => contextOf(record))
+  const names = [...declared.filter(({ head }) => !head.deleted), ...sources].map(({ name }) => name)
+  if (new Set(names).size <= SOURCES_MAX) return undefined
+  const message = `a cluster has at most ${SOURCES_MAX} sources: give one a path that holds several folders`
+  return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'SOURCES_MAX', max: SOURCES_MAX } }
+}
+
+/** What is gone from its source may be deleted by hand, and another source may take it. */
+function checkOwned(
+  view: StateView,
+  by: string,
+  address: string,
+  isDeleted: boolean,
+): InputRefusal | undefined {
+  const owner = ownerOf(view, address)
+  if (owner === undefined || by === addressNamed('source', owner.name)) return undefined
+  if (owner.gone !== undefined && (isDeleted || by.startsWith('source/'))) return undefined
+  const next =
+    owner.gone === undefined ? 'change it there' : 'it is gone from there, so put it back or delete it'
+  return {
+    code: 'KONOR_SOURCE_OWNS',
+    message: `${address} comes from ${owner.file} of the source ${owner.name}: ${next}`,
+    details: { address, source: owner.name, file: owner.file },
+  }
+}
