@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import { countChanges, type ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
+import { output, playedPlatform, thing } from '../central/deployments/played-platform.test.kit.ts'
 import { prepareRepair } from '../central/writes/deployment-writes.ts'
 import { TestEngine } from '../engine/engine.test.kit.ts'
 import { denialsOf } from '../engine/rules.ts'
@@ -90,6 +91,20 @@ test('a rule waits for an output that it reads, and denies what it cannot see of
   t.is(denials({}, [], 2_000).length, 0)
   await rule('plan.changes.all(c, c.address != "iam")')
   t.regex(denials({}, [], 2_000)[0]?.fault ?? '', /2000 changes/)
+})
+
+test('no promotion gets past a rule that was declared at the gate, and a rule sees resolved outputs', async t => {
+  const { apply, steer, applied, condition } = await playedPlatform(t)
+  await apply(thing('/shop/db', { size: 1 }))
+  await apply(thing('/shop/db', { size: 2 }))
+  t.is(condition('/shop/db')?.state, 'paused')
+  const rule = ruleAt('/rules/a', 'plan.replace == 0 && deployment.with.?of.orValue(0) != 1')
+  await apply(manifests(rule, 'Namespace /shop { approvals: 0, rules: [/rules/a] }'))
+  await apply(thing('/shop/net', { id: 1 }) + thing('/shop/app', { of: output('/shop/net#id') }))
+  await steer('promote', '/shop/db')
+  for (const path of ['/shop/db', '/shop/app'])
+    t.regex(condition(path)?.waitsFor ?? '', /rule \/rules\/a denies it/)
+  t.deepEqual(applied, ['apply /shop/db', 'apply /shop/net'])
 })
 
 test('namespaces below only add rules, and their admins cannot weaken one that is named above', async t => {

@@ -17,7 +17,7 @@ async function start(t: ExecutionContext) {
   return { first, ben, job, ci: await withNewKey({ name: 'ci', teams: ['b'], readOnly: true }) }
 }
 
-test('refusals and warnings name nothing of another team, and lists are cut into pages without it', async t => {
+test('refusals, warnings, pages and the past name nothing of another team', async t => {
   const { first, ben, ci, job } = await start(t)
   const order = (spec: string, ...more: string[]) => manifests(`Deployment /b/db ${spec}`, ...more)
   const ownOffer = 'Offer closed { engines: [{ script: /mine }] }'
@@ -40,10 +40,8 @@ test('refusals and warnings name nothing of another team, and lists are cut into
   for (const list of ['offers', 'catalog', 'deployments'])
     t.like((await ben('GET', `${list}?limit=1`)).body, { next: null }, list)
   t.is((await ben('GET', 'deployments')).body.counts.changing, 1)
-})
 
-test('an offer that is no longer for a team is gone from its past, too', async t => {
-  const { first, ben, job } = await start(t)
+  // An offer that is no longer for a team is gone from its past, too.
   const [, seq] = job.index.split('-')
   await first('POST', 'apply', manifests('Offer open { for: [a], engines: [{ script: /open }] }'))
   for (const route of ['catalog/open', 'offers/open', `jobs/${job.id}`]) {

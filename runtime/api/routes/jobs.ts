@@ -28,8 +28,6 @@ const params = { id: text() }
 const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
 
 export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { control } = context
-
   const listSchema = routeSchema({
     tag,
     summary: 'Jobs, newest first',
@@ -73,7 +71,11 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     },
     async (request, reply) => (await readsAt(context, request, reply)).jobPlan(request.params.id),
   )
+  steeringRoutes(app, context)
+}
 
+function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
   const cancelSchema = routeSchema({
     tag,
     summary:

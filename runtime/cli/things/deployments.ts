@@ -32,8 +32,7 @@ export const deployments: Thing = {
     const view = await client.get<DeploymentView>(deployments.route(path))
     const enginePlan = await enginePlanOf(client, view)
     const rowsOf = (entries: object) => Object.entries(entries).map(([key, value]) => ({ key, value }))
-    const sealed = (view.shared?.sealed ?? []).map(key => ({ key, value: 'sealed' }))
-    const outputs = [...rowsOf(view.outputs), ...sealed]
+    const outputs = rowsOf(view.outputs)
     const text = (isWide: boolean, isCovered: boolean): string =>
       [
         renderTable([view], deploymentRowColumns, isWide),
@@ -50,7 +49,10 @@ export const deployments: Thing = {
 
 function orderLines(view: DeploymentView): readonly string[] {
   if (view.shared !== undefined)
-    return ['It is shared with one of your teams, which may refer to its outputs.']
+    return [
+      'It is shared with one of your teams, which may refer to its outputs.',
+      ...view.shared.sealed.map(name => `${name} is a sensitive output, and is not shown.`),
+    ]
   const facts = {
     by: view.by,
     engine: view.engine,
