@@ -28,7 +28,7 @@ export interface Session {
   readonly timeoutMs?: number | undefined
   /** How long a verb may take that waits for something which nobody decides on. */
   readonly followTimeoutMs: number
-  /** With `manifests` that may hold a Deployment, it waits as long as engines may take to plan them; so does a `patient` one. */
+  /** When `patient`, or with `manifests` that may hold a Deployment, it waits as long as engines may take to plan. */
   client(manifests?: Body | 'patient'): Client
   /** Prints an answer in the wanted format. */
   print(printable: Printable): Promise<void>

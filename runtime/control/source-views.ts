@@ -15,8 +15,8 @@ export interface SourceSpec {
 }
 
 /**
- * `unknown`: this central has not looked yet. `partial`: there are `problems`, or something is `kept`. `unreadable`: the
- * last look failed, see `failure`.
+ * `unknown`: this central has not looked yet. `partial`: there are `problems`, or something is `kept`.
+ * `unreadable`: the last look failed, see `failure`.
  */
 export type SourceState = 'unknown' | 'synced' | 'partial' | 'unreadable'
 

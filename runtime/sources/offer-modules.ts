@@ -25,7 +25,7 @@ interface Offer {
   readonly inline: readonly string[]
 }
 
-/** A manifest with the modules of its offers, and the folders that they were taken from: all within `root`, if given. */
+/** A manifest with the modules of its offers, and the folders that they came from: all within `root`, if given. */
 export function withModules(
   source: ManifestSource,
   root?: string,

@@ -31,7 +31,7 @@ export interface Listing {
   readonly astray: readonly string[]
 }
 
-/** What lies below `root`, which has no links in its own path. Names that begin with a dot are passed over. */
+/** What lies below `root`, which has no links in its own path. No name with a dot in front is a manifest. */
 export async function listFolder(root: string): Promise<Listing> {
   const mark = createHash('sha256')
   const candidates: string[] = []
@@ -41,7 +41,9 @@ export async function listFolder(root: string): Promise<Listing> {
   const visit = async (folder: string): Promise<void> => {
     const entries = await readdir(join(root, folder), { withFileTypes: true })
     for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
-      if (entry.name.startsWith('.')) continue
+      // A module may have a hidden file, such as the lock file of Terraform: it counts for the mark.
+      const isHidden = entry.name.startsWith('.')
+      if (isHidden && !entry.isFile()) continue
       refuseLarge(++count, sizeBytes)
       const path = posix.join(folder, entry.name)
       const real = await realpath(join(root, path)).catch(() => undefined)
@@ -60,7 +62,7 @@ export async function listFolder(root: string): Promise<Listing> {
       if (!found.isFile()) continue
       sizeBytes += found.size
       mark.update(`${found.size} ${found.ctimeMs} ${found.ino}\0`)
-      if (MAY_BE_MANIFEST.test(path)) candidates.push(path)
+      if (!isHidden && MAY_BE_MANIFEST.test(path)) candidates.push(path)
     }
   }
   await visit('')

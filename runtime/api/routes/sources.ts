@@ -1,11 +1,13 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { SourceView } from '../../control/source-views.ts'
+import { kept } from '../../governance/reader.ts'
+import type { Reader } from '../../governance/vocabulary.ts'
 import { boolean, object, oneOf, ref } from '../../manifest/json-schema.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { demandAll } from '../guard-reads.ts'
 import { demandedVersion } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
 import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
@@ -16,8 +18,6 @@ interface ByName {
 
 /** Anybody may send a webhook, and it is held in memory until it is checked. */
 const HOOK_BYTES_MAX = 5 * 1024 * 1024
-/** A source names the documents of all teams, and its problems quote them. */
-const ALL = 'sources, which hold the documents of all teams'
 
 const tag = 'sources'
 const url = '/api/v1/sources'
@@ -25,24 +25,32 @@ const params = nameParam
 /** Only the leader looks at sources. */
 const config = { answeredBy: 'leader' } as const
 
+/** A source names the documents of all teams, and its problems quote them. */
+function maySee(reader: Reader, { status }: SourceView): boolean {
+  return reader.seesAll && !status.documents.some(({ address }) => reader.isKept(address))
+}
+
 export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
+  const shown = (request: FastifyRequest, source: SourceView): SourceView => {
+    if (maySee(readerOf(context, request), source)) return source
+    throw kept(`all documents of the source ${source.name}`)
+  }
   const list = routeSchema({
     tag,
-    summary: 'Sources, and what was last read from them; none for callers who may not see everything',
+    summary: 'Sources, and what was last read from them; for callers who may see all of it',
     query: pageQuery(),
     answers: { 200: pageOf('Source') },
   })
-  app.get<{ Querystring: PageQuery }>(url, { config, schema: list }, async request =>
-    readerOf(context, request).seesAll
-      ? sealPage(tag, control.sources(pageRequest(tag, request.query)))
-      : { items: [], next: null },
-  )
-  const one = routeSchema({ tag, summary: 'One source', params, answers: { 200: ref('Source') } })
-  app.get<ByName>(`${url}/:name`, { config, schema: one }, async request => {
-    demandAll(readerOf(context, request), ALL)
-    return control.source(request.params.name)
+  app.get<{ Querystring: PageQuery }>(url, { config, schema: list }, async request => {
+    const reader = readerOf(context, request)
+    const { items, next } = control.sources(pageRequest(tag, request.query))
+    return sealPage(tag, { items: items.filter(source => maySee(reader, source)), next })
   })
+  const one = routeSchema({ tag, summary: 'One source', params, answers: { 200: ref('Source') } })
+  app.get<ByName>(`${url}/:name`, { config, schema: one }, async request =>
+    shown(request, control.source(request.params.name)),
+  )
   const summary = 'Stop following a source; its documents stay, and can be edited by hand'
   const remove = routeSchema({ tag, summary, query: query(forceQuery), params, answers: jobAnswers })
   app.delete<ByName>(`${url}/:name`, { schema: remove }, async (request, reply) => {
@@ -63,12 +71,13 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
     `${url}/:name/sync`,
     { schema: sync },
     async request => {
-      demandAll(readerOf(context, request), ALL)
-      return control.syncSource(
-        request.params.name,
+      const { name } = shown(request, control.source(request.params.name))
+      const { changes, source } = await control.syncSource(
+        name,
         { prune: request.query.prune === true },
         callerOf(request),
       )
+      return { changes, source: shown(request, source) }
     },
   )
 }

@@ -98,6 +98,12 @@ test('a document of a source has one writer, and a source is for operators', asy
   const { key } = await ask('POST', 'keys', '{ "name": "ci" }')
   t.like(await ask('POST', 'apply', manifest('Source', 'own', { url }), key), { status: 403 })
   t.like(await ask('POST', 'sources/other/sync?prune=true', undefined, key), { status: 403 })
+  await ask('POST', 'apply', manifest('Namespace', '/shop', { roles: { viewer: ['everyone'] } }))
+  t.like(await ask('GET', 'sources', undefined, key), { items: { length: 1 } })
+  writeFiles(other, { 'db.yaml': manifest('Offer', 'db', { for: ['a'], engines: [{ terraform: '/db' }] }) })
+  await sync('other')
+  t.like(await ask('GET', 'sources', undefined, key), { items: { length: 0 } })
+  t.like(await ask('GET', 'sources/other', undefined, key), { status: 403 })
   for (const address of ['https://ana:hunter2@git.example/a', 'https://hunter2@git.example/a']) {
     const refusal = JSON.stringify(await ask('POST', 'apply', manifest('Source', 'own', { url: address })))
     t.regex(refusal, /tokenFile/)
