@@ -17,6 +17,7 @@ import { openAnalytics } from './open-analytics.ts'
 import { openChecks } from './open-checks.ts'
 import { createReads } from './reads/create-reads.ts'
 import { followSources } from './sources/follow-sources.ts'
+import { sourcesBehind } from './sources/sources-behind.ts'
 import { type SharedLease, takeLead } from './take-lead.ts'
 import { createWrites } from './writes/create-writes.ts'
 import { createTokenMint } from './writes/token-mint.ts'
@@ -96,15 +97,16 @@ export async function composeLeader(
   const writes = createWrites(context)
   const parts = { leader, links, linkAddress, gossip }
   if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
-  const conditions = [otherVersions(version, clock), ...(options.conditions ?? []), ...history.conditions]
-  const health = analytics.start(leader, clusterId, boundMs, conditions)
+  const sources = followSources(context, options, closers)
+  const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...history.conditions]
+  const health = analytics.start(leader, clusterId, boundMs, [...own, ...(options.conditions ?? [])])
   closers.push(() => health.stop())
   const control: Control = {
     ...reads,
     ...writes,
     ...health.reads,
     ...history.reads,
-    ...followSources(context, options, closers),
+    ...sources,
     ...gossipControl({ leader, gossip, rotation }),
     ...appsControl(board, { leader }, (node, message) => links.tell(node, message)),
   }

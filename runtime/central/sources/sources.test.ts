@@ -2,6 +2,7 @@ import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { BEHIND_GRACE_MS, sourcesBehind } from './sources-behind.ts'
 import { centralAt, manifest, team, told, writeFiles } from './sources.test.kit.ts'
 
 /** A central that follows a plain folder as the source `main`. */
@@ -61,7 +62,7 @@ test('a bad file of a source is named and keeps what it had, while the others go
 })
 
 test('when most of a source is gone nothing goes without prune, and nothing that is used', async t => {
-  const { change, ask } = await following(t, {
+  const { change, ask, control } = await following(t, {
     'a.yaml': team('a'),
     'b.yaml': team('b'),
     'c.yaml': team('c'),
@@ -75,8 +76,14 @@ test('when most of a source is gone nothing goes without prune, and nothing that
   t.deepEqual(await change({}), kept, 'new documents do not let the old ones go')
   t.deepEqual(await change({}, '?prune=true'), ['removed team/b', 'kept schema/s'])
   t.regex((await ask('GET', 'sources/main')).status.kept[0].reason, /used by namespace\/shop/)
+  let nowMs = 0
+  const alert = sourcesBehind(control, { monotonicMs: () => nowMs })
+  t.is(alert.look(), undefined, 'a new leader neither raises nor clears')
+  nowMs += BEHIND_GRACE_MS
+  t.like(alert.look(), [{ subject: 'source/main' }])
   await ask('DELETE', 'namespaces/shop')
   t.deepEqual(await change({}), ['removed schema/s'])
+  t.deepEqual(alert.look(), [])
 })
 
 test('a document of a source has one writer, and a source is for operators', async t => {
