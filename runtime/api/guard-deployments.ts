@@ -36,8 +36,8 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
       return { items: items.map(one => hideOrders(reader, one)), next }
     },
     jobLog(id) {
-      for (const { path } of reads.job(id, reader.seesJob).deployments ?? []) demanded(path)
-      return reads.jobLog(id)
+      if (reads.job(id).deployments?.some(({ path }) => !isOpen(path))) throw kept(`the log of job ${id}`)
+      return reads.jobLog(reads.job(id, reader.seesJob).id)
     },
   }
 }
