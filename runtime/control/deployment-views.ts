@@ -31,6 +31,17 @@ export const DEPLOYMENT_STATES = [
 ] as const
 export type DeploymentState = (typeof DEPLOYMENT_STATES)[number]
 
+/** The colour of each state, wherever it is shown. */
+export const DEPLOYMENT_TONES = {
+  ready: 'good',
+  changing: 'busy',
+  paused: 'warn',
+  failed: 'bad',
+  unknown: 'bad',
+  drifted: 'warn',
+  deleting: 'busy',
+} as const satisfies Record<DeploymentState, string>
+
 export const DEPLOYMENT_ACTIONS = ['promote', 'abort', 'retry', 'undo'] as const
 export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]
 

@@ -1,4 +1,5 @@
 import type { ChartDrawing, DrawnState, DrawnText } from './chart-drawing.ts'
+import { escaped } from './shapes.ts'
 
 const STYLE = `
 text { font: 12px system-ui, sans-serif; text-anchor: middle; fill: #1c2733 }
@@ -36,11 +37,6 @@ function stateOf({ mark, borders, title }: DrawnState): string {
 
 function textOf({ text, x, y }: DrawnText, attributes = ''): string {
   return `<text${attributes} x="${tenth(x)}" y="${tenth(y)}">${escaped(text)}</text>`
-}
-
-/** Names and guards are text of an author, and stay text. */
-function escaped(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
 /** Finer than that nobody sees. */

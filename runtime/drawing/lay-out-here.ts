@@ -4,7 +4,7 @@ import { compileFunction } from 'node:vm'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Placed } from './chart-drawing.ts'
-import { graphOf } from './chart-graph.ts'
+import { type GraphNode, graphOf } from './chart-graph.ts'
 
 /** The layout that browsers load for the inspector: it comes with the package, and is written for a worker. */
 const LAYOUT = fileURLToPath(new URL('../../inspector/assets/elk-worker.js', import.meta.url))
@@ -20,6 +20,10 @@ interface WorkerScope {
 
 /** Places a chart in this process. */
 export function layOutHere(chart: StateConfig): Placed {
+  return placeHere(graphOf(chart))
+}
+
+export function placeHere(graph: GraphNode): Placed {
   let answer: Answer['data'] = {}
   const scope: WorkerScope = {
     onmessage: () => undefined,
@@ -27,9 +31,9 @@ export function layOutHere(chart: StateConfig): Placed {
   }
   compileFunction(layoutText(), ['self'])(scope)
   scope.onmessage({ data: { id: 0, cmd: 'register', algorithms: ['layered'] } })
-  scope.onmessage({ data: { id: 1, cmd: 'layout', graph: graphOf(chart), layoutOptions: {}, options: {} } })
+  scope.onmessage({ data: { id: 1, cmd: 'layout', graph, layoutOptions: {}, options: {} } })
   if (answer.data !== undefined) return answer.data
-  throw new KonorError('KONOR_CLI_USAGE', 'this chart cannot be drawn: leave out -o svg for its text', {
+  throw new KonorError('KONOR_CLI_USAGE', 'this cannot be drawn: leave out -o svg for its text', {
     cause: answer.error,
   })
 }

@@ -55,7 +55,7 @@ export const SETTINGS: readonly Setting[] = [
     value: 'format',
     choices: OUTPUT_FORMATS,
     fallback: 'table',
-    help: 'How the answer is printed; svg and xstate are for statecharts.',
+    help: 'How the answer is printed; svg is for statecharts and dependencies, xstate for statecharts.',
   },
   {
     name: 'timeout',

@@ -47,6 +47,8 @@ export const deployments: Thing = {
   },
 }
 
+const USERS_NAMED_MAX = 10
+
 function orderLines(view: DeploymentView): readonly string[] {
   if (view.shared !== undefined)
     return [
@@ -58,6 +60,11 @@ function orderLines(view: DeploymentView): readonly string[] {
     engine: view.engine,
     for: view.for.join(', '),
     share: view.share.join(', '),
+    needs: view.needs.join(', '),
+    'used by':
+      view.usedBy.length > USERS_NAMED_MAX
+        ? `${view.usedBy.length} deployments (konor get dependencies ${view.path})`
+        : view.usedBy.join(', '),
     prefix: view.prefix,
     labels: Object.entries(view.labels)
       .map(pair => pair.join('='))

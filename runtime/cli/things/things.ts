@@ -20,6 +20,7 @@ import { alertColumns, nodeHealthColumns } from '../output/health-text.ts'
 import { listOf, type Printable } from '../output/print.ts'
 import { apps } from './apps.ts'
 import { configSets } from './config-sets.ts'
+import { dependencies, quotas } from './dependencies.ts'
 import { catalog, deployments } from './deployments.ts'
 import { description, NEWEST } from './describe-view.ts'
 import { type Thing, thing, type ThingVerb } from './thing.ts'
@@ -120,7 +121,7 @@ export function thingsOf(kinds: readonly Kind[]): readonly Thing[] {
       [configSets, deployments].find(({ singular }) => singular === kind.singular) ??
       thing(kind, ['get', 'describe', 'delete', 'wait']),
   )
-  return [...declared, catalog, nodes, apps, jobs, actors, alerts, audit, tokens]
+  return [...declared, catalog, dependencies, quotas, nodes, apps, jobs, actors, alerts, audit, tokens]
 }
 
 /** The things that a verb takes. */

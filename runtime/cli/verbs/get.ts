@@ -10,6 +10,8 @@ type Flags = Readonly<Record<string, string | true>>
 const NOTHING: Readonly<Record<string, string>> = {
   audit: 'nothing matches',
   catalog: 'nothing is offered to your teams yet',
+  dependencies: 'no deployment that you may see refers to another',
+  quota: 'there is no quota: a Namespace sets one with spec.quota',
 }
 
 export function declareGet(program: Command, parts: ProgramParts): void {
@@ -20,7 +22,10 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .summary('list things, or show one')
     .description(`Lists ${names.slice(0, -1).join(', ')} or ${names.at(-1)}, or shows one by its name.`)
     .argument('<kind>', names.join(' | '))
-    .argument('[name]', 'its name; of a configset or deployment its path, of an actor its address')
+    .argument(
+      '[name]',
+      'its name; of a configset, deployment or quota its path, of dependencies that of a deployment, of an actor its address',
+    )
     .option('--state <states>', 'of deployments: in any of these, as in failed,unknown')
     .option('--uses <offer>', 'of deployments: of this offer')
     .option('--below <path>', 'of deployments: at this path, or below it')
@@ -56,6 +61,8 @@ export function declareGet(program: Command, parts: ProgramParts): void {
       ['konor get group payments-prod -o json', 'one, as data'],
       ['konor get catalog', 'what your teams may order'],
       ['konor get deployments --below /shop --state failed,unknown', 'what needs a person there'],
+      ['konor get dependencies /platform/network', 'what it needs, and what a change would touch'],
+      ['konor get dependencies -o svg > graph.svg', 'all that refer to each other, as a picture'],
       ['konor get jobs -o name', 'names for a script'],
       ['konor get audit --actor key/ana --from 2026-01-31T00:00:00Z', 'what she did since then'],
     ],

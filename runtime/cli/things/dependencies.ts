@@ -1,0 +1,90 @@
+import type { DependenciesView, DependencyNode, QuotaView, Touched } from '../../control/platform-views.ts'
+import type { Column } from '../../kinds/column.ts'
+import type { Client } from '../client/client.ts'
+import { block } from '../output/deployment-text.ts'
+import { type Printable, renderTable } from '../output/print.ts'
+import { type Thing, thing } from './thing.ts'
+
+/** Which deployment needs which; with a path, what a change of that one would touch. */
+export const dependencies: Thing = {
+  ...thing({ singular: 'dependencies', plural: 'dependencies', columns: [], nameOf: String }, ['get']),
+  list: client => dependenciesOf(client),
+  one: dependenciesOf,
+}
+
+async function dependenciesOf(client: Client, path?: string): Promise<Printable> {
+  const view = await client.get<DependenciesView>('/api/v1/dependencies', { path })
+  const { nodes, touches, unconnected } = view
+  const text = (isWide: boolean): string =>
+    [
+      renderTable(nodes, columnsOf(view), isWide),
+      touches === undefined ? '' : block(`A change of the outputs of ${path}`, touchedLines(touches)),
+      path !== undefined || unconnected === 0
+        ? ''
+        : `Not listed: ${unconnected} without a reference to or from them\n`,
+    ]
+      .filter(part => part !== '')
+      .join('\n')
+  const svg = async (): Promise<string> => {
+    const [{ pictureOf }, { placeHere }, { svgFile }] = await Promise.all([
+      import('../../drawing/dependency-picture.ts'),
+      import('../../drawing/lay-out-here.ts'),
+      import('../../drawing/shapes.ts'),
+    ])
+    const picture = pictureOf(view, path)
+    return svgFile(picture.shapes(placeHere(picture.graph)))
+  }
+  return { data: view, names: nodes.map(node => `deployment${node.path}`), text, svg }
+}
+
+function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>[] {
+  const needs = new Map<string, readonly string[]>()
+  for (const { from, to, outputs } of edges)
+    needs.set(from, [...(needs.get(from) ?? []), ...outputs.map(output => `${to}#${output}`)])
+  return [
+    { title: 'STEP', cell: ({ step }) => step },
+    { title: 'PATH', cell: ({ path }) => path },
+    { title: 'STATE', cell: ({ state }) => state },
+    { title: 'USES', cell: ({ uses }) => uses },
+    { title: 'FOR', cell: node => node.for.join(','), wide: true },
+    { title: 'NEEDS', cell: ({ path }) => needs.get(path)?.join(',') },
+  ]
+}
+
+function touchedLines({ deployments, groups, hasOthers }: Touched): readonly string[] {
+  const lines = [
+    ...deployments.map(path => `may plan anew: ${path}`),
+    ...groups.map(group => `may reach the processes of: ${group}`),
+    ...(hasOthers ? ['may touch more, which you have no role to see'] : []),
+  ]
+  return lines.length > 0 ? lines : ['touches no other deployment, and no group']
+}
+
+type Limit = QuotaView['limits'][number] & Pick<QuotaView, 'path'>
+
+const limitColumns: readonly Column<Limit>[] = [
+  { title: 'NAMESPACE', cell: ({ path }) => path },
+  { title: 'OF', cell: ({ of }) => of },
+  { title: 'USED', cell: ({ used }) => used },
+  { title: 'MAX', cell: ({ max }) => max },
+  { title: 'LEFT', cell: ({ used, max }) => Math.max(0, max - used) },
+]
+
+/** How much namespaces allow, and how much of that is ordered. */
+export const quotas: Thing = {
+  ...thing({ singular: 'quota', plural: 'quotas', columns: [], nameOf: String }, ['get']),
+  list: async client => quotasOf(await client.list<QuotaView>('/api/v1/quotas')),
+  async one(client, path) {
+    const view = await client.get<QuotaView>(quotas.route(path))
+    return { ...quotasOf([view]), data: view }
+  },
+}
+
+function quotasOf(views: readonly QuotaView[]): Printable {
+  const rows = views.flatMap(({ path, limits }) => limits.map(limit => ({ path, ...limit })))
+  return {
+    data: views,
+    names: views.flatMap(({ path, limits }) => (limits.length === 0 ? [] : [`quota${path}`])),
+    text: isWide => renderTable(rows, limitColumns, isWide),
+  }
+}
