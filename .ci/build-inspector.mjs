@@ -47,7 +47,12 @@ export async function buildInspector() {
   const made = Object.keys(metafile.outputs).map(path => path.split('/').at(-1))
   const main = extension => made.find(name => name.startsWith('main-') && name.endsWith(extension))
   const page = readFileSync(join(SOURCE, 'index.html'), 'utf8')
+  // What the first page shares with later ones is a file of its own: it is asked for at once, not a round trip later.
+  const shared = metafile.outputs[`${TARGET}/assets/${main('.js')}`].imports
+    .filter(({ kind }) => kind === 'import-statement')
+    .map(({ path }) => `  <link rel="modulepreload" href="/assets/${path.split('/').at(-1)}" />\n  `)
   const named = page
+    .replace('</head>', `${shared.join('')}</head>`)
     .replace('MAIN.css', `/assets/${main('.css')}`)
     .replace('MAIN.js', `/assets/${main('.js')}`)
   writeFileSync(join(TARGET, 'index.html'), named)

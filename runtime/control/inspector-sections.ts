@@ -10,6 +10,8 @@ export const INSPECTOR_SECTIONS = [
   { title: 'Requests', path: '/requests', key: 'r' },
   { title: 'Catalog', path: '/catalog', key: 't' },
   { title: 'Deployments', path: '/deployments', key: 'd' },
+  { title: 'Dependencies', path: '/dependencies', key: 'e' },
+  { title: 'Sources', path: '/sources', key: 'i' },
   { title: 'Apps', path: '/apps', key: 's' },
   { title: 'Jobs', path: '/jobs', key: 'j' },
   { title: 'Policies', path: '/policies', key: 'p' },

@@ -4,10 +4,7 @@ import { ActorPage } from '../pages/actors/actor-page.tsx'
 import { ActorsPage } from '../pages/actors/actors-page.tsx'
 import { AppPage, AppsPage } from '../pages/apps/apps-pages.tsx'
 import { AuditPage } from '../pages/audit/audit-page.tsx'
-import { CatalogPage, OfferPage } from '../pages/catalog/catalog-pages.tsx'
 import { ConfigListPage, ConfigPage } from '../pages/config/config-page.tsx'
-import { DeploymentPage } from '../pages/deployments/deployment-page.tsx'
-import { DeploymentsPage } from '../pages/deployments/deployments-page.tsx'
 import { GroupPage } from '../pages/groups/group-page.tsx'
 import { GroupsPage } from '../pages/groups/groups-page.tsx'
 import { JobPage, JobsPage } from '../pages/jobs/jobs-pages.tsx'
@@ -17,6 +14,7 @@ import { OverviewPage } from '../pages/overview/overview-page.tsx'
 import { PoliciesPage, PolicyPage } from '../pages/policies/policies-pages.tsx'
 import { RequestPage, RequestsPage } from '../pages/requests/requests-pages.tsx'
 import { Heading } from '../parts/panel.tsx'
+import { Later } from './later-pages.tsx'
 
 interface SectionPages {
   list(): ComponentChild
@@ -30,8 +28,22 @@ const PAGES: Readonly<Record<InspectorSection['path'], SectionPages>> = {
   '/nodes': { list: () => <NodesPage />, one: name => <NodePage name={name} /> },
   '/config': { list: () => <ConfigListPage />, one: path => <ConfigPage path={`/${path}`} /> },
   '/requests': { list: () => <RequestsPage />, one: id => <RequestPage id={id} /> },
-  '/catalog': { list: () => <CatalogPage />, one: name => <OfferPage name={name} /> },
-  '/deployments': { list: () => <DeploymentsPage />, one: path => <DeploymentPage path={`/${path}`} /> },
+  '/catalog': {
+    list: () => <Later page={({ CatalogPage }) => <CatalogPage />} />,
+    one: name => <Later page={({ OfferPage }) => <OfferPage name={name} />} />,
+  },
+  '/deployments': {
+    list: () => <Later page={({ DeploymentsPage }) => <DeploymentsPage />} />,
+    one: path => <Later page={({ DeploymentPage }) => <DeploymentPage key={path} path={`/${path}`} />} />,
+  },
+  '/dependencies': {
+    list: () => <Later page={({ DependenciesPage }) => <DependenciesPage />} />,
+    one: path => <Later page={({ DependenciesPage }) => <DependenciesPage key={path} path={`/${path}`} />} />,
+  },
+  '/sources': {
+    list: () => <Later page={({ SourcesPage }) => <SourcesPage />} />,
+    one: name => <Later page={({ SourcePage }) => <SourcePage key={name} name={name} />} />,
+  },
   '/apps': { list: () => <AppsPage />, one: name => <AppPage name={name} /> },
   '/jobs': { list: () => <JobsPage />, one: id => <JobPage id={id} /> },
   '/policies': { list: () => <PoliciesPage />, one: name => <PolicyPage name={name} /> },

@@ -46,6 +46,12 @@ export function atThisMoment(href: string): string {
   return at === null || query.has('at') ? href : withQuery({ path, query }, { at })
 }
 
+/** A link in a picture has no parts of an address, as one in text has. */
+function anchorOf(link: HTMLAnchorElement | null | undefined): HTMLAnchorElement | null | undefined {
+  if (!(link instanceof SVGAElement)) return link
+  return Object.assign(document.createElement('a'), { href: link.getAttribute('href') })
+}
+
 function arrive(): void {
   route.set(routeOf(location.href))
 }
@@ -57,7 +63,7 @@ function arrive(): void {
 export function followLinks(): void {
   window.addEventListener('popstate', arrive)
   document.addEventListener('click', event => {
-    const link = (event.target as Element | null)?.closest('a')
+    const link = anchorOf((event.target as Element | null)?.closest('a'))
     const isPlain = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey
     if (!link || !isPlain || event.defaultPrevented || link.target !== '' || link.origin !== location.origin)
       return

@@ -1,4 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
+import type { DeploymentsView } from '../../control/deployment-views.ts'
 import type { Page } from '../../control/views.ts'
 import { getJson } from '../data/api.ts'
 import { atThisMoment, go } from './route.ts'
@@ -17,7 +18,6 @@ const SOURCES = [
   { kind: 'node', path: '/nodes', name: 'name', href: '/nodes/' },
   { kind: 'ConfigSet', path: '/config/', name: 'path', href: '/config' },
   { kind: 'offer', path: '/catalog', name: 'name', href: '/catalog/' },
-  { kind: 'deployment', path: '/deployments', name: 'path', href: '/deployments' },
   { kind: 'policy', path: '/policies', name: 'name', href: '/policies/' },
 ] as const
 const SHOWN_MAX = 12
@@ -44,18 +44,31 @@ function names(): Promise<readonly Found[]> {
   return known
 }
 
+/** There may be many thousands, and each is large: central looks for them. */
+async function deploymentsWith(text: string): Promise<readonly Found[]> {
+  const query = new URLSearchParams({ search: text, limit: String(SHOWN_MAX) })
+  const { items } = await getJson<DeploymentsView>(`/deployments?${query}`)
+  return items.map(({ path }) => ({ kind: 'deployment', name: path, href: `/deployments${path}` }))
+}
+
 export function Search() {
   const [found, setFound] = useState<readonly Found[]>([])
+  const field = useRef<HTMLInputElement>(null)
   const search = async (text: string): Promise<void> => {
     const wanted = text.trim().toLowerCase()
     if (wanted === '') return setFound([])
-    const all = await names().catch(() => [])
+    const [all, ordered] = await Promise.all([
+      names().catch(() => []),
+      deploymentsWith(wanted).catch(() => []),
+    ])
+    // Answers may overtake each other.
+    if (field.current?.value !== text) return
+    const named = all.filter(({ name }) => name.toLowerCase().includes(wanted))
+    // Each deployment has a ConfigSet of its name, and these must not crowd it out.
+    const few = ordered.slice(0, Math.max(SHOWN_MAX / 2, SHOWN_MAX - named.length))
     const direct = directly(text.trim())
-    setFound(
-      [...direct, ...all.filter(({ name }) => name.toLowerCase().includes(wanted))].slice(0, SHOWN_MAX),
-    )
+    setFound([...direct, ...named.slice(0, SHOWN_MAX - few.length - direct.length), ...few])
   }
-  const field = useRef<HTMLInputElement>(null)
   const end = (): void => {
     if (field.current !== null) field.current.value = ''
     setFound([])

@@ -86,8 +86,12 @@ function layOut(chart: StateConfig): Promise<ChartDrawing> {
   const key = JSON.stringify(chart)
   const laid = known.get(key)
   if (laid !== undefined) return laid
-  elk ??= new ELK({ workerUrl: '/assets/elk-worker.js' }) as unknown as NonNullable<typeof elk>
-  const drawn = elk.layout(graphOf(chart)).then(placed => drawingOf(placed as Placed))
+  const drawn = placeInWorker(graphOf(chart)).then(drawingOf)
   known.set(key, drawn)
   return drawn
+}
+
+export function placeInWorker(graph: GraphNode): Promise<Placed> {
+  elk ??= new ELK({ workerUrl: '/assets/elk-worker.js' }) as unknown as NonNullable<typeof elk>
+  return elk.layout(graph) as Promise<Placed>
 }

@@ -7,6 +7,7 @@ import { useAddressText } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { namesText, offerHref } from '../../parts/words.ts'
 import { OrderForm } from './order-form.tsx'
+import { Quotas } from './quotas.tsx'
 
 export function CatalogPage() {
   const [text, setText] = useAddressText('find', {})
@@ -52,6 +53,7 @@ export function CatalogPage() {
           </>
         )}
       </Loaded>
+      <Quotas />
     </>
   )
 }

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import type { DeploymentView } from '../../../control/deployment-views.ts'
 import type { DiffView } from '../../../control/reads.ts'
 import type { JobView } from '../../../control/views.ts'
-import { useAll } from '../../app/list.ts'
+import { useList } from '../../app/list.ts'
 import { go } from '../../app/route.ts'
 import { getJson, Problem, problemOf, send } from '../../data/api.ts'
 import { createStore } from '../../data/store.ts'
@@ -12,6 +12,7 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { deploymentHref, namesText } from '../../parts/words.ts'
 import { EnginePlan } from '../deployments/engine-plan.tsx'
 import type { Order } from './order.ts'
+import { QuotasAt } from './quotas.tsx'
 
 /** The job of the last order from this page. Its warnings come with the answer alone, and the next page shows them. */
 export const lastOrdered = createStore<JobView | undefined>(undefined)
@@ -30,7 +31,9 @@ interface OrderReviewProps {
 export function OrderReview({ order, command, before, isReadable, refuse, children }: OrderReviewProps) {
   const { path } = order.metadata
   const { uses, for: groups = [] } = order.spec
-  const there = useAll<DeploymentView>('/deployments').data?.items.find(one => one.path === path)
+  // Of those at a path or below it, the one at the path comes first.
+  const first = useList<DeploymentView>(`/deployments?below=${encodeURIComponent(path || '/')}`, {}, 1)
+  const there = first.data?.items.find(one => one.path === path)
   const [agreed, setAgreed] = useState(before)
   const isOther = there !== undefined && there.updatedAt !== agreed?.updatedAt
   const incomplete = path === '' ? 'it has no path yet' : isReadable ? undefined : 'a field cannot be read'
@@ -50,6 +53,7 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
   return (
     <section aria-label="The order">
       {isOther && <InTheWay there={there} agree={before && (() => setAgreed(there))} />}
+      {before === undefined && <QuotasAt {...{ path, uses }} />}
       {children}
       <div class="actions">
         <button
@@ -121,7 +125,7 @@ function InTheWay({ there, agree }: InTheWayProps) {
   )
 }
 
-/** The list that the page shows may be seconds old, or cut. */
+/** What the page shows may be seconds old. */
 async function refuseUnseen(path: string, agreed: DeploymentView | undefined): Promise<void> {
   const now = await getJson<DeploymentView>(deploymentHref(path)).catch((thrown: unknown) => {
     // A path that is none is refused by the order itself, at its field.

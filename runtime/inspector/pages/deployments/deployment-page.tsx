@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import type { Diagnostic } from '../../../../actors/vocabulary/engine-plan.ts'
 import type { DeploymentView, EnginePlanView, OfferView } from '../../../control/deployment-views.ts'
 import type { JobView } from '../../../control/views.ts'
+import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { useStore } from '../../data/store.ts'
@@ -16,8 +17,10 @@ import { OrderForm } from '../catalog/order-form.tsx'
 import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
 import { DeploymentActions } from './deployment-actions.tsx'
-import { DeploymentStatus, isUnderWay, OfferVersion, sentenceOf } from './deployments-page.tsx'
+import { DeploymentStatus, isUnderWay, sentenceOf } from './deployment-status.tsx'
+import { OfferVersion } from './deployments-page.tsx'
 import { EnginePlan, Resources } from './engine-plan.tsx'
+import { dependenciesHref, hasReference, References, Referring } from './references.tsx'
 
 interface Of {
   readonly of: DeploymentView
@@ -65,6 +68,14 @@ function Change({ of }: Of) {
   const offer = useResource<OfferView>(offerHref(before.uses))
   return (
     <Panel title="Change" aside={<a href={deploymentHref(of.path)}>leave it as it is</a>}>
+      {of.usedBy.length > 0 && (
+        <p class="note warn">
+          Other deployments use its outputs:{' '}
+          <a href={dependenciesHref(of.path)} target="_blank" rel="noreferrer">
+            what would a change touch?
+          </a>
+        </p>
+      )}
       <Loaded of={offer}>{found => <OrderForm offer={found} before={before} />}</Loaded>
     </Panel>
   )
@@ -111,6 +122,7 @@ function Details({ of }: Of) {
           <Values caption="Chosen values" values={of.with} empty="Nothing: the defaults of the form hold." />
         </Panel>
       </div>
+      <References of={of} />
       {plan !== undefined && !of.actions.includes('abort') && (
         <Panel title="Last plan" aside={<code>{plan.digest?.slice(0, 12)}</code>}>
           <EnginePlan plan={plan} />
@@ -201,7 +213,15 @@ function Values({ caption, values, empty }: ValuesProps) {
       keyOf={([name]) => name}
       columns={[
         { title: 'Name', cell: ([name]) => <code>{name}</code> },
-        { title: 'Value', cell: ([name, value]) => <Value {...{ name, value }} /> },
+        {
+          title: 'Value',
+          cell: ([name, value]) =>
+            hasReference(value) && !looksSecret(name, value) ? (
+              <Referring value={value} />
+            ) : (
+              <Value {...{ name, value }} />
+            ),
+        },
       ]}
     />
   )

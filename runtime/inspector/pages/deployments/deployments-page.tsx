@@ -1,23 +1,24 @@
-import type { DeploymentView } from '../../../control/deployment-views.ts'
+import { useRef } from 'preact/hooks'
+import {
+  DEPLOYMENT_STATES,
+  type DeploymentsView,
+  type DeploymentView,
+  type OfferView,
+} from '../../../control/deployment-views.ts'
 import { useAll } from '../../app/list.ts'
-import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
-import { Reason, Status, toneOf } from '../../parts/status.tsx'
-import { type Column, LongTable } from '../../parts/table.tsx'
+import { go, useRoute, withQuery } from '../../app/route.ts'
+import { useResource } from '../../data/resource.ts'
+import { Heading, Loaded } from '../../parts/panel.tsx'
+import { Reason } from '../../parts/status.tsx'
+import { type Column, Table, useAddressText } from '../../parts/table.tsx'
 import { deploymentHref, namesText, offerHref } from '../../parts/words.ts'
+import { DeploymentStatus, isAnyUnderWay, sentenceOf, totalOf } from './deployment-status.tsx'
 
-/** A runner takes work and loses its link without an event about the deployment. */
-export function isUnderWay({ state }: DeploymentView): boolean {
-  return toneOf(state) === 'busy'
-}
-
-export function DeploymentStatus({ of: { state, held } }: { readonly of: DeploymentView }) {
-  return (
-    <span>
-      <Status is={state} tone={state === 'unknown' ? 'bad' : undefined} />{' '}
-      {held !== undefined && <Status is="held" />}
-    </span>
-  )
-}
+/** The parameters of the address, and what central calls them. */
+const FILTERS = { find: 'search', state: 'state', uses: 'uses', below: 'below', behind: 'behind' } as const
+const PAGE_ROWS = 50
+/** With another filter the list begins anew. */
+const FROM_THE_START = { cursor: null } as const
 
 export function OfferVersion({ of: { uses, version, latest } }: { readonly of: DeploymentView }) {
   return (
@@ -28,20 +29,6 @@ export function OfferVersion({ of: { uses, version, latest } }: { readonly of: D
   )
 }
 
-/** Central's sentence on what has to happen next; empty where nothing has to. */
-export function sentenceOf({ waitsFor, held = '' }: DeploymentView): string {
-  return waitsFor === undefined ? held.slice(0, 1).toUpperCase() + held.slice(1) : `Waits for ${waitsFor}`
-}
-
-/** What stands still comes first, then what is under way, then what is ready. */
-function useDeployments() {
-  const deployments = useAll<DeploymentView>('/deployments', {
-    isOpen: ({ items }) => items.some(isUnderWay),
-  })
-  const rankOf = (one: DeploymentView): number => (sentenceOf(one) === '' ? 2 : Number(isUnderWay(one)))
-  return { deployments, sorted: deployments.data?.items.toSorted((a, b) => rankOf(a) - rankOf(b)) ?? [] }
-}
-
 const columns: readonly Column<DeploymentView>[] = [
   { title: 'Deployment', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
   { title: 'Is', cell: one => <DeploymentStatus of={one} /> },
@@ -50,62 +37,132 @@ const columns: readonly Column<DeploymentView>[] = [
   { title: 'Why', cell: one => <Reason text={sentenceOf(one)} /> },
 ]
 
+/** Central filters, counts and sorts: the page holds the rows that it shows, however many there are. */
 export function DeploymentsPage() {
-  const { deployments, sorted } = useDeployments()
+  const { query } = useRoute()
+  const asked = new URLSearchParams({ sort: 'trouble', limit: String(PAGE_ROWS) })
+  for (const [own, name] of Object.entries({ ...FILTERS, cursor: 'cursor' })) {
+    const value = query.get(own)?.trim()
+    if (value) asked.set(name, own === 'below' && !value.startsWith('/') ? `/${value}` : value)
+  }
+  const deployments = useResource<DeploymentsView>(`/deployments?${asked}`, { isOpen: isAnyUnderWay })
+  // The rows of the filter before stay until the next ones are there, so that the page does not jump.
+  const last = useRef(deployments)
+  if (deployments.data !== undefined || deployments.problem !== undefined) last.current = deployments
+  const isFiltered = Object.keys(FILTERS).some(name => query.has(name))
+  const none = isFiltered ? (
+    <>
+      Nothing found. <a href="/deployments">Show all deployments</a>
+    </>
+  ) : (
+    <>
+      None yet: order one from the <a href="/catalog">catalog</a>, or with{' '}
+      <code>konor deploy OFFER PATH</code>.
+    </>
+  )
   return (
     <div class="deployments">
       <Heading title="Deployments" aside={<a href="/catalog">order from the catalog</a>} />
-      <Loaded of={deployments}>
-        {({ next }) => (
-          <LongTable
-            caption="Deployments, those in trouble first"
-            empty={
-              <>
-                None yet: order one from the <a href="/catalog">catalog</a>, or with{' '}
-                <code>konor deploy OFFER PATH</code>.
-              </>
-            }
-            keyOf={({ path }) => path}
-            wordsOf={wordsOf}
-            isAll={next === null}
-            rows={sorted}
-            columns={columns}
-          />
-        )}
-      </Loaded>
+      <Filters />
+      <div aria-busy={last.current !== deployments}>
+        <Loaded of={last.current}>
+          {found => (
+            <>
+              <Counts of={found} />
+              <Table
+                caption="Deployments, those in trouble first"
+                empty={query.has('cursor') ? 'There are no more.' : none}
+                keyOf={({ path }) => path}
+                rows={found.items}
+                columns={columns}
+              />
+              <Turning next={found.next} />
+            </>
+          )}
+        </Loaded>
+      </div>
     </div>
   )
 }
 
-function wordsOf(one: DeploymentView): string {
-  const marks = [one.version < one.latest ? 'behind' : '', one.held === undefined ? '' : 'held']
-  return [one.path, one.state, one.uses, ...one.for, ...marks, sentenceOf(one)].join(' ')
+function Filters() {
+  const route = useRoute()
+  const [words, setWords] = useAddressText('find', FROM_THE_START)
+  const [below, setBelow] = useAddressText('below', FROM_THE_START)
+  const uses = route.query.get('uses') ?? ''
+  const offers = useAll<OfferView>('/catalog').data?.items.map(({ name }) => name) ?? []
+  const choose = (name: string, value: string): void =>
+    go(withQuery(route, { ...FROM_THE_START, [name]: value }), { replace: true })
+  return (
+    <p class="fields">
+      <label>
+        Find{' '}
+        <input
+          type="search"
+          aria-label="Find in: Deployments"
+          value={words}
+          placeholder="parts of words"
+          onInput={event => setWords(event.currentTarget.value)}
+        />
+      </label>
+      <label>
+        Below{' '}
+        <input
+          type="search"
+          value={below}
+          placeholder="/shop/staging"
+          autocapitalize="off"
+          onInput={event => setBelow(event.currentTarget.value)}
+        />
+      </label>
+      <label>
+        Offer{' '}
+        <select value={uses} onInput={event => choose('uses', event.currentTarget.value)}>
+          {[...new Set(['', ...offers, uses])].map(name => (
+            <option key={name} value={name}>
+              {name || 'any'}
+            </option>
+          ))}
+        </select>
+      </label>
+      <label class="ticked">
+        <input
+          type="checkbox"
+          checked={route.query.get('behind') === 'true'}
+          onChange={event => choose('behind', event.currentTarget.checked ? 'true' : '')}
+        />
+        Behind the offer’s newest version
+      </label>
+    </p>
+  )
 }
 
-const CARDS_MAX = 6
-
-/** For the overview: the deployments that wait for something. */
-export function OpenDeployments() {
-  const open = useDeployments().sorted.filter(one => sentenceOf(one) !== '')
-  if (open.length === 0) return null
+/** How many there are in each state; each number leads to them. */
+function Counts({ of }: { readonly of: DeploymentsView }) {
+  const route = useRoute()
+  const chosen = route.query.get('state')?.split(',') ?? []
+  const states = DEPLOYMENT_STATES.filter(state => of.counts[state] > 0 || chosen.includes(state))
+  const hrefOf = (state: string): string => withQuery(route, { ...FROM_THE_START, state })
   return (
-    <Panel title="Deployments" aside={<a href="/deployments">all deployments</a>}>
-      <div class="cards">
-        {open.slice(0, CARDS_MAX).map(one => (
-          <article class="card" key={one.path}>
-            <header>
-              <a class="reason" href={deploymentHref(one.path)}>
-                {one.path}
-              </a>{' '}
-              <DeploymentStatus of={one} />
-            </header>
-            <p class="why">
-              <Reason text={sentenceOf(one)} />
-            </p>
-          </article>
-        ))}
-      </div>
-      {open.length > CARDS_MAX && <p class="quiet">{open.length - CARDS_MAX} more wait for something.</p>}
-    </Panel>
+    <p class="fields counts" role="status" hidden={states.length === 0}>
+      <a href={hrefOf('')} aria-current={chosen.length === 0}>
+        {totalOf(of).toLocaleString()} in all
+      </a>
+      {states.map(state => (
+        <a key={state} href={hrefOf(state)} aria-current={chosen.includes(state)}>
+          {of.counts[state].toLocaleString()} <DeploymentStatus of={{ state }} />
+        </a>
+      ))}
+    </p>
+  )
+}
+
+function Turning({ next }: { readonly next: string | null }) {
+  const route = useRoute()
+  return (
+    <p class="fields">
+      {route.query.has('cursor') && <a href={withQuery(route, FROM_THE_START)}>From the start</a>}
+      {next !== null && <a href={withQuery(route, { cursor: next })}>Next</a>}
+    </p>
   )
 }

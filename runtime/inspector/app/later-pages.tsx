@@ -1,0 +1,36 @@
+import type { ComponentChild } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { createStore, useStore } from '../data/store.ts'
+import type * as PlatformPages from '../pages/platform-pages.ts'
+import { Heading } from '../parts/panel.tsx'
+
+const platform = createStore<typeof PlatformPages | 'failed' | undefined>(undefined)
+
+/** A page of the catalog, the deployments or the sources. Their code is fetched when the first of them is opened. */
+export function Later({ page }: { readonly page: (pages: typeof PlatformPages) => ComponentChild }) {
+  const pages = useStore(platform)
+  useEffect(() => {
+    import('../pages/platform-pages.ts').then(
+      found => platform.set(found),
+      () => platform.set('failed'),
+    )
+  }, [])
+  // The heading was not there yet when the frame wanted to tell screen readers where they are.
+  useEffect(() => {
+    if (document.activeElement?.closest('input') === null)
+      document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true })
+  }, [pages])
+  if (pages === undefined) return <p class="quiet">asking central …</p>
+  if (pages !== 'failed') return <>{page(pages)}</>
+  return (
+    <>
+      <Heading title="This page could not be loaded" />
+      <p role="alert">
+        Central was away, or has another version by now.{' '}
+        <button type="button" onClick={() => location.reload()}>
+          Load it again
+        </button>
+      </p>
+    </>
+  )
+}

@@ -1,0 +1,67 @@
+import { type ComponentChild, h } from 'preact'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type { DependenciesView } from '../../../control/platform-views.ts'
+import type { Placed } from '../../../drawing/chart-drawing.ts'
+import { offerOf, pictureOf } from '../../../drawing/dependency-picture.ts'
+import { type Box, folderOf } from '../../../drawing/fold-dependencies.ts'
+import type { Shape } from '../../../drawing/shapes.ts'
+import { withQuery } from '../../app/route.ts'
+import { placeInWorker } from '../../chart/statechart.tsx'
+import { deploymentHref } from '../../parts/words.ts'
+
+/** Smaller than this its letters cannot be read: a wider picture scrolls. */
+const SCALE_MIN = 0.85
+
+interface DependencyGraphProps {
+  readonly view: DependenciesView
+  readonly asked: string | undefined
+}
+
+/** The picture of `konor get dependencies -o svg`, with links. */
+export function DependencyGraph({ view, asked }: DependencyGraphProps) {
+  const picture = useMemo(() => pictureOf(view, asked), [view, asked])
+  const key = JSON.stringify(picture.graph)
+  const [laid, setLaid] = useState<{ readonly key: string; readonly placed?: Placed }>()
+  useEffect(() => {
+    let isGone = false
+    placeInWorker(picture.graph).then(
+      placed => isGone || setLaid({ key, placed }),
+      () => isGone || setLaid({ key }),
+    )
+    return () => {
+      isGone = true
+    }
+  }, [key])
+  // The picture before stays while the next one is laid out.
+  const shown = useRef<Shape | undefined>(undefined)
+  if (laid?.key === key) shown.current = laid.placed && picture.shapes(laid.placed, hrefOf)
+  const svg = shown.current
+  if (svg === undefined)
+    return (
+      <p class="quiet">{laid?.key === key ? 'It cannot be drawn.' : 'the picture is being laid out …'}</p>
+    )
+  const width = Number(svg.attributes?.['width'])
+  const style = { width: '100%', height: 'auto', maxWidth: `${width}px`, minWidth: `${width * SCALE_MIN}px` }
+  return (
+    <>
+      <p class="quiet">
+        Outputs go along the arrows; what stands left is made first, and taken away last.
+        {picture.isFolded && ' A pile is many deployments, and leads to a list that has them.'}
+      </p>
+      <div class="scrolling" tabIndex={0} role="group" aria-label="Picture of the dependencies">
+        {h('svg', { ...svg.attributes, style }, svg.children?.map(elementOf))}
+      </div>
+    </>
+  )
+}
+
+function elementOf({ tag, attributes, fill, stroke, text, children }: Shape): ComponentChild {
+  const style = { ...(fill && { fill: `var(--${fill})` }), ...(stroke && { stroke: `var(--${stroke})` }) }
+  return h(tag, { ...attributes, style }, text, children?.map(elementOf))
+}
+
+function hrefOf(box: Box): string {
+  if (box.length === 1) return deploymentHref(folderOf(box))
+  const list = { path: '/deployments', query: new URLSearchParams() }
+  return withQuery(list, { below: folderOf(box), uses: offerOf(box) ?? null })
+}

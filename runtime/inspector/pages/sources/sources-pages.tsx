@@ -1,0 +1,192 @@
+import { useState } from 'preact/hooks'
+import type { SourceState, SourceStatus, SourceView, SyncView } from '../../../control/source-views.ts'
+import { useAll } from '../../app/list.ts'
+import { send } from '../../data/api.ts'
+import { useResource } from '../../data/resource.ts'
+import { Action, OnlyNow } from '../../parts/action.tsx'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Status } from '../../parts/status.tsx'
+import { type Column, LongTable, Table } from '../../parts/table.tsx'
+import { Time } from '../../parts/time.tsx'
+import { addressHref, commitText, namesText, offerHref, plural } from '../../parts/words.ts'
+
+/** A look that finds nothing new is in no journal, and makes no event. */
+const ALWAYS = { isOpen: () => true } as const
+const TONES = {
+  unknown: 'quiet',
+  synced: 'good',
+  partial: 'warn',
+  unreadable: 'bad',
+} as const satisfies Record<SourceState, string>
+
+function sourceHref(name: string): string {
+  return `/sources/${encodeURIComponent(name)}`
+}
+
+function State({ of: { state } }: { readonly of: SourceStatus }) {
+  return <Status is={state} tone={TONES[state]} />
+}
+
+function Commit({ is }: { readonly is: string | undefined }) {
+  return is === undefined ? <span class="quiet">none</span> : <code title={is}>{commitText(is)}</code>
+}
+
+function troubleOf({ failure, problems, kept }: SourceStatus): string {
+  const files = new Set(problems.map(({ file }) => file)).size
+  const parts = [files > 0 && plural(files, 'bad file'), kept.length > 0 && `${kept.length} gone and kept`]
+  return failure ?? parts.filter(Boolean).join(', ')
+}
+
+const columns: readonly Column<SourceView>[] = [
+  { title: 'Source', cell: ({ name }) => <a href={sourceHref(name)}>{name}</a> },
+  { title: 'Is', cell: ({ status }) => <State of={status} /> },
+  { title: 'Commit', cell: ({ status }) => <Commit is={status.commit} /> },
+  { title: 'Last look', cell: ({ status }) => <Time at={status.lookedAt} /> },
+  { title: 'Documents', cell: ({ status }) => status.documents.length, isNumber: true },
+  { title: 'Why', cell: ({ status }) => <span class="reason">{troubleOf(status)}</span> },
+]
+
+export function SourcesPage() {
+  return (
+    <>
+      <Heading title="Sources" />
+      <OnlyNow what="Sources are seen">
+        <SourcesList />
+      </OnlyNow>
+    </>
+  )
+}
+
+function SourcesList() {
+  const sources = useAll<SourceView>('/sources', ALWAYS)
+  return (
+    <Loaded of={sources}>
+      {({ items, next }) => (
+        <LongTable
+          caption="Sources"
+          empty="None yet. A Source is a Git repository or a folder that offers, rules, schemas, teams and policies are read from: declare one with konor apply -f FILE."
+          keyOf={({ name }) => name}
+          wordsOf={({ name, status }) => `${name} ${status.state}`}
+          isAll={next === null}
+          rows={items}
+          columns={columns}
+        />
+      )}
+    </Loaded>
+  )
+}
+
+export function SourcePage({ name }: { readonly name: string }) {
+  return (
+    <>
+      <Heading title={name} kind="source" />
+      <OnlyNow what="Sources are seen">
+        <SourceDetails name={name} />
+      </OnlyNow>
+    </>
+  )
+}
+
+function SourceDetails({ name }: { readonly name: string }) {
+  const source = useResource<SourceView>(sourceHref(name), ALWAYS)
+  const [synced, setSynced] = useState<SyncView & { readonly atMs: number }>()
+  const sync = async (): Promise<void> =>
+    setSynced({
+      ...(await send<SyncView>('POST', `${sourceHref(name)}/sync`, { body: {} })),
+      atMs: Date.now(),
+    })
+  const data = synced !== undefined && synced.atMs > source.atMs ? synced.source : source.data
+  return (
+    <Loaded of={{ ...source, data }}>
+      {({ url, branch, path, status }) => (
+        <>
+          <p>
+            <State of={status} /> <code>{url}</code>
+            {branch !== undefined && `, branch ${branch}`}
+            {path !== undefined && `, folder ${path}`}
+          </p>
+          <p>
+            Commit: <Commit is={status.commit} />. Last look: <Time at={status.lookedAt} />. Last found
+            something new: <Time at={status.changedAt} />.
+          </p>
+          {status.failure !== undefined && (
+            <p class="note bad reason">The last look failed, and all stays as it was: {status.failure}</p>
+          )}
+          <div class="actions">
+            <Action
+              verb="sync"
+              object={name}
+              command={`konor source sync ${name}`}
+              effect={
+                <p>Central looks now, and declares what it finds. What a bad file declared before stays.</p>
+              }
+              act={sync}
+            />
+            <span role="status">{synced !== undefined && syncText(synced)}</span>
+          </div>
+          <Findings of={status} />
+        </>
+      )}
+    </Loaded>
+  )
+}
+
+function syncText({ changes }: SyncView): string {
+  const told = namesText(changes.map(({ address, change }) => `${change} ${address}`))
+  return `The sync ${told || 'changed nothing'}.`
+}
+
+function Findings({ of: { problems, kept, documents } }: { readonly of: SourceStatus }) {
+  return (
+    <>
+      {problems.length > 0 && (
+        <Panel title="Bad files">
+          <ul class="plain">
+            {problems.map(({ file, line, message }, at) => (
+              <li key={at} class="note bad reason">
+                <code>
+                  {file}:{line}
+                </code>{' '}
+                {message}
+              </li>
+            ))}
+          </ul>
+        </Panel>
+      )}
+      {kept.length > 0 && (
+        <Panel title="Gone from the source, and kept">
+          <Table
+            caption="Gone from the source, and kept"
+            empty=""
+            rows={kept}
+            keyOf={({ address }) => address}
+            columns={[
+              { title: 'Document', cell: ({ address }) => <DocumentLink address={address} /> },
+              { title: 'Why', cell: ({ reason }) => reason },
+            ]}
+          />
+        </Panel>
+      )}
+      <Panel title="Documents">
+        <LongTable
+          caption="Documents"
+          empty="None has been read from it."
+          rows={documents}
+          keyOf={({ address }) => address}
+          wordsOf={({ address, file }) => `${address} ${file}`}
+          isAll
+          columns={[
+            { title: 'Document', cell: ({ address }) => <DocumentLink address={address} /> },
+            { title: 'File', cell: ({ file }) => <code>{file}</code> },
+            { title: 'Commit', cell: ({ commit }) => <Commit is={commit} /> },
+          ]}
+        />
+      </Panel>
+    </>
+  )
+}
+
+function DocumentLink({ address }: { readonly address: string }) {
+  const [kind, name = ''] = address.split('/')
+  return <a href={kind === 'offer' ? offerHref(name) : addressHref(address)}>{address}</a>
+}
