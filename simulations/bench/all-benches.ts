@@ -1,6 +1,7 @@
 import type { Bench } from './bench.ts'
 import { changeBench } from './benches/change.ts'
 import { crowdBench } from './benches/crowd.ts'
+import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
@@ -35,6 +36,7 @@ export const allBenches: readonly Bench[] = [
   simulatorBench,
   rehearsalBench,
   inspectorBench,
+  deploymentsBench,
   languagesBench,
   wayBench,
 ]

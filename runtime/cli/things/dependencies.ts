@@ -1,3 +1,5 @@
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { DependenciesView, DependencyNode, QuotaView, Touched } from '../../control/platform-views.ts'
 import type { Column } from '../../kinds/column.ts'
 import type { Client } from '../client/client.ts'
@@ -70,13 +72,15 @@ const limitColumns: readonly Column<Limit>[] = [
   { title: 'LEFT', cell: ({ used, max }) => Math.max(0, max - used) },
 ]
 
-/** How much namespaces allow, and how much of that is ordered. */
+/** How much namespaces allow, and how much of that is ordered; with a path, all quotas that hold there. */
 export const quotas: Thing = {
   ...thing({ singular: 'quota', plural: 'quotas', columns: [], nameOf: String }, ['get']),
   list: async client => quotasOf(await client.list<QuotaView>('/api/v1/quotas')),
   async one(client, path) {
-    const view = await client.get<QuotaView>(quotas.route(path))
-    return { ...quotasOf([view]), data: view }
+    if (!isPath(path))
+      throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(path)}: expected a path, as in /shop/staging`)
+    const all = await client.list<QuotaView>('/api/v1/quotas')
+    return quotasOf(all.filter(quota => `${path}/`.startsWith(`${quota.path}/`)))
   },
 }
 
@@ -84,7 +88,7 @@ function quotasOf(views: readonly QuotaView[]): Printable {
   const rows = views.flatMap(({ path, limits }) => limits.map(limit => ({ path, ...limit })))
   return {
     data: views,
-    names: views.flatMap(({ path, limits }) => (limits.length === 0 ? [] : [`quota${path}`])),
+    names: views.map(({ path }) => `quota${path}`),
     text: isWide => renderTable(rows, limitColumns, isWide),
   }
 }

@@ -3,6 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { DeploymentView, OfferView } from '../../control/deployment-views.ts'
 import type { JobView } from '../../control/views.ts'
+import { OUTPUT_KEY, referencesIn } from '../../kinds/deployment/references.ts'
 import { deploymentDocument } from '../../manifest/documents-in.ts'
 import { tellWarnings } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
@@ -18,6 +19,7 @@ import { dryRun } from './apply.ts'
 interface DeployOptions {
   readonly for?: readonly string[]
   readonly share?: readonly string[]
+  readonly from?: readonly string[]
   readonly label?: readonly string[]
   readonly prefix?: string
   readonly offerVersion?: string
@@ -35,13 +37,11 @@ export function declareDeploy(program: Command): void {
     .argument('<offer>', 'as konor get catalog lists it')
     .argument('<path>', 'of the deployment, and of the ConfigSet with its outputs')
     .argument('[entries...]', "KEY=VALUE for the fields of the offer's form")
+    .option('--from <key=path#output>', 'a field gets an output of another deployment; repeatable', repeated)
     .option('--for <group...>', 'groups whose processes get what it gives out')
     .option('--prefix <text>', 'stands before the name of each output')
-    .option('--share <team...>', 'teams that it is shared with')
-    .option('--label <name=value>', 'a label; repeatable', (one: string, before: string[] | undefined) => [
-      ...(before ?? []),
-      one,
-    ])
+    .option('--share <team...>', 'teams whose deployments may refer to its outputs')
+    .option('--label <name=value>', 'a label; repeatable', repeated)
     .option('--offer-version <version>', 'pin this version of the offer: a number, or latest')
     .option('--dry-run', "only show the engine's plan, or what would refuse the order")
     .option('--wait', 'follow it, and then the rollout of its outputs; exit 8 when either does not succeed')
@@ -49,6 +49,7 @@ export function declareDeploy(program: Command): void {
   teach(verb, {
     examples: [
       ['konor deploy postgres /shop/orders-db size=small --for shop --wait', 'a database for a group'],
+      ['konor deploy postgres /shop/orders-db --from network=/platform/network#id', 'with a reference'],
       ['konor deploy postgres /shop/orders-db size=large --dry-run', 'what that would do'],
       ['konor deploy postgres /shop/orders-db size=small -o yaml', 'as a document for Git'],
     ],
@@ -72,7 +73,7 @@ async function deploy(
   const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
   // `--for shop size=small`: the flag takes all words behind it, and no name has a `=`.
   const strays = [...(options.for ?? []), ...(options.share ?? [])].filter(word => word.includes('='))
-  const chosen = chosenIn(offer.form, [...entries, ...strays])
+  const chosen = withReferences(chosenIn(offer.form, [...entries, ...strays]), options.from ?? [])
   const document = deploymentDocument({
     path,
     labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },
@@ -98,6 +99,23 @@ async function deploy(
   const job = await client.write<JobView>('POST', '/api/v1/apply', { body })
   tellWarnings(io, job)
   await finishWrite(session, client, job, options)
+}
+
+function repeated(one: string, before: readonly string[] = []): readonly string[] {
+  return [...before, one]
+}
+
+/** `KEY=PATH#OUTPUT` each. Whether there is such an output is for central to say. */
+function withReferences(chosen: Record<string, unknown>, from: readonly string[]): Record<string, unknown> {
+  const references = Object.entries(typedEntries(from, true)).map(([key, text]) => {
+    const reference = { [OUTPUT_KEY]: String(text) }
+    const [problem] = referencesIn({ [key]: reference }).problems
+    if (problem !== undefined) throw new KonorError('KONOR_CLI_USAGE', `--from ${key}: ${problem.message}`)
+    if (Object.hasOwn(chosen, key))
+      throw new KonorError('KONOR_CLI_USAGE', `${key} is given twice: which is it?`)
+    return [key, reference] as const
+  })
+  return { ...chosen, ...Object.fromEntries(references) }
 }
 
 function namesIn(words: readonly string[] | undefined): readonly string[] | undefined {

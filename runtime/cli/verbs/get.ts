@@ -11,7 +11,7 @@ const NOTHING: Readonly<Record<string, string>> = {
   audit: 'nothing matches',
   catalog: 'nothing is offered to your teams yet',
   dependencies: 'no deployment that you may see refers to another',
-  quota: 'there is no quota: a Namespace sets one with spec.quota',
+  quota: 'no quota that you may see holds: a Namespace sets one with spec.quota',
 }
 
 export function declareGet(program: Command, parts: ProgramParts): void {
@@ -24,7 +24,7 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .argument('<kind>', names.join(' | '))
     .argument(
       '[name]',
-      'its name; of a configset, deployment or quota its path, of dependencies that of a deployment, of an actor its address',
+      'its name; of a configset or deployment its path, of dependencies and quotas the path that they are about, of an actor its address',
     )
     .option('--state <states>', 'of deployments: in any of these, as in failed,unknown')
     .option('--uses <offer>', 'of deployments: of this offer')

@@ -116,7 +116,7 @@ function nodesOf(group: number): readonly string[] {
   return Array.from({ length: NODES / GROUPS }, (_, index) => `n${group}-${index}`)
 }
 
-async function signedIn(browser: Browser, url: string, apiKey: string): Promise<Page> {
+export async function signedIn(browser: Browser, url: string, apiKey: string): Promise<Page> {
   const page = await browser.newPage()
   await page.goto(url)
   await page.getByLabel('API key').fill(apiKey)

@@ -1,3 +1,4 @@
+import { isReference, OUTPUT_KEY } from '../../../kinds/deployment/references.ts'
 import { valueOf } from '../config/typed-value.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -7,7 +8,7 @@ export interface Field {
   readonly name: string
   readonly title: string
   readonly about: string | undefined
-  readonly kind: 'choice' | 'text' | 'number' | 'JSON'
+  readonly kind: 'choice' | 'text' | 'number' | 'JSON' | 'reference'
   readonly choices: readonly unknown[]
   readonly isRequired: boolean
   /** What central fills in when the field is left empty. */
@@ -37,11 +38,21 @@ export function fieldsOf(form: Json, chosen: Json): readonly Field[] {
 }
 
 function kindOf(type: unknown, choices: readonly unknown[], value: unknown): Field['kind'] {
+  if (referredIn(value) !== undefined) return 'reference'
   const isNew = value === undefined
   if (choices.length > 0)
     return isNew || choices.some(one => JSON.stringify(one) === JSON.stringify(value)) ? 'choice' : 'JSON'
   if (type === 'number' || type === 'integer') return isNew || typeof value === 'number' ? 'number' : 'JSON'
   return type === 'string' && (isNew || (typeof value === 'string' && /^.+$/.test(value))) ? 'text' : 'JSON'
+}
+
+/** `PATH#OUTPUT`, where the whole value is a reference. */
+export function referredIn(value: unknown): string | undefined {
+  return isReference(value) ? textIn(value[OUTPUT_KEY]) : undefined
+}
+
+export function referenceTo(text: string): Json {
+  return { [OUTPUT_KEY]: text }
 }
 
 /** What is chosen beside the fields; undefined where there is nothing, and the form has no room for it. */
@@ -55,12 +66,14 @@ export function furtherOf(form: Json, chosen: Json): Json | undefined {
 /** What stands in a field for a value; empty for none. */
 export function textOf({ kind }: Field, value: unknown): string {
   if (value === undefined) return ''
+  if (kind === 'reference') return referredIn(value) ?? ''
   return kind === 'text' && typeof value === 'string' ? value : JSON.stringify(value)
 }
 
 /** The value of what is typed, or what is wrong with it. An empty field has none. */
 export function readField({ kind }: Field, text: string): ReturnType<typeof valueOf> {
   if (kind === 'text' ? text === '' : text.trim() === '') return { value: undefined }
+  if (kind === 'reference') return { value: referenceTo(text.trim()) }
   return valueOf({ type: kind === 'choice' ? 'JSON' : kind, text })
 }
 

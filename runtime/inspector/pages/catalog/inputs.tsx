@@ -16,17 +16,20 @@ interface LabelledProps {
   readonly title: string
   readonly about?: ComponentChildren
   readonly isRequired?: boolean
+  /** Stands beside the name. */
+  readonly aside?: ComponentChildren
   readonly faults: readonly string[]
   readonly children: (tied: Tied) => ComponentChildren
 }
 
 /** A control with its name, its explanation and what is wrong with it, tied together for screen readers. */
-export function Labelled({ title, about, isRequired = false, faults, children }: LabelledProps) {
+export function Labelled({ title, about, isRequired = false, aside, faults, children }: LabelledProps) {
   const id = useId()
   return (
     <div class="field">
       <span>
         <label for={id}>{title}</label> {isRequired && <span class="quiet">required</span>}
+        {aside}
       </span>
       {children({
         id,
@@ -51,17 +54,36 @@ interface FieldInputProps {
   readonly text: string
   readonly faults: readonly string[]
   readonly edit: (text: string) => void
+  /** Turns it into a field for a reference, or back. Left out where it takes none. */
+  readonly refer?: (isReferring: boolean) => void
 }
 
-export function FieldInput({ field, text, faults, edit }: FieldInputProps) {
+const HOW = {
+  JSON: 'As JSON.',
+  reference: 'A deployment and its output, such as /platform/network#id.',
+} as const
+
+export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps) {
   const { title, kind, choices, isRequired, fallback } = field
-  const about = kind === 'JSON' ? `${field.about ?? ''} As JSON.` : field.about
+  const how = kind === 'JSON' || kind === 'reference' ? HOW[kind] : undefined
+  const about = how === undefined ? field.about : `${field.about ?? ''} ${how}`
+  const other = kind === 'reference' ? 'give a value' : 'take from a deployment'
+  const aside = refer && (
+    <button
+      type="button"
+      class="other-way"
+      aria-label={`${other}: ${title}`}
+      onClick={() => refer(kind !== 'reference')}
+    >
+      {other}
+    </button>
+  )
   const placeholder = fallback === undefined ? undefined : `default: ${valueText(fallback)}`
   const onInput = ({ currentTarget }: { readonly currentTarget: { readonly value: string } }): void =>
     edit(currentTarget.value)
   const typed = { value: text, placeholder, onInput, autocomplete: 'off', spellcheck: false }
   return (
-    <Labelled {...{ title, about, isRequired, faults }}>
+    <Labelled {...{ title, about, isRequired, aside, faults }}>
       {tied => {
         if (kind === 'JSON') return <textarea {...tied} {...typed} rows={3} />
         if (kind !== 'choice')

@@ -3,7 +3,7 @@ import type { DeploymentView, OfferView } from '../../../control/deployment-view
 import type { Problem } from '../../data/api.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'
-import { type Field, fieldsOf, furtherOf } from './form-fields.ts'
+import { type Field, fieldsOf, furtherOf, referenceTo } from './form-fields.ts'
 import { FieldInput, GroupsInput, Labelled } from './inputs.tsx'
 import { OrderReview } from './order-review.tsx'
 import { type Draft, draftOf, FURTHER, orderCommand, orderOf, placeOf, pointerTo } from './order.ts'
@@ -24,7 +24,9 @@ interface OrderFormProps {
 export function OrderForm({ offer: newest, before }: OrderFormProps) {
   // A field must not turn into another one while somebody types.
   const [offer] = useState(newest)
-  const fields = fieldsOf(offer.form, before?.with ?? {})
+  // What a field holds at first says which kind of field it is.
+  const [samples, setSamples] = useState<Readonly<Record<string, unknown>>>(before?.with ?? {})
+  const fields = fieldsOf(offer.form, samples)
   const further = furtherOf(offer.form, before?.with ?? {})
   const [first] = useState(() => draftOf(offer.form, fields, before))
   const [draft, setDraft] = useState(first)
@@ -47,6 +49,10 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
   const faultsAt = (place: string): readonly string[] =>
     faults.filter(fault => placeOf(fault, places) === place).map(({ message }) => message)
   const change = (part: Partial<Draft>): void => setDraft(now => ({ ...now, ...part }))
+  const refer = (name: string, isReferring: boolean): void => {
+    setSamples({ ...samples, [name]: isReferring ? referenceTo('') : undefined })
+    change({ texts: new Map(draft.texts).set(name, '') })
+  }
   return (
     <div class="columns">
       <div class="order" ref={form} role="form" aria-label={`Order of ${offer.name}`}>
@@ -56,7 +62,10 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
             load the page again for its form.
           </p>
         )}
-        <Inputs {...{ offer, before, fields, draft, faultsAt, change }} hasFurther={further !== undefined} />
+        <Inputs
+          {...{ offer, before, fields, draft, faultsAt, change, refer }}
+          hasFurther={further !== undefined}
+        />
       </div>
       <OrderReview {...{ order, command, before, isReadable }} refuse={setRefusal}>
         {refusal !== undefined && <Refusal problem={refusal} places={places} />}
@@ -73,9 +82,10 @@ interface InputsProps {
   readonly draft: Draft
   readonly faultsAt: (place: string) => readonly string[]
   readonly change: (part: Partial<Draft>) => void
+  readonly refer: (name: string, isReferring: boolean) => void
 }
 
-function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change }: InputsProps) {
+function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, refer }: InputsProps) {
   return (
     <>
       {before === undefined && (
@@ -92,22 +102,7 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change }: 
         />
       )}
       {before !== undefined && before.version !== offer.version && (
-        <Labelled
-          title="Version of the offer"
-          faults={[]}
-          about={`The fields below are those of version ${offer.version}.`}
-        >
-          {tied => (
-            <select
-              {...tied}
-              value={draft.version}
-              onInput={event => change({ version: Number(event.currentTarget.value) })}
-            >
-              <option value={before.version}>stay at {before.version}</option>
-              <option value={offer.version}>move to {offer.version}</option>
-            </select>
-          )}
-        </Labelled>
+        <VersionInput {...{ offer, before, draft, change }} />
       )}
       {fields.map(field => (
         <FieldInput
@@ -116,6 +111,7 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change }: 
           text={draft.texts.get(field.name) ?? ''}
           faults={faultsAt(pointerTo(field.name))}
           edit={text => change({ texts: new Map(draft.texts).set(field.name, text) })}
+          refer={isReferring => refer(field.name, isReferring)}
         />
       ))}
       {hasFurther && (
@@ -144,6 +140,29 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change }: 
       />
     </>
   )
+}
+
+type VersionInputProps = Pick<InputsProps, 'offer' | 'draft' | 'change'> & { readonly before: DeploymentView }
+
+function VersionInput({ offer, before, draft, change }: VersionInputProps) {
+ return (
+        <Labelled
+          title="Version of the offer"
+          faults={[]}
+          about={`The fields below are those of version ${offer.version}.`}
+        >
+          {tied => (
+            <select
+              {...tied}
+              value={draft.version}
+              onInput={event => change({ version: Number(event.currentTarget.value) })}
+            >
+              <option value={before.version}>stay at {before.version}</option>
+              <option value={offer.version}>move to {offer.version}</option>
+            </select>
+          )}
+        </Labelled>
+)
 }
 
 /** What stands at its field is not said twice. */

@@ -10,7 +10,7 @@ const properties = {
   count: { type: 'integer' },
   any: {},
 }
-const VALUES = ['16', 16, 0, '', ' ', 'two\nlines', false, null, [1], { a: 'b' }]
+const VALUES = ['16', 16, 0, '', ' ', 'two\nlines', false, null, [1], { a: 'b' }, { $output: '/net#id' }]
 
 test('a form that is filled in and left alone orders what was ordered, whatever its fields are by now', t => {
   for (const name of [...Object.keys(properties), 'dropped'])

@@ -1,7 +1,7 @@
 import type { DeploymentView, OfferView } from '../../../control/deployment-views.ts'
 import type { Fault } from '../../data/api.ts'
 import { isInexact, isPlainKey, isReadOtherwise, isShort, quoted } from '../config/change-commands.ts'
-import { type Field, furtherOf, isMap, readField, textOf } from './form-fields.ts'
+import { type Field, furtherOf, isMap, readField, referredIn, textOf } from './form-fields.ts'
 
 /** What stands in the form of an order. */
 export interface Draft {
@@ -100,9 +100,11 @@ export function orderCommand(
     'konor deploy',
     spec.uses,
     metadata.path === '' ? 'PATH' : quoted(metadata.path),
-    ...entries.map(([name, value]) =>
-      quoted(`${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`),
-    ),
+    ...entries.map(([name, value]) => {
+      const referred = referredIn(value)
+      if (referred !== undefined) return `--from ${quoted(`${name}=${referred}`)}`
+      return quoted(`${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
+    }),
     ...(groups === '' && (before?.for.length ?? 0) === 0 ? [] : [`--for ${quoted(groups)}`]),
     ...((spec.prefix ?? before?.prefix) === undefined ? [] : [`--prefix ${quoted(spec.prefix ?? '')}`]),
     ...(spec.version === undefined ? [] : [`--offer-version ${spec.version}`]),

@@ -1,0 +1,78 @@
+import { performance } from 'node:perf_hooks'
+import { chromium } from 'playwright-core'
+import type { DeploymentsView } from '../../../runtime/control/deployment-views.ts'
+import type { DependenciesView } from '../../../runtime/control/platform-views.ts'
+import { pictureOf } from '../../../runtime/drawing/dependency-picture.ts'
+import { placeHere } from '../../../runtime/drawing/lay-out-here.ts'
+import { svgFile } from '../../../runtime/drawing/shapes.ts'
+import { quantile } from '../../kit/statistics.ts'
+import { needSystemProgram } from '../../kit/system-program.ts'
+import { tempDir } from '../../kit/temp-dir.ts'
+import type { Bench, BenchContext } from '../bench.ts'
+import type { Figure } from '../figure.ts'
+import { type CentralProgram, startCentralProgram } from '../programs/central.ts'
+import { expectStatus } from '../programs/http-client.ts'
+import { makeDeployments, NETWORK } from '../programs/many-deployments.ts'
+import { signedIn } from './inspector.ts'
+
+const DEPLOYMENTS = 10_000
+const ROUNDS = 9
+const QUESTIONS = {
+  'the first 50, those in trouble first, with counts': 'deployments?sort=trouble&limit=50',
+  'by state, offer and path': 'deployments?state=failed&uses=route&below=/shop&limit=50',
+  'by words': 'deployments?search=billing+service-29&limit=50',
+  'a page of 1,000': 'deployments?limit=1000',
+  'the network, which thousands use': `deployments${NETWORK}`,
+  'the whole graph': 'dependencies',
+  'what a change of the network would touch': `dependencies?path=${NETWORK}`,
+} as const
+
+export const deploymentsBench: Bench = {
+  name: 'deployments',
+  about: `${DEPLOYMENTS} deployments are listed, filtered and drawn`,
+  isOnlyByName: true,
+  async run(context) {
+    const dataDir = tempDir(context)
+    // It makes the cluster and its key.
+    await (await startCentralProgram(context, { dataDir })).program.stop()
+    await makeDeployments(context, dataDir, DEPLOYMENTS)
+    const central = await startCentralProgram(context, { dataDir })
+    const ask = async (route: string) => expectStatus(await central.http.send('GET', `/api/v1/${route}`), 200)
+    const { counts } = (await ask('deployments?limit=1')) as DeploymentsView
+    const graph = (await ask('dependencies')) as DependenciesView
+    context.say(`${JSON.stringify(counts)}, ${graph.edges.length} references`)
+    const figures: Figure[] = []
+    for (const [name, route] of Object.entries(QUESTIONS)) figures.push(await timed(name, () => ask(route)))
+    const drawn = await timed('the whole graph folded, placed and written as SVG', () => {
+      const picture = pictureOf(graph)
+      return svgFile(picture.shapes(placeHere(picture.graph)))
+    })
+    return [...figures, drawn, ...(await inBrowser(context, central))]
+  },
+}
+
+async function inBrowser(context: BenchContext, { url, apiKey }: CentralProgram): Promise<readonly Figure[]> {
+  const { path } = await needSystemProgram('chromium')
+  if (path === undefined) return []
+  const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })
+  context.teardown(() => browser.close())
+  const page = await signedIn(browser, url, apiKey)
+  const opened = (address: string, selector: string) => async () => {
+    await page.goto(`${url}${address}`, { waitUntil: 'commit' })
+    await page.waitForFunction(`document.querySelector(${JSON.stringify(selector)}) !== null`)
+  }
+  return [
+    await timed('the inspector is loaded until it has the list', opened('/deployments', 'tbody tr')),
+    await timed('the inspector is loaded until it has the picture', opened('/dependencies', 'svg a')),
+  ]
+}
+
+async function timed(name: string, work: () => unknown): Promise<Figure> {
+  const timesMs: number[] = []
+  for (let round = 0; round < ROUNDS; round++) {
+    const startMs = performance.now()
+    await work()
+    timesMs.push(performance.now() - startMs)
+  }
+  return { name, unit: 'ms', ours: { value: quantile(timesMs, 0.5) } }
+}

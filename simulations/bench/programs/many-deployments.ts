@@ -1,0 +1,103 @@
+import type { StackEvent } from '../../../actors/stack/context.ts'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { countChanges } from '../../../actors/vocabulary/engine-plan.ts'
+import { factsInput, recordProgress } from '../../../runtime/central/deployments/record-progress.ts'
+import { startCheckpointer } from '../../../runtime/central/operations/journal-upkeep.ts'
+import { TestEngine } from '../../../runtime/engine/engine.test.kit.ts'
+import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
+import { contextAt } from '../../../runtime/kernel/actor-record.ts'
+import type { TaskResult } from '../../../runtime/links/runner-protocol.ts'
+import { silentLogger } from '../../../runtime/ports/logger.ts'
+import { SeededRandom } from '../../../runtime/ports/seeded-random.ts'
+import type { BenchContext } from '../bench.ts'
+
+export const NETWORK = '/platform/network'
+const TEAMS = ['shop', 'billing', 'search', 'media'] as const
+/** Each refers to the one before it, and the first to the network. */
+const CHAIN = ['postgres', 'service', 'route'] as const
+const ORDERS_PER_JOB = 100
+/** Of the last offer in a chain, one in so many fails. */
+const FAILING = 97
+
+interface Ordered {
+  readonly path: string
+  readonly uses: string
+  readonly needs?: string
+  readonly fails?: boolean
+}
+
+/** Step by step: a network, and for the rest of `count` chains of three, and a tenth of buckets that refer to nothing. */
+function stepsOf(count: number): readonly (readonly Ordered[])[] {
+  const chains = Math.floor(count * 0.3)
+  const pathOf = (uses: string, at: number): string => `/${TEAMS[at % TEAMS.length]}/${uses}-${at}`
+  const buckets = Array.from({ length: count - 1 - chains * CHAIN.length }, (_, at) => ({
+    path: pathOf('bucket', at),
+    uses: 'bucket',
+  }))
+  const links = CHAIN.map((uses, step) =>
+    Array.from({ length: chains }, (_, at) => ({
+      path: pathOf(uses, at),
+      uses,
+      needs: step === 0 ? NETWORK : pathOf(CHAIN[step - 1] ?? '', at),
+      fails: step === CHAIN.length - 1 && at % FAILING === 0,
+    })),
+  )
+  return [[{ path: NETWORK, uses: 'network' }, ...buckets], ...links]
+}
+
+/** Orders and makes so many deployments in the journal of a central that is stopped. No engine runs: its reports are given. */
+export async function makeDeployments(context: BenchContext, dataDir: string, count: number): Promise<void> {
+  const journal = await SqliteJournal.open(dataDir)
+  const engine = await TestEngine.start(journal)
+  const manifest = (kind: string, metadata: object, spec: object): string =>
+    JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })
+  const offer = { form: { properties: { on: { type: 'string' } } }, engines: [{ script: '/module' }] }
+  for (const name of ['network', 'bucket', ...CHAIN]) await engine.apply(manifest('Offer', { name }, offer))
+  const make = runnerOf(engine)
+  for (const step of stepsOf(count)) {
+    for (let from = 0; from < step.length; from += ORDERS_PER_JOB) {
+      const some = step.slice(from, from + ORDERS_PER_JOB)
+      const documents = some.map(({ path, uses, needs }) =>
+        manifest(
+          'Deployment',
+          { path },
+          { uses, ...(needs && { with: { on: { $output: `${needs}#id` } } }) },
+        ),
+      )
+      await engine.apply(documents.join('\n---\n'))
+      await Promise.all(some.map(make))
+      await engine.quiet()
+    }
+    context.say(`${engine.leader.view.count('stack')} deployments`)
+  }
+  const { leader, kernel } = engine
+  await startCheckpointer({ leader, state: kernel.state, journal, logger: silentLogger, lastSeq: 0 }).take()
+  await engine.stop()
+  await journal.close()
+}
+
+function runnerOf({ leader, clock }: TestEngine): (ordered: Ordered) => Promise<void> {
+  const random = new SeededRandom('runner')
+  const changes = [{ address: 'thing', action: 'add' }] as const
+  const assign: StackEvent = { type: 'ASSIGN', node: 'runner', groups: [] }
+  return async ({ path, fails }) => {
+    const results: readonly TaskResult[] = [
+      { is: 'planned', counts: countChanges(changes), changes, text: '' },
+      fails === true
+        ? { is: 'failed', diagnostics: [{ summary: 'no address is free' }] }
+        : { is: 'done', outputs: encodeCanonical({ id: path }) },
+    ]
+    for (const result of results) {
+      const task = contextAt(leader.view, stackAddress(path))?.task?.id ?? ''
+      await leader.submit(() => ({ input: factsInput({ path, task, events: [assign] }) }))
+      await recordProgress({ leader, clock, random }, 'runner', {
+        t: 'progress',
+        path,
+        task,
+        log: [],
+        result,
+      })
+    }
+  }
+}
