@@ -67,7 +67,12 @@ test('a log is followed through a restart of central, with each line once', asyn
 test('a reference is given by a flag, and is found again in lists, as text and as a picture', async t => {
   const { konor, order, startRunner, world } = await startOffering(t)
   await startRunner()
-  const quota = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/shop' }, spec: { approvals: 0, quota: { postgres: 3 } } }
+  const quota = {
+    apiVersion: 'konorkestra/v1',
+    kind: 'Namespace',
+    metadata: { path: '/shop' },
+    spec: { approvals: 0, quota: { postgres: 3 } },
+  }
   await konor(0, 'apply -f -', JSON.stringify(quota))
   t.regex(await konor(0, 'get dependencies'), /no deployment that you may see refers to another/)
   await konor(0, `${order} --wait`)
@@ -76,7 +81,10 @@ test('a reference is given by a flag, and is found again in lists, as text and a
   t.regex(await konor(2, `${user} world=${DB}#host`), /world is given twice/)
   await konor(0, `${user} note=${DB}#host`)
 
-  t.regex(await konor(0, 'get dependencies'), /^0 +\/shop\/orders-db .*\n1 +\/web\/db .* \/shop\/orders-db#host$/m)
+  t.regex(
+    await konor(0, 'get dependencies'),
+    /^0 +\/shop\/orders-db .*\n1 +\/web\/db .* \/shop\/orders-db#host$/m,
+  )
   t.regex(await konor(0, `get dependencies ${DB}`), /may plan anew: \/web\/db\n.*processes of: payments/)
   t.regex(await konor(0, 'get dependencies -o svg'), /^<svg [^]*>\/web\/db</)
   t.regex(await konor(0, `get quotas ${DB}`), /^\/shop +postgres +1 +3 +2$/m)

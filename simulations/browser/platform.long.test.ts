@@ -11,80 +11,100 @@ const RULE = { expression: 'deployment.path != "/shop/forbidden"', message: 'Ask
 
 const testInBrowser = await testWith('chromium')
 
-testInBrowser('somebody orders with a reference, hears of rule and quota, and follows the graph', async (t, chromium) => {
-  const platform = await startPlatform(t, 'script')
-  const { world, url, key, apply } = platform
-  const form = { properties: { world: { type: 'string', default: world.folder }, note: { type: 'string' } } }
-  await apply('Offer', { name: 'postgres' }, { ...platform.offer, form })
-  await apply('Rule', { path: '/rules/ask' }, RULE)
-  await apply('Namespace', { path: '/shop' }, { approvals: 0, quota: { postgres: 1 }, rules: ['/rules/ask'] })
-  await platform.runner('r1', 'runners')
-  await platform.ended(await apply('Deployment', { path: NETWORK }, { uses: 'postgres' }))
-  const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
-  const { page } = person
-  page.setDefaultTimeout(HANG_MS)
-  const field = (name: string) => page.getByLabel(name, { exact: true })
-  const link = (name: string | RegExp) => page.getByRole('link', { name }).first()
-  const loaded = () => page.evaluate<string>('performance.getEntriesByType("resource").map(one => one.name).join()')
-  t.notRegex(await loaded(), /platform-pages|elk-worker/)
+testInBrowser(
+  'somebody orders with a reference, hears of rule and quota, and follows the graph',
+  async (t, chromium) => {
+    const platform = await startPlatform(t, 'script')
+    const { world, url, key, apply } = platform
+    const form = {
+      properties: { world: { type: 'string', default: world.folder }, note: { type: 'string' } },
+    }
+    await apply('Offer', { name: 'postgres' }, { ...platform.offer, form })
+    await apply('Rule', { path: '/rules/ask' }, RULE)
+    await apply(
+      'Namespace',
+      { path: '/shop' },
+      { approvals: 0, quota: { postgres: 1 }, rules: ['/rules/ask'] },
+    )
+    await platform.runner('r1', 'runners')
+    await platform.ended(await apply('Deployment', { path: NETWORK }, { uses: 'postgres' }))
+    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    const { page } = person
+    page.setDefaultTimeout(HANG_MS)
+    const field = (name: string) => page.getByLabel(name, { exact: true })
+    const link = (name: string | RegExp) => page.getByRole('link', { name }).first()
+    const loaded = () =>
+      page.evaluate<string>('performance.getEntriesByType("resource").map(one => one.name).join()')
+    t.notRegex(await loaded(), /platform-pages|elk-worker/)
 
-  await person.goTo('/catalog/postgres')
-  await field('Path').fill('/shop/forbidden')
-  await person.sees('Quota of postgres below /shop: 0 of 1')
-  await person.does('Order')
-  await page.getByRole('alert').getByText(RULE.message).waitFor()
-  await field('Path').fill(DB)
-  await field('take from a deployment: note').click()
-  await field('note').fill(`${NETWORK}#nothing`)
-  await person.does('Order')
-  await person.sees('has no output nothing')
-  await field('note').fill(`${NETWORK}#host`)
-  await field('shop').check()
-  await person.sees(`--from 'note=${NETWORK}#host'`)
-  t.deepEqual(await person.barriers(), [])
-  await person.does('Order')
-  await platform.inState('ready')
+    await person.goTo('/catalog/postgres')
+    await field('Path').fill('/shop/forbidden')
+    await person.sees('Quota of postgres below /shop: 0 of 1')
+    await person.does('Order')
+    await page.getByRole('alert').getByText(RULE.message).waitFor()
+    await field('Path').fill(DB)
+    await field('take from a deployment: note').click()
+    await field('note').fill(`${NETWORK}#nothing`)
+    await person.does('Order')
+    await person.sees('has no output nothing')
+    await field('note').fill(`${NETWORK}#host`)
+    await field('shop').check()
+    await person.sees(`--from 'note=${NETWORK}#host'`)
+    t.deepEqual(await person.barriers(), [])
+    await person.does('Order')
+    await platform.inState('ready')
 
-  await link(`${NETWORK}#host`).click()
-  await person.sees(`It is used by ${DB}`)
-  await link('what would a change touch?').click()
-  await person.sees(`1 deployment may be planned anew, in this order: ${DB}`)
-  await person.sees('may get new values: shop')
-  const box = page.getByRole('group', { name: 'Picture of the dependencies' }).getByRole('link', { name: DB })
-  await box.getByText('ready').waitFor()
-  t.deepEqual(await person.barriers(), [])
-  await box.click()
-  await person.sees(`It needs ${NETWORK}`)
+    await link(`${NETWORK}#host`).click()
+    await person.sees(`It is used by ${DB}`)
+    await link('what would a change touch?').click()
+    await person.sees(`1 deployment may be planned anew, in this order: ${DB}`)
+    await person.sees('may get new values: shop')
+    const box = page
+      .getByRole('group', { name: 'Picture of the dependencies' })
+      .getByRole('link', { name: DB })
+    await box.getByText('ready').waitFor()
+    t.deepEqual(await person.barriers(), [])
+    await box.click()
+    await person.sees(`It needs ${NETWORK}`)
 
-  await person.goTo('/catalog/postgres')
-  await field('Path').fill('/shop/second')
-  await person.sees('1 of 1 full')
-  await person.does('Order')
-  await page.getByRole('alert').getByText('the quota of /shop has no room').waitFor()
+    await person.goTo('/catalog/postgres')
+    await field('Path').fill('/shop/second')
+    await person.sees('1 of 1 full')
+    await person.does('Order')
+    await page.getByRole('alert').getByText('the quota of /shop has no room').waitFor()
 
-  await person.goTo('/deployments')
-  await person.sees('2 in all')
-  await field('Below').fill('/platform')
-  await person.sees('1 in all')
-  await field('Find in: Deployments').fill('orders')
-  await person.sees('Nothing found')
-  t.is(new URL(page.url()).search, '?below=%2Fplatform&find=orders')
-  await person.goTo('/deployments?state=ready&below=/shop')
-  t.deepEqual(await page.locator('tbody td:first-child').allInnerTexts(), [DB])
-  t.deepEqual(await person.barriers(), [])
+    await person.goTo('/deployments')
+    await person.sees('2 in all')
+    await field('Below').fill('/platform')
+    await person.sees('1 in all')
+    await field('Find in: Deployments').fill('orders')
+    await person.sees('Nothing found')
+    t.is(new URL(page.url()).search, '?below=%2Fplatform&find=orders')
+    await person.goTo('/deployments?state=ready&below=/shop')
+    t.deepEqual(await page.locator('tbody td:first-child').allInnerTexts(), [DB])
+    t.deepEqual(await person.barriers(), [])
 
-  const folder = join(tempDir(t), 'catalog')
-  mkdirSync(folder)
-  writeFileSync(join(folder, 'bad.yaml'), 'apiVersion: konorkestra/v1\nkind: Team\nmetadata: { name: NO }\nspec: {}\n')
-  await apply('Source', { name: 'platform' }, { url: folder, interval: '1h' })
-  await person.goTo('/sources')
-  await link('platform').click()
-  await person.sees('bad.yaml:3')
-  t.deepEqual(await person.barriers(), [])
-  const mended = { apiVersion: 'konorkestra/v1', kind: 'Rule', metadata: { path: '/rules/more' }, spec: RULE }
-  writeFileSync(join(folder, 'bad.yaml'), JSON.stringify(mended))
-  await person.does('Sync')
-  await person.sees('The sync added rule/rules/more')
-  await page.getByRole('region', { name: 'Bad files' }).waitFor({ state: 'detached' })
-  t.deepEqual(person.complaints, [])
-})
+    const folder = join(tempDir(t), 'catalog')
+    mkdirSync(folder)
+    writeFileSync(
+      join(folder, 'bad.yaml'),
+      'apiVersion: konorkestra/v1\nkind: Team\nmetadata: { name: NO }\nspec: {}\n',
+    )
+    await apply('Source', { name: 'platform' }, { url: folder, interval: '1h' })
+    await person.goTo('/sources')
+    await link('platform').click()
+    await person.sees('bad.yaml:3')
+    t.deepEqual(await person.barriers(), [])
+    const mended = {
+      apiVersion: 'konorkestra/v1',
+      kind: 'Rule',
+      metadata: { path: '/rules/more' },
+      spec: RULE,
+    }
+    writeFileSync(join(folder, 'bad.yaml'), JSON.stringify(mended))
+    await person.does('Sync')
+    await person.sees('The sync added rule/rules/more')
+    await page.getByRole('region', { name: 'Bad files' }).waitFor({ state: 'detached' })
+    t.deepEqual(person.complaints, [])
+  },
+)

@@ -145,24 +145,24 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, re
 type VersionInputProps = Pick<InputsProps, 'offer' | 'draft' | 'change'> & { readonly before: DeploymentView }
 
 function VersionInput({ offer, before, draft, change }: VersionInputProps) {
- return (
-        <Labelled
-          title="Version of the offer"
-          faults={[]}
-          about={`The fields below are those of version ${offer.version}.`}
+  return (
+    <Labelled
+      title="Version of the offer"
+      faults={[]}
+      about={`The fields below are those of version ${offer.version}.`}
+    >
+      {tied => (
+        <select
+          {...tied}
+          value={draft.version}
+          onInput={event => change({ version: Number(event.currentTarget.value) })}
         >
-          {tied => (
-            <select
-              {...tied}
-              value={draft.version}
-              onInput={event => change({ version: Number(event.currentTarget.value) })}
-            >
-              <option value={before.version}>stay at {before.version}</option>
-              <option value={offer.version}>move to {offer.version}</option>
-            </select>
-          )}
-        </Labelled>
-)
+          <option value={before.version}>stay at {before.version}</option>
+          <option value={offer.version}>move to {offer.version}</option>
+        </select>
+      )}
+    </Labelled>
+  )
 }
 
 /** What stands at its field is not said twice. */
