@@ -22,7 +22,7 @@ const LAYOUT = {
   'elk.algorithm': 'layered',
   'elk.direction': 'RIGHT',
   'elk.edgeRouting': 'ORTHOGONAL',
-  // A deployment stands as far left as it can be made early.
+  // Each box stands in the first column in which it can be made.
   'elk.layered.layering.strategy': 'LONGEST_PATH_SOURCE',
   'elk.layered.considerModelOrder.strategy': 'NODES_AND_EDGES',
   'elk.layered.nodePlacement.bk.fixedAlignment': 'LEFTUP',
@@ -66,7 +66,12 @@ export function pictureOf(view: DependenciesView, asked?: string): DependencyPic
     id: 'dependencies',
     labels: [],
     layoutOptions: LAYOUT,
-    children: cards.map((card, at) => ({ id: `box-${at}`, labels: [], ...sizeOf(card) })),
+    children: cards.map((card, at) => ({
+      id: `box-${at}`,
+      labels: [],
+      layoutOptions: { 'elk.alignment': 'LEFT' },
+      ...sizeOf(card),
+    })),
     edges: arrows.map((arrow, at) => ({
       id: `arrow-${at}`,
       sources: [`box-${arrow.from}`],

@@ -2,7 +2,11 @@ import type { StackEvent } from '../../../actors/stack/context.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { countChanges } from '../../../actors/vocabulary/engine-plan.ts'
-import { factsInput, recordProgress } from '../../../runtime/central/deployments/record-progress.ts'
+import {
+  factsInput,
+  recordProgress,
+  recordResolution,
+} from '../../../runtime/central/deployments/record-progress.ts'
 import { startCheckpointer } from '../../../runtime/central/operations/journal-upkeep.ts'
 import { TestEngine } from '../../../runtime/engine/engine.test.kit.ts'
 import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
@@ -80,8 +84,10 @@ export async function makeDeployments(context: BenchContext, dataDir: string, co
 function runnerOf({ leader, clock }: TestEngine): (ordered: Ordered) => Promise<void> {
   const random = new SeededRandom('runner')
   const changes = [{ address: 'thing', action: 'add' }] as const
-  const assign: StackEvent = { type: 'ASSIGN', node: 'runner', groups: [] }
-  return async ({ path, fails }) => {
+  const assign: StackEvent = { type: 'ASSIGN', node: 'runner', groups: ['runners'] }
+  return async ({ path, needs, fails }) => {
+    const taskNow = (): string => contextAt(leader.view, stackAddress(path))?.task?.id ?? ''
+    if (needs !== undefined) await recordResolution(leader, path, taskNow())
     const results: readonly TaskResult[] = [
       { is: 'planned', counts: countChanges(changes), changes, text: '' },
       fails === true
@@ -89,7 +95,7 @@ function runnerOf({ leader, clock }: TestEngine): (ordered: Ordered) => Promise<
         : { is: 'done', outputs: encodeCanonical({ id: path }) },
     ]
     for (const result of results) {
-      const task = contextAt(leader.view, stackAddress(path))?.task?.id ?? ''
+      const task = taskNow()
       await leader.submit(() => ({ input: factsInput({ path, task, events: [assign] }) }))
       await recordProgress({ leader, clock, random }, 'runner', {
         t: 'progress',
