@@ -23,6 +23,8 @@ const PAGES = [
   '/requests',
   '/catalog',
   '/deployments',
+  '/dependencies',
+  '/sources',
   '/policies',
   '/policies/gradual',
   '/actors',
