@@ -24,8 +24,9 @@ export interface Folded {
 }
 
 /**
- * The graph in at most `BOXES_MAX` boxes and `ARROWS_MAX` arrows. Every deployment is in exactly one box, `asked` in one of
- * its own, and every edge between two boxes is in an arrow. States play no part, so boxes stay while states change.
+ * The graph in at most `BOXES_MAX` boxes and `ARROWS_MAX` arrows. Every deployment is in exactly one box, `asked`
+ * in one of its own, and every edge between two boxes is in an arrow. States play no part, so boxes stay while states
+ * change.
  */
 export function foldDependencies(view: DependenciesView, asked?: string): Folded {
   const touched = new Set([asked, ...(view.touches?.deployments ?? [])])

@@ -1,4 +1,4 @@
-/** Light and dark. Names and colours are those of the inspector's `tokens.css`, which paints the same shapes in a page. */
+/** Light and dark. They are those of the inspector's `tokens.css`, which paints the same shapes in a page. */
 export const COLOURS = {
   ground: ['#f7f7f5', '#15171a'],
   raised: ['#ffffff', '#1d2024'],

@@ -31,7 +31,7 @@ interface Ordered {
   readonly fails?: boolean
 }
 
-/** Step by step: a network, and for the rest of `count` chains of three, and a tenth of buckets that refer to nothing. */
+/** Step by step: a network, chains of three, and a tenth of `count` as buckets that refer to nothing. */
 function stepsOf(count: number): readonly (readonly Ordered[])[] {
   const chains = Math.floor(count * 0.3)
   const pathOf = (uses: string, at: number): string => `/${TEAMS[at % TEAMS.length]}/${uses}-${at}`
@@ -50,7 +50,7 @@ function stepsOf(count: number): readonly (readonly Ordered[])[] {
   return [[{ path: NETWORK, uses: 'network' }, ...buckets], ...links]
 }
 
-/** Orders and makes so many deployments in the journal of a central that is stopped. No engine runs: its reports are given. */
+/** Makes so many deployments in the journal of a central that is stopped. No engine runs: its reports are given. */
 export async function makeDeployments(context: BenchContext, dataDir: string, count: number): Promise<void> {
   const journal = await SqliteJournal.open(dataDir)
   const engine = await TestEngine.start(journal)
