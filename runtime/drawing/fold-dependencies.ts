@@ -46,7 +46,9 @@ function unfolded(first: readonly Box[], room: number): readonly Box[] {
     const tried = round.map(box => ({ box, parts: partsOf(box) }))
     const opened: Box[] = []
     for (const { box, parts } of tried.sort((one, other) => one.parts.length - other.parts.length)) {
-      const fits = parts.length > 1 && count + parts.length - 1 <= room
+      // Dozens of single siblings tell no more than their pile, and would push all else out of sight.
+      const isCrowd = parts.length > STRETCHES && parts.length > box.length / 2
+      const fits = parts.length > 1 && !isCrowd && count + parts.length - 1 <= room
       if (fits) count += parts.length - 1
       if (fits) opened.push(...parts)
       else closed.push(box)
