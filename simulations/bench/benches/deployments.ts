@@ -58,8 +58,12 @@ async function inBrowser(context: BenchContext, { url, apiKey }: CentralProgram)
   context.teardown(() => browser.close())
   const page = await signedIn(browser, url, apiKey)
   const opened = (address: string, selector: string) => async () => {
-    await page.goto(`${url}${address}`, { waitUntil: 'commit' })
-    await page.waitForFunction(`document.querySelector(${JSON.stringify(selector)}) !== null`)
+    await page.goto(`${url}${address}`)
+    // The page looks in each frame: a locator would look ever more seldom, and add its own wait.
+    await page.evaluate(`new Promise(resolve => {
+      const look = () => (document.querySelector('${selector}') ? resolve() : requestAnimationFrame(look))
+      look()
+    })`)
   }
   return [
     await timed('the inspector is loaded until it has the list', opened('/deployments', 'tbody tr')),

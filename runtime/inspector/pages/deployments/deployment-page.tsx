@@ -53,10 +53,10 @@ export function DeploymentPage({ path }: { readonly path: string }) {
   )
 }
 
-function Shared({ of: { uses, outputs, shared } }: Of) {
+function Shared({ of: { path, uses, outputs, shared } }: Of) {
   const sealed = Object.fromEntries((shared?.sealed ?? []).map(name => [name, 'sealed']))
   return (
-    <Panel title="Outputs">
+    <Panel title="Outputs" aside={<a href={dependenciesHref(path)}>what would a change touch?</a>}>
       <p>It is a {uses} that is shared with one of your teams: your deployments may refer to these.</p>
       <Values caption="Outputs" values={{ ...outputs, ...sealed }} empty="It has given out nothing." />
     </Panel>

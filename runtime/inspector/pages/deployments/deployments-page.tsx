@@ -15,7 +15,8 @@ import { deploymentHref, namesText, offerHref } from '../../parts/words.ts'
 import { DeploymentStatus, isAnyUnderWay, sentenceOf, totalOf } from './deployment-status.tsx'
 
 /** The parameters of the address, and what central calls them. */
-const FILTERS = { find: 'search', state: 'state', uses: 'uses', below: 'below', behind: 'behind' } as const
+const FILTERS = { find: 'search', state: 'state', uses: 'uses', below: 'below', behind: 'behind', shared: 'shared' } as const
+const TICKS = { behind: 'Behind the offer’s newest version', shared: 'Shared by other teams' } as const
 const PAGE_ROWS = 50
 /** With another filter the list begins anew. */
 const FROM_THE_START = { cursor: null } as const
@@ -125,14 +126,16 @@ function Filters() {
           ))}
         </select>
       </label>
-      <label class="ticked">
-        <input
-          type="checkbox"
-          checked={route.query.get('behind') === 'true'}
-          onChange={event => choose('behind', event.currentTarget.checked ? 'true' : '')}
-        />
-        Behind the offer’s newest version
-      </label>
+      {Object.entries(TICKS).map(([name, title]) => (
+        <label class="ticked" key={name}>
+          <input
+            type="checkbox"
+            checked={route.query.get(name) === 'true'}
+            onChange={event => choose(name, event.currentTarget.checked ? 'true' : '')}
+          />
+          {title}
+        </label>
+      ))}
     </p>
   )
 }
