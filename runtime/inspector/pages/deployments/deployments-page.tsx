@@ -15,7 +15,14 @@ import { deploymentHref, namesText, offerHref } from '../../parts/words.ts'
 import { DeploymentStatus, isAnyUnderWay, sentenceOf, totalOf } from './deployment-status.tsx'
 
 /** The parameters of the address, and what central calls them. */
-const FILTERS = { find: 'search', state: 'state', uses: 'uses', below: 'below', behind: 'behind', shared: 'shared' } as const
+const FILTERS = {
+  find: 'search',
+  state: 'state',
+  uses: 'uses',
+  below: 'below',
+  behind: 'behind',
+  shared: 'shared',
+} as const
 const TICKS = { behind: 'Behind the offer’s newest version', shared: 'Shared by other teams' } as const
 const PAGE_ROWS = 50
 /** With another filter the list begins anew. */
