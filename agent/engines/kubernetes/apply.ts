@@ -5,7 +5,7 @@ import { Secrets } from '../secrets.ts'
 import type { ApplyLine } from './cluster-engine.ts'
 import { Cluster, type Ran, refusalOf, type Run } from './cluster.ts'
 import { conflictsOf, placed, refuseForeign, type Step } from './compare.ts'
-import { objectsOf, rendered, revisionsOf, revisionText, unlock } from './helm-release.ts'
+import { flagsOf, objectsOf, rendered, revisionsOf, revisionText, unlock } from './helm-release.ts'
 import { addressOf, failure, idOf, type KubeObject, refOf } from './objects.ts'
 import { unready, type Wait } from './readiness.ts'
 import { conflictsText } from './refusals.ts'
@@ -152,8 +152,9 @@ export class Apply {
     const ids = (objects: readonly KubeObject[]): string => objects.map(idOf).sort().join()
     if (ids(now) !== ids(awaited.map(({ object }) => object))) throw failure({ address, summary: STALE })
     if (first !== 'uninstall') await this.#remove(replaced)
+    const { wait } = await flagsOf(this.#run, file)
     this.#say(`helm upgrade --install ${release}`)
-    await this.#watch(this.#run(file, [...upgrade, '--wait', '--wait-for-jobs', this.#timeLeft()]), address)
+    await this.#watch(this.#run(file, [...upgrade, ...wait, this.#timeLeft()]), address)
   }
 
   /** Helm does not say what it waits for, so the cluster is asked. Its notes may hold passwords, and are not shown. */

@@ -54,6 +54,20 @@ export function objectsOf({ manifest = '' }: Release): readonly KubeObject[] {
   return documentsIn(manifest, 'the rendered chart').flatMap(one => objectsIn(one, 'the rendered chart'))
 }
 
+/** The flags in which Helm 3 and Helm 4 differ. */
+export async function flagsOf(
+  run: Run,
+  helm: string,
+): Promise<Record<'wait' | 'template', readonly string[]>> {
+  const ran = await run(helm, ['version', '--template={{.Version}}'])
+  if (ran.code !== 0) throw refusalOf('helm version', ran)
+  // Without `--validate` Helm 3 renders for a cluster that it makes up. The new wait of Helm 4 races with the first
+  // status of a custom resource; `ready` waits for those.
+  return ran.stdout.startsWith('v3.')
+    ? { wait: ['--wait', '--wait-for-jobs'], template: ['--validate'] }
+    : { wait: ['--wait=legacy', '--wait-for-jobs'], template: [] }
+}
+
 /** What the upgrade with these arguments would make. */
 export async function rendered(run: Run, helm: string, upgrade: readonly string[]): Promise<Release> {
   const ran = await run(helm, [...upgrade, '--dry-run=server', '--output=json'])

@@ -15,6 +15,7 @@ import {
 } from './compare.ts'
 import {
   DEPLOYMENT_LABEL,
+  flagsOf,
   objectsOf,
   type Release,
   releaseIn,
@@ -172,9 +173,7 @@ async function templated(
   chart: readonly string[],
   first: HelmWork['first'],
 ): Promise<Release> {
-  const { stdout: version } = await run(helm, ['version', '--template={{.Version}}'])
-  // Helm 3 asks the cluster for its capabilities only with `--validate`, which Helm 4 refuses beside `--dry-run`.
-  const flags = [...(version.startsWith('v3.') ? ['--validate'] : []), `--is-upgrade=${first === 'unlock'}`]
+  const flags = [...(await flagsOf(run, helm)).template, `--is-upgrade=${first === 'unlock'}`]
   const ran = await run(helm, ['template', ...chart, '--dry-run=server', '--no-hooks', ...flags])
   if (ran.code !== 0) throw refusalOf('helm', ran)
   return { manifest: ran.stdout }

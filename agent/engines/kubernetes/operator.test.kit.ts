@@ -95,8 +95,6 @@ export async function startOperator(t: TeardownContext, api: KubernetesApi, log:
       namespace,
       ready: ['Database#Ready'],
       outputs: { host: 'Database/{name}#/status/host', password: 'Secret/{name}-app#password' },
-      // Helm waits for all of its time, whatever a controller says.
-      ...(switches.has('fail') && { timeout: '8s' }),
     }),
   }
 }
