@@ -8,7 +8,16 @@ import { readIfThere } from '../engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, lastWords, type Workplace } from '../engine.ts'
 import { Secrets } from '../secrets.ts'
 import { Cluster, type Run } from './cluster.ts'
-import { addressOf, failure, type KubeObject, type Names, namesOf, refOf, secretsIn } from './objects.ts'
+import {
+  addressOf,
+  failure,
+  idOf,
+  type KubeObject,
+  type Names,
+  namesOf,
+  refOf,
+  secretsIn,
+} from './objects.ts'
 import { sourcesOf } from './outputs.ts'
 import { look, readState, type State, type Work } from './work.ts'
 
@@ -76,7 +85,10 @@ export function clusterEngine(
           sources: isDestroy ? [] : await sourcesOf(cluster, options.outputs ?? {}, objects, names),
         }
         await writeFile(workFile(place), JSON.stringify(work), { mode: 0o600 })
-        return await shown(cluster, work, planned, secretsIn(known))
+        const made = await shown(cluster, work, planned, secretsIn(known))
+        // After a restore the objects may be there and the state not; a deletion would find nothing then.
+        const noted = new Set(state.objects.map(idOf))
+        return { ...made, isEmpty: made.isEmpty && objects.every(one => noted.has(idOf(one))) }
       } catch (thrown) {
         throw thrown instanceof EngineFailure ? covered(thrown, secretsIn(known)) : thrown
       }

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import process from 'node:process'
 import test, { type ExecutionContext } from 'ava'
 import { diagnosticText, type EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
+import { startPlatform } from '../../../simulations/end-to-end/platform.test.kit.ts'
 import {
   type KubernetesApi,
   missingForKubernetes,
@@ -141,8 +142,8 @@ for (const name of ['helm', 'kubernetes'] as const) {
   withCluster(`${name}: what is not ready is waited for again, and a deletion until it is gone`, async t => {
     const { world, plan, apply, logged, having } = await start(t, name)
     world.set('hold')
-    await plan({}, having([], { timeout: '5s' }))
-    t.regex(await said(apply()), /Database\/.*Ready is False/)
+    await plan({}, having([], { timeout: '1s' }))
+    t.regex(await said(apply()), /Database\/.*still so after the timeout of 1 s/)
     await plan()
     const again = said(apply())
     await logged(/waits for Database.*Ready is False/)
@@ -168,6 +169,41 @@ withCluster('kubernetes: makes its namespace, and a kind before the objects of i
   )
   t.is(await said(apply()), 'done')
   t.is(await said(plan({}, order)), '')
+})
+
+withCluster('kubernetes: a runner without the state knows its objects again, and deletes them', async t => {
+  const { plan, apply, move } = await start(t, 'kubernetes')
+  await plan()
+  await apply()
+  move()
+  t.is(await said(plan()), '')
+  await apply()
+  t.is(await said(plan({}, { isDestroy: true })), 'destroy Database/NAME')
+})
+
+withCluster('an order gets the options of its own choice, and its upgrade outlives the agent', async t => {
+  const { apply, offer, runner, order, ended, deployment, until } = await startPlatform(t, 'helm')
+  const world = await startOperator(t, api, () => 'password is')
+  const engines = [
+    { helm: 'db', where: { env: 'prod' }, namespace: 'other' },
+    { helm: 'db', ...world.options() },
+  ]
+  const misplaced = { ...offer, engines: [{ terraform: 'db', timeout: '1m' }] }
+  t.regex((await apply('Offer', { name: 'postgres' }, misplaced)).detail ?? '', /timeout.*is only for helm/)
+  await apply('Offer', { name: 'postgres' }, { ...offer, engines })
+  const first = await runner('r1', 'runners')
+  t.like(await ended(await order()), { state: 'succeeded' })
+  world.set('hold')
+  const job = await order({ note: 'x' })
+  const databases = async () =>
+    (await api.call<{ items: KubeObject[] }>('GET', `${world.own}/databases`)) ?? { items: [] }
+  await until('the upgrade is under way', databases, ({ items }) => items[0]?.spec?.['note'] === 'x')
+  process.kill(first.pid, 'SIGKILL')
+  await runner()
+  world.unset('hold')
+  t.like(await ended(job), { state: 'succeeded' })
+  t.like(await deployment(), { state: 'ready', outputs: { host: 'small.db.example' } })
+  t.deepEqual(world.effects(), ['made'])
 })
 
 withCluster('helm: a chart with a random value is planned as empty the second time', async t => {
