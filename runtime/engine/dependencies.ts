@@ -75,7 +75,7 @@ export function holdOf(view: StateView, path: string, order: Order): Hold | unde
   return undefined
 }
 
-/** A change that waits at the gate, or failed in its plan, has left the outputs as they were: others go on with them. */
+/** A change that waits at the gate, or failed in its plan, has left the outputs as they were: users go on. */
 function readinessOf(needed: StackContext | undefined, { via }: Need, { jobs }: Order) {
   if (needed === undefined || needed.applied === null) return 'unmade'
   const { task, order, declared, applied, touched } = needed

@@ -1,7 +1,7 @@
 import type { Need } from '../../actors/stack/context.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { isReference } from '../kinds/deployment/references.ts'
+import { isReference } from '../manifest/output-references.ts'
 import { pointerOf } from '../manifest/json-pointer.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import type { Problem } from '../manifest/problems.ts'
@@ -9,7 +9,7 @@ import { misfitsOf } from '../manifest/value-schema.ts'
 
 const FORMS_KEPT_MAX = 256
 
-/** By their text. A validator is kept for the very object, and to compile one takes longer than all else in an order. */
+/** By their text. A validator is kept for the very object, and compiling one costs more than the rest of an order. */
 const closedForms = new Map<string, Entries>()
 
 /**

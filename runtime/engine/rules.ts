@@ -4,7 +4,7 @@ import { rulesAt } from '../governance/namespaces.ts'
 import { personOf } from '../governance/person.ts'
 import type { NamespaceSpec } from '../governance/vocabulary.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { isReference } from '../kinds/deployment/references.ts'
+import { isReference } from '../manifest/output-references.ts'
 import type { RuleSpec } from '../manifest/document-kind.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import {

@@ -6,7 +6,7 @@ import type { Column } from '../column.ts'
 import { defineKind } from '../kind.ts'
 import { plainKind } from '../plain-kind.ts'
 import { deploymentComponents } from './components.ts'
-import { referencesIn } from './references.ts'
+import { referencesIn } from '../../manifest/output-references.ts'
 
 /** `describe` has the whole sentence. */
 const CELL_LENGTH_MAX = 120

@@ -1,8 +1,8 @@
-import type { Need } from '../../../actors/stack/context.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { isPath } from '../../../actors/vocabulary/names.ts'
-import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
-import type { Problem } from '../../manifest/problems.ts'
+import type { Need } from '../../actors/stack/context.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { isPath } from '../../actors/vocabulary/names.ts'
+import { pointerOf, type Step } from './json-pointer.ts'
+import type { Problem } from './problems.ts'
 
 /** The one key of a reference: `{ $output: "/platform/network#id" }`. */
 export const OUTPUT_KEY = '$output'
