@@ -123,7 +123,7 @@ testInBrowser(
       .getByRole('button', { name: /^Undo / })
       .click()
     await person.sees(/is at revision \d+ by now, not \d+/)
-    await page.getByRole('button', { name: 'Leave it' }).click()
+    await page.getByRole('button', { name: 'Cancel' }).click()
     await person.does('Promote')
     t.is((await third)?.state, 'succeeded')
 

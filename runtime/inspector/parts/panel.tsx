@@ -7,12 +7,16 @@ interface PanelProps {
   readonly title: string
   /** Beside the title: what can be done with all of it. */
   readonly aside?: ComponentChildren
+  /** `main` is what the page was opened for, and stands on a card; `minor` is there to be looked up. */
+  readonly weight?: 'main' | 'minor' | undefined
+  /** Marks the edge of a section that holds trouble or waits for a person. Its words must say so too. */
+  readonly tone?: 'waits' | 'warn' | 'bad' | undefined
   readonly children: ComponentChildren
 }
 
-export function Panel({ title, aside, children }: PanelProps) {
+export function Panel({ title, aside, weight, tone, children }: PanelProps) {
   return (
-    <section class="panel" aria-label={title}>
+    <section class="panel" data-weight={weight} data-tone={tone} aria-label={title}>
       <header>
         <h2>{title}</h2>
         {aside}

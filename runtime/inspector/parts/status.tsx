@@ -1,6 +1,7 @@
 /** How something is: shape, word and colour, each of which is enough by itself. */
 
-type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'quiet'
+/** `busy` goes on by itself; `waits` does not until a person acts. Each is also a class that sets the colour. */
+export type Tone = 'good' | 'busy' | 'waits' | 'warn' | 'bad' | 'quiet'
 
 const TONES: Readonly<Record<string, Tone>> = {
   alive: 'good',
@@ -26,14 +27,16 @@ const TONES: Readonly<Record<string, Tone>> = {
   staged: 'busy',
   staging: 'busy',
   syncing: 'busy',
+  'awaiting-approval': 'waits',
+  paused: 'waits',
+  'pending-review': 'waits',
+  'waits for a person': 'waits',
   blocked: 'warn',
   bounded: 'warn',
   drifted: 'warn',
   held: 'warn',
   pinned: 'warn',
-  'pending-review': 'warn',
   stale: 'warn',
-  paused: 'warn',
   suspect: 'warn',
   warning: 'warn',
   aborted: 'bad',
@@ -52,6 +55,7 @@ const TONES: Readonly<Record<string, Tone>> = {
 const SHAPES: Readonly<Record<Tone, string>> = {
   good: 'M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2Zm-1 8.6L4.4 8l1-1L7 8.500l3.600-3.600 1 1Z',
   busy: 'M8 2a6 6 0 1 0 6 6h-2a4 4 0 1 1-4-4Z',
+  waits: 'M8 1.500a3 3 0 1 0 0 6 3 3 0 0 0 0-6ZM2 14.500c0-3.500 2.500-5.500 6-5.500s6 2 6 5.500Z',
   warn: 'M8 1.500 15 14H1Z',
   bad: 'M8 1 15 8l-7 7-7-7Zm-1 3.500v4.500h2V4.500Zm0 5.500v2h2v-2Z',
   quiet: 'M3 7h10v2H3Z',
@@ -71,11 +75,18 @@ interface StatusProps {
 export function Status({ is, detail, tone = toneOf(is) }: StatusProps) {
   return (
     <span class={`status ${tone}`} title={detail}>
-      <svg viewBox="0 0 16 16" aria-hidden="true">
-        <path d={SHAPES[tone]} />
-      </svg>
+      <Shape tone={tone} />
       {is}
     </span>
+  )
+}
+
+/** The shape of a tone alone, for beside words that say the same. */
+export function Shape({ tone }: { readonly tone: Tone }) {
+  return (
+    <svg class={`shape ${tone}`} viewBox="0 0 16 16" aria-hidden="true">
+      <path d={SHAPES[tone]} />
+    </svg>
   )
 }
 
