@@ -6,6 +6,7 @@ import { resumeSession } from './data/session.ts'
 import './styles/tokens.css'
 import './styles/base.css'
 import './styles/parts.css'
+import './styles/controls.css'
 import './styles/orders.css'
 
 applyTheme()

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { currentRoute, go, useRoute, withQuery } from '../app/route.ts'
+import { StateFilter } from './state-filter.tsx'
 
 export interface Column<Row> {
   readonly title: string
@@ -58,6 +59,8 @@ const FEW_ROWS = 10
 interface LongTableProps<Row> extends TableProps<Row> {
   /** All that a row is found by. */
   readonly wordsOf: (row: Row) => string
+  /** The states that a row is in: the list is narrowed to one of them by a click, and by `?state=`. */
+  readonly statesOf?: (row: Row) => readonly string[]
   /** Whether these are all rows there are; otherwise the others are on their way, or too many. */
   readonly isAll: boolean
   /** What its parameters in the address begin with, where a page has several such tables. */
@@ -68,8 +71,31 @@ interface LongTableProps<Row> extends TableProps<Row> {
   readonly whole?: ComponentChildren
 }
 
-/** A table of any length: each row is found by parts of its words, and all of them are there, page by page. */
+/** A table of any length: each row is found by its state and by parts of its words, and all are there, page by page. */
 export function LongTable<Row>(props: LongTableProps<Row>) {
+  const { rows, statesOf, prefix = '', empty, whole } = props
+  const state = useRoute().query.get(`${prefix}state`)
+  const inState = useMemo(
+    () =>
+      state === null || statesOf === undefined ? rows : rows.filter(row => statesOf(row).includes(state)),
+    [rows, state, statesOf],
+  )
+  if (statesOf === undefined) return <PagedTable {...props} />
+  const none = props.isAll ? `Nothing here is “${state}”.` : `Nothing that was read so far is “${state}”.`
+  return (
+    <>
+      <StateFilter {...{ rows, statesOf, prefix }} />
+      <PagedTable
+        {...props}
+        rows={inState}
+        empty={state === null ? empty : none}
+        whole={state === null ? whole : undefined}
+      />
+    </>
+  )
+}
+
+function PagedTable<Row>(props: LongTableProps<Row>) {
   const { rows, wordsOf, isAll, prefix = '', pageRows = PAGE_ROWS, whole, empty, caption } = props
   const route = useRoute()
   const [text, setText] = useAddressText(`${prefix}find`, { [`${prefix}page`]: null })

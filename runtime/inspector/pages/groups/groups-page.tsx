@@ -22,6 +22,7 @@ export function GroupsPage() {
             empty="No group is declared yet."
             keyOf={({ name }) => name}
             wordsOf={wordsOf}
+            statesOf={statesOf}
             isAll={next === null}
             rows={items}
             columns={[
@@ -58,6 +59,15 @@ export function GroupsPage() {
       </Loaded>
     </>
   )
+}
+
+function statesOf({ state, held, rollout, wentBack }: GroupView): readonly string[] {
+  return [
+    state,
+    ...(rollout?.needsPerson ? ['waits for a person'] : []),
+    ...(held.length > 0 ? ['held'] : []),
+    ...(wentBack?.outcome === 'rolled-back' ? ['rolled-back'] : []),
+  ]
 }
 
 function wordsOf({ name, state, reason = '', policy, held }: GroupView): string {

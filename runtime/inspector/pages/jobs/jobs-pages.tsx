@@ -31,6 +31,7 @@ export function JobsPage() {
             empty="None yet: every change is one."
             keyOf={({ id }) => id}
             wordsOf={wordsOf}
+            statesOf={statesOf}
             isAll={next === null}
             rows={items}
             columns={[
@@ -58,6 +59,10 @@ export function JobsPage() {
 /** The groups and the deployments that a job is about. */
 export function targetsOf({ groups, deployments = [] }: JobView): readonly string[] {
   return [...groups.map(({ group }) => group), ...deployments.map(({ path }) => path)]
+}
+
+function statesOf({ state, needsPerson }: JobView): readonly string[] {
+  return needsPerson ? [state, 'waits for a person'] : [state]
 }
 
 function wordsOf(job: JobView): string {

@@ -28,6 +28,7 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
       empty="No node has joined yet."
       keyOf={({ name }) => name}
       wordsOf={wordsOf}
+      statesOf={statesOf}
       isAll={isAll}
       rows={rows}
       whole={nodes.length > 0 && <Maps nodes={nodes} />}
@@ -49,6 +50,15 @@ function versionText({ version = '', versionSkew }: NodeView): string {
 
 function isWell({ liveness, lifecycle }: NodeView): boolean {
   return liveness === 'alive' && lifecycle === 'operating'
+}
+
+function statesOf({ liveness, lifecycle, groups, processes }: NodeView): readonly string[] {
+  return [
+    liveness,
+    ...(lifecycle === 'operating' || lifecycle === liveness ? [] : [lifecycle]),
+    ...(groups.some(({ stale }) => stale) ? ['stale'] : []),
+    ...(processes.some(({ state }) => state === 'refused') ? ['refused'] : []),
+  ]
 }
 
 function wordsOf(node: NodeView): string {

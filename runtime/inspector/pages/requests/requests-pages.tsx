@@ -31,6 +31,7 @@ export function RequestsPage() {
                 caption="Requests, the newest first"
                 empty="None yet. A path whose namespace asks for approvals is changed by one."
                 requests={items}
+                statesOf={({ state }) => [state]}
                 isAll={next === null}
               />
             </Panel>
@@ -65,6 +66,7 @@ interface RequestTableProps {
   readonly empty: string
   readonly requests: readonly RequestView[]
   readonly isAll: boolean
+  readonly statesOf?: (request: RequestView) => readonly string[]
   readonly prefix?: string
   readonly pageRows?: number
 }

@@ -1,0 +1,41 @@
+import { useMemo } from 'preact/hooks'
+import { useRoute, withQuery } from '../app/route.ts'
+import { Shape, type Tone, toneOf } from './status.tsx'
+
+interface StateFilterProps<Row> {
+  readonly rows: readonly Row[]
+  readonly statesOf: (row: Row) => readonly string[]
+  /** What its parameters in the address begin with. */
+  readonly prefix: string
+}
+
+const TROUBLE_FIRST: readonly Tone[] = ['bad', 'waits', 'warn', 'busy', 'good', 'quiet']
+
+/** The states that rows are in, counted; each is a link to the list of those rows alone. */
+export function StateFilter<Row>({ rows, statesOf, prefix }: StateFilterProps<Row>) {
+  const route = useRoute()
+  const chosen = route.query.get(`${prefix}state`)
+  const counts = useMemo(() => {
+    // The chosen state stays in sight when its last row has left it.
+    const found = new Map<string, number>(chosen === null ? [] : [[chosen, 0]])
+    for (const row of rows) for (const state of statesOf(row)) found.set(state, (found.get(state) ?? 0) + 1)
+    const rank = (state: string): number => TROUBLE_FIRST.indexOf(toneOf(state))
+    return [...found].sort(([one], [other]) => rank(one) - rank(other) || one.localeCompare(other))
+  }, [rows, statesOf, chosen])
+  if (counts.length === 0) return null
+  const hrefOf = (state: string | null): string =>
+    withQuery(route, { [`${prefix}state`]: state, [`${prefix}page`]: null })
+  return (
+    <div class="state-filter" role="group" aria-label="Filter by state">
+      <a href={hrefOf(null)} aria-current={chosen === null || undefined}>
+        all <b>{rows.length.toLocaleString()}</b>
+      </a>
+      {counts.map(([state, count]) => (
+        <a key={state} href={hrefOf(state)} aria-current={chosen === state || undefined}>
+          <Shape tone={toneOf(state)} />
+          {state} <b>{count.toLocaleString()}</b>
+        </a>
+      ))}
+    </div>
+  )
+}

@@ -1,0 +1,163 @@
+import type { ComponentChild } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { DeploymentView, EnginePlanView } from '../../control/deployment-views.ts'
+import type { DiffView } from '../../control/reads.ts'
+import type { GroupView } from '../../control/views.ts'
+import { getJson, Problem, problemOf, send, type Write } from '../data/api.ts'
+import { useResource } from '../data/resource.ts'
+import { useHindranceAt } from '../data/session.ts'
+import { Action } from './action.tsx'
+import { Value } from './covered.tsx'
+import { ProblemNotice } from './panel.tsx'
+import { deploymentHref, plural } from './words.ts'
+import { countsText, Losses, Resources } from '../pages/deployments/engine-plan.tsx'
+
+export type SteerVerb = 'promote' | 'resume' | 'retry' | 'abort'
+
+interface SteerProps {
+  readonly verb: SteerVerb
+  /** The name of a group, or the path of a deployment. */
+  readonly of: string
+}
+
+/** What the question shows, and the revision or plan that the answer is bound to. */
+interface Seen {
+  readonly effect: ComponentChild
+  readonly write: Write
+}
+
+/**
+ * The button for `konor rollout VERB NAME`, for any page. It reads the group or the deployment only when it is pressed,
+ * so a list may have many; central refuses the answer when the revision or the plan is another one by then.
+ */
+export function Steer({ verb, of }: SteerProps) {
+  const seen = useRef<Seen | undefined>(undefined)
+  const path = of.startsWith('/') ? deploymentHref(of) : `/groups/${encodeURIComponent(of)}`
+  const act = async (): Promise<unknown> => {
+    if (seen.current === undefined) throw new Problem(409, { detail: 'what it would do is not shown yet' })
+    return send('POST', `${path}/rollout/${verb}`, seen.current.write)
+  }
+  return (
+    <span class={`steer ${verb}`}>
+      <Action
+        {...{ verb, act }}
+        object={of}
+        isGrave={verb === 'abort'}
+        unless={useHindranceAt(of.startsWith('/') ? `deployment${of}` : `group/${of}`)}
+        command={`konor rollout ${verb} ${of}`}
+        effect={<Effect {...{ verb, of, path }} saw={found => (seen.current = found)} />}
+      />
+    </span>
+  )
+}
+
+interface EffectProps extends SteerProps {
+  readonly path: string
+  readonly saw: (seen: Seen | undefined) => void
+}
+
+function Effect({ verb, of, path, saw }: EffectProps) {
+  const [found, setFound] = useState<Seen | Problem>()
+  useEffect(() => {
+    const closed = new AbortController()
+    const read = of.startsWith('/') ? readDeployment : readGroup
+    read(verb, path, closed.signal).then(
+      seen => {
+        saw(seen)
+        setFound(seen)
+      },
+      (thrown: unknown) => setFound(problemOf(thrown)),
+    )
+    return () => {
+      closed.abort()
+      saw(undefined)
+    }
+  }, [])
+  if (found === undefined) return <p class="quiet">asking central …</p>
+  return found instanceof Problem ? <ProblemNotice problem={found} /> : <>{found.effect}</>
+}
+
+/** Keys that a question lists. */
+const ASKED_KEYS_MAX = 20
+
+async function readGroup(verb: SteerVerb, path: string, signal: AbortSignal): Promise<Seen> {
+  const { name, candidate, committed, rollout, counts, held, policy } = await getJson<GroupView>(path, signal)
+  const revision = candidate?.revision ?? committed?.revision
+  const reached = plural(rollout?.wave?.nodes ?? counts.live, 'node')
+  const versions = held.map(one => `${one.path} version ${one.head}`).join(', ')
+  const sentence = {
+    promote: `Revision ${revision} goes on where its policy waits for a person. ${reached} may have it now.`,
+    resume: `Further nodes get revision ${revision}. ${reached} may have it now.`,
+    abort: `Revision ${revision} is given up: ${reached} that may have it go back to revision ${committed?.revision ?? 'none'}.`,
+    retry: `What was taken back or refused is rolled out again, by ${policy}${versions && `: ${versions}`}.`,
+  }[verb]
+  const effect = (
+    <>
+      <p>
+        {candidate === undefined && verb !== 'retry' ? 'Nothing is being rolled out any more.' : sentence}
+      </p>
+      {candidate && committed && (
+        <Changed group={name} from={committed.revision} to={candidate.revision} keysMax={ASKED_KEYS_MAX} />
+      )}
+    </>
+  )
+  return { effect, write: { ifMatch: revision?.toString() } }
+}
+
+async function readDeployment(verb: SteerVerb, path: string, signal: AbortSignal): Promise<Seen> {
+  const { unknown, planDigest } = await getJson<DeploymentView>(path, signal)
+  const write = verb === 'promote' ? { body: { plan: planDigest } } : {}
+  if (verb === 'abort')
+    return { write, effect: <p>What is ordered is given up. What an apply has made by now stays.</p> }
+  if (unknown !== undefined) {
+    const effect = (
+      <div class="note bad">
+        <p>Go on only when you have looked whether this happened, and have taken away what is half made:</p>
+        <Resources changes={unknown} />
+      </div>
+    )
+    return { write, effect }
+  }
+  if (verb !== 'promote') {
+    const anew =
+      'It is planned anew and applied. A plan that destroys or replaces anything waits for a person.'
+    return { write, effect: <p>{anew}</p> }
+  }
+  const plan = await getJson<EnginePlanView>(path.replace('/deployments/', '/engine-plans/'), signal)
+  const effect = (
+    <>
+      <Losses plan={plan} />
+      <p>{countsText(plan)} Exactly this plan is applied, once it has all the approvals that it needs.</p>
+    </>
+  )
+  return { effect, write: { body: { plan: plan.digest ?? planDigest } } }
+}
+
+interface ChangedProps {
+  readonly group: string
+  readonly from: number
+  readonly to: number
+  readonly keysMax: number
+}
+
+const VALUE_LENGTH_MAX = 40
+
+/** What a revision changes, in a line for each key; nothing where the reader may not see the values. */
+export function Changed({ group, from, to, keysMax }: ChangedProps) {
+  const path = `/groups/${encodeURIComponent(group)}/diff?from=${from}&to=${to}`
+  const changes = useResource<DiffView>(path, { isAtItsOwnTime: true }).data?.groups[0]?.changes ?? []
+  if (changes.length === 0) return null
+  return (
+    <ul class="changed">
+      {changes.slice(0, keysMax).map(({ key, op, before, after }) => (
+        <li key={key}>
+          <code>{key}</code>{' '}
+          {op === 'added' ? 'new:' : <Value name={key} value={before} lengthMax={VALUE_LENGTH_MAX} />}
+          {op === 'added' ? ' ' : ' → '}
+          {op === 'removed' ? 'removed' : <Value name={key} value={after} lengthMax={VALUE_LENGTH_MAX} />}
+        </li>
+      ))}
+      {changes.length > keysMax && <li>and {plural(changes.length - keysMax, 'more key')}</li>}
+    </ul>
+  )
+}
