@@ -39,6 +39,8 @@ export interface Centrals {
 
 export interface ApiOptions {
   readonly environment?: Environment
+  /** The path of `--public-url`, where it has one: `/konor`. */
+  readonly publicPath?: string
   /** The provider that vouches for people; left out: API keys alone let in. */
   readonly identity?: IdentityProvider
   /** Lets HTTP without TLS leave the machine: for a network that is encrypted by other means. */

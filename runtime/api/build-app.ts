@@ -10,6 +10,7 @@ import {
 } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { demandApiKey } from './authenticate.ts'
+import { withoutPrefix } from './below-path.ts'
 import { keepConsistent } from './consistency.ts'
 import {
   answerBroken,
@@ -56,7 +57,10 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   return app
 }
 
-function createApp({ random, kinds }: ApiContext, tls: TlsPair | undefined): FastifyInstance {
+function createApp(
+  { random, kinds, options: { publicPath } }: ApiContext,
+  tls: TlsPair | undefined,
+): FastifyInstance {
   const atPaths = kinds.filter(({ namedBy, routes }) => namedBy === 'path' && routes !== undefined)
   const trees = [ADMIN_AUDIT, ...atPaths.map(({ plural }) => `/api/v1/${plural}/`)]
   const options: FastifyServerOptions = {
@@ -69,7 +73,10 @@ function createApp({ random, kinds }: ApiContext, tls: TlsPair | undefined): Fas
     // A request on an open connection is served also while central stops: the parts that it needs close later.
     return503OnClosing: false,
     rewriteUrl: (request: { readonly url?: string | undefined; readonly method?: string | undefined }) =>
-      rewriteDeploymentUrl(rewriteActorUrl(rewriteConfigUrl(request.url ?? '/', trees)), request.method),
+      rewriteDeploymentUrl(
+        rewriteActorUrl(rewriteConfigUrl(withoutPrefix(request.url ?? '/', publicPath), trees)),
+        request.method,
+      ),
     routerOptions: { maxParamLength: URL_PATH_LENGTH_MAX },
     // A URL that cannot be routed is answered before any hook ran: it gets its trace here.
     frameworkErrors(error, request, reply) {

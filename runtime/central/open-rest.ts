@@ -34,6 +34,8 @@ export interface RestOptions {
   readonly identity?: IdentityProvider
   /** How the inspector tells this environment from others. */
   readonly environment?: Environment
+  /** The path below which people reach it behind a proxy. */
+  readonly publicPath?: string
   /** Requests of one API key per second. */
   readonly rateLimitPerSecond?: number
   /** Plays rehearsals; without it this central answers `KONOR_REHEARSAL_UNAVAILABLE`. */
@@ -71,7 +73,7 @@ export interface OpenRest {
  */
 export async function openRest(options: RestOptions, parts: RestParts, closers: Closers): Promise<OpenRest> {
   const { logger, clock, random, kinds = KINDS } = options
-  const { insecureHttp = false, environment, identity, rateLimitPerSecond } = options
+  const { insecureHttp = false, environment, publicPath, identity, rateLimitPerSecond } = options
   const { state, tls, ...served } = parts
   const rehearsals = state && openRehearsals(options, state, parts.control)
   if (rehearsals !== undefined) closers.push(() => rehearsals.close())
@@ -86,6 +88,7 @@ export async function openRest(options: RestOptions, parts: RestParts, closers: 
     options: {
       insecureHttp,
       ...(environment === undefined ? {} : { environment }),
+      ...(publicPath === undefined ? {} : { publicPath }),
       ...(identity === undefined ? {} : { identity }),
       ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
     },

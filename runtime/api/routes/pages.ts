@@ -3,7 +3,8 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
 import type { ApiContext } from '../api-context.ts'
-import type { PageFile } from '../page-files.ts'
+import { prefixOf } from '../below-path.ts'
+import { PageFile } from '../page-files.ts'
 
 const NAMED = /^https?:\/\/[a-z0-9.-]+(:\d+)?$/
 const NUMBERED = /^(https?:\/\/)\[[0-9a-f:.]+\](:\d+)?$/
@@ -49,13 +50,13 @@ Until then: konor get groups, konor watch.
 const schema = { hide: true, security: [] }
 
 /** The inspector: one page for all of its addresses, and the files that it loads. */
-export function pageRoutes(app: FastifyInstance, { pages, centrals }: ApiContext): void {
+export function pageRoutes(app: FastifyInstance, { pages, centrals, options }: ApiContext): void {
   const policy = (): string => contentSecurityPolicy(centrals?.urls() ?? [])
   const index = pages.get('index.html')
   const sendIndex = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
     index === undefined
       ? reply.status(503).type('text/plain; charset=utf-8').send(NOT_BUILT)
-      : sendFile(request, reply, index, ASK_FIRST, policy())
+      : sendFile(request, reply, below(prefixOf(request, options.publicPath), index), ASK_FIRST, policy())
   const sections = INSPECTOR_SECTIONS.flatMap(({ path }) => (path === '/' ? [path] : [path, `${path}/*`]))
   for (const url of ['/sign-in', ...sections]) app.get(url, { schema }, sendIndex)
 
@@ -71,6 +72,15 @@ export function pageRoutes(app: FastifyInstance, { pages, centrals }: ApiContext
   for (const [name, file] of pages)
     if (!name.includes('/') && file !== index)
       app.get(`/${name}`, { schema }, async (request, reply) => sendFile(request, reply, file, ASK_FIRST))
+}
+
+/** The page learns its path from where its own files are. */
+function below(prefix: string, index: PageFile): PageFile {
+  if (prefix === '') return index
+  return new PageFile(
+    'index.html',
+    Buffer.from(index.body.toString().replaceAll('"/assets/', `"${prefix}/assets/`)),
+  )
 }
 
 async function sendFile(

@@ -141,7 +141,7 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
       const { returnTo } = request.body
       if (identity === undefined) throw new KonorError('KONOR_API_NOT_FOUND', NO_PROVIDER)
       // The provider only sends browsers to addresses that somebody registered there.
-      if (!URL.canParse(returnTo) || !/^https?:\/\/[^/?#]+\/sign-in$/.test(returnTo))
+      if (!URL.canParse(returnTo) || !/^https?:\/\/[^?#]+\/sign-in$/.test(returnTo))
         throw new KonorError('KONOR_API_INVALID_REQUEST', 'returnTo: expected https://HOST/sign-in')
       const { url, memory } = await identity.begin(returnTo)
       setSignInCookie(sessions, memory, request, reply)

@@ -165,10 +165,10 @@ function sendCookie(
   name: string,
   value: string,
   maxAgeSeconds: number,
-  { protocol }: FastifyRequest,
+  { protocol, headers }: FastifyRequest,
   reply: FastifyReply,
 ): void {
-  const secure = protocol === 'https' ? '; Secure' : ''
+  const secure = protocol === 'https' || headers['x-forwarded-proto'] === 'https' ? '; Secure' : ''
   const cookie = `${name}=${value}; Path=/; Max-Age=${maxAgeSeconds}; HttpOnly; SameSite=Strict${secure}`
   reply.removeHeader('Set-Cookie').header('Set-Cookie', cookie)
 }

@@ -3,6 +3,8 @@ import { accessSync, constants, readFileSync, statSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import { resolve } from 'node:path'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isPrefix } from '../../api/below-path.ts'
+import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import type { TlsFiles, TlsPair } from '../../api/renew-certificate.ts'
 import type { Reloads } from '../../ports/reloads.ts'
@@ -113,11 +115,34 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
   return { retention, notices, webhooks: { targets, secrets } }
 }
 
+export function publicAddress(settings: Settings): { readonly url?: string; readonly path?: string } {
+  const given = settings.text('public-url')
+  if (given === undefined) return {}
+  const [, origin, path = ''] = /^(https?:\/\/[^/?#@]+)(.*?)\/?$/.exec(given) ?? []
+  if (origin === undefined || (path !== '' && !isPrefix(path)))
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `--public-url: expected https://HOST or https://HOST/PATH, got ${JSON.stringify(given)}`,
+    )
+  const own = [
+    '/api',
+    '/api/v1',
+    '/assets',
+    '/health',
+    '/metrics',
+    ...INSPECTOR_SECTIONS.map(section => section.path),
+  ]
+  if (own.includes(path))
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `--public-url: central has an address ${path} of its own: choose another path`,
+    )
+  return { url: `${origin}${path}`, ...(path !== '' && { path }) }
+}
+
 function noticeSettings(settings: Settings): NonNullable<AnalyticsSettings['notices']> {
   const hosts = settings.list('notify-host')
-  const url = settings.text('public-url')
-  if (url !== undefined && !/^https?:\/\/[^/?#@]+$/.test(url))
-    throw new KonorError('KONOR_CLI_USAGE', `--public-url: expected https://HOST, got ${JSON.stringify(url)}`)
+  const { url } = publicAddress(settings)
   return {
     ...(hosts.length === 0 ? {} : { hosts }),
     ...(url === undefined ? {} : { publicUrl: url }),

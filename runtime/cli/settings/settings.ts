@@ -253,7 +253,7 @@ export const SETTINGS: readonly Setting[] = [
     section: 'up',
     type: 'text',
     value: 'url',
-    help: 'Where people reach the inspector, as in https://konor.example: what notifications link to.',
+    help: 'Where people reach the inspector, as in https://konor.example or https://tools.example/konor: notifications link to it, and central answers below its path too.',
   },
   ...IDENTITY_SETTINGS,
   ...CHECK_SETTINGS,

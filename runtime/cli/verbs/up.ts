@@ -17,6 +17,7 @@ import { programVersion } from '../program-version.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import {
   analyticsSettings,
+  publicAddress,
   checkSettings,
   identitySettings,
   tlsSettings,
@@ -170,6 +171,7 @@ function centralOptions(settings: Settings, reloads: Reloads) {
   const rateLimitPerSecond = settings.count('rate-limit')
   const keepHistoryMs = settings.durationMs('keep-history')
   const backupAgeMsMax = settings.durationMs('alert-backup-age')
+  const { path: publicPath } = publicAddress(settings)
   const label = settings.text('label')
   const tls = tlsSettings(settings, reloads)
   const swarm = swarmSettings(settings)
@@ -185,6 +187,7 @@ function centralOptions(settings: Settings, reloads: Reloads) {
     reloads,
     ...(swarm === undefined ? {} : { swarm }),
     ...(valueKeysFile === undefined ? {} : { valueKeysFile }),
+    ...(publicPath === undefined ? {} : { publicPath }),
     ...(label === undefined ? {} : { environment: environmentOf(label) }),
     ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
     ...(backupAgeMsMax === undefined ? {} : { backupAgeMsMax }),

@@ -13,7 +13,8 @@ import { span } from '../parts/words.ts'
 import { SignInPage } from '../pages/sign-in/sign-in-page.tsx'
 import { KeysHelp, listenToKeys } from './keys.tsx'
 import { pageAt, sectionOf } from './pages.tsx'
-import { useRoute, withQuery } from './route.ts'
+import { labelColours } from './label-colours.ts'
+import { here, useRoute, withQuery } from './route.ts'
 import { Search } from './search.tsx'
 import { ThemeChoice } from './theme.tsx'
 
@@ -49,7 +50,7 @@ function Shell() {
         Skip to the page
       </a>
       {who?.environment !== undefined && (
-        <p class="environment" style={{ background: who.environment.colour }}>
+        <p class="environment" style={labelColours(who.environment.colour)}>
           {who.environment.label}
         </p>
       )}
@@ -142,7 +143,7 @@ function Elsewhere({ central }: { readonly central: CentralView }) {
     goOnAt(central)
   }
   return (
-    <a href={`${central.url}${location.pathname}${location.search}`} onClick={go}>
+    <a href={`${central.url}${here()}`} onClick={go}>
       {central.name}
     </a>
   )

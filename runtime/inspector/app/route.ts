@@ -1,3 +1,5 @@
+import { options } from 'preact'
+import { BASE, withoutBase } from '../data/base.ts'
 import { createStore, useStore } from '../data/store.ts'
 
 /** Where the browser is. */
@@ -6,11 +8,16 @@ export interface Route {
   readonly query: URLSearchParams
 }
 
-const route = createStore<Route>(typeof location === 'undefined' ? routeOf('/') : routeOf(location.href))
+const route = createStore<Route>(typeof location === 'undefined' ? routeOf('/') : routeOf(here()))
 
 function routeOf(href: string): Route {
   const { pathname, searchParams } = new URL(href, 'http://inspector')
   return { path: pathname, query: searchParams }
+}
+
+/** The address of the browser as the code writes it. */
+export function here({ pathname, search }: Pick<URL, 'pathname' | 'search'> = location): string {
+  return `${withoutBase(pathname) ?? pathname}${search}`
 }
 
 export function useRoute(): Route {
@@ -24,7 +31,7 @@ export function currentRoute(): Route {
 
 /** Goes to another page without loading it anew. `replace`: going back skips the page before. */
 export function go(href: string, { replace = false } = {}): void {
-  history[replace ? 'replaceState' : 'pushState'](null, '', href)
+  history[replace ? 'replaceState' : 'pushState'](null, '', href.startsWith('/') ? `${BASE}${href}` : href)
   arrive()
 }
 
@@ -52,8 +59,19 @@ function anchorOf(link: HTMLAnchorElement | null | undefined): HTMLAnchorElement
   return Object.assign(document.createElement('a'), { href: link.getAttribute('href') })
 }
 
+/** In one place for all links, so that they also work when they are copied or opened in a new tab. */
+function putLinksBelowBase(): void {
+  const { vnode: before } = options
+  options.vnode = vnode => {
+    const props = vnode.props as { href?: unknown }
+    if (vnode.type === 'a' && typeof props.href === 'string' && props.href.startsWith('/'))
+      props.href = `${location.origin}${BASE}${props.href}`
+    before?.(vnode)
+  }
+}
+
 function arrive(): void {
-  route.set(routeOf(location.href))
+  route.set(routeOf(here()))
 }
 
 /**
@@ -61,15 +79,17 @@ function arrive(): void {
  * back from the past has `data-now`.
  */
 export function followLinks(): void {
+  if (BASE !== '') putLinksBelowBase()
   window.addEventListener('popstate', arrive)
   document.addEventListener('click', event => {
     const link = anchorOf((event.target as Element | null)?.closest('a'))
     const isPlain = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey
     if (!link || !isPlain || event.defaultPrevented || link.target !== '' || link.origin !== location.origin)
       return
-    if (link.pathname.startsWith('/api/') || link.hash !== '') return
+    const path = withoutBase(link.pathname)
+    if (path === undefined || path.startsWith('/api/') || link.hash !== '') return
     event.preventDefault()
-    go(link.dataset['now'] === undefined ? atThisMoment(link.href) : link.href)
+    go(link.dataset['now'] === undefined ? atThisMoment(here(link)) : here(link))
     window.scrollTo(0, 0)
   })
 }

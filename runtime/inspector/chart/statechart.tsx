@@ -3,6 +3,7 @@ import ELK from 'elkjs/lib/elk-api.js'
 import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
 import { type ChartDrawing, drawingOf, type DrawnText, type Placed } from '../../drawing/chart-drawing.ts'
 import { activePaths, type GraphNode, graphOf } from '../../drawing/chart-graph.ts'
+import { BASE } from '../data/base.ts'
 
 interface StatechartProps {
   readonly chart: StateConfig
@@ -92,6 +93,6 @@ function layOut(chart: StateConfig): Promise<ChartDrawing> {
 }
 
 export function placeInWorker(graph: GraphNode): Promise<Placed> {
-  elk ??= new ELK({ workerUrl: '/assets/elk-worker.js' }) as unknown as NonNullable<typeof elk>
+  elk ??= new ELK({ workerUrl: `${BASE}/assets/elk-worker.js` }) as unknown as NonNullable<typeof elk>
   return elk.layout(graph) as Promise<Placed>
 }

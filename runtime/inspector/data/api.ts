@@ -1,3 +1,5 @@
+import { BASE } from './base.ts'
+
 /** What central says when it does not do what was asked (RFC 9457). */
 export interface ProblemBody {
   readonly title?: string
@@ -37,7 +39,7 @@ export function problemOf(thrown: unknown): Problem {
   return thrown instanceof Problem ? thrown : new Problem(0, { title: String(thrown) })
 }
 
-const BASE = '/api/v1'
+const API = `${BASE}/api/v1`
 
 /** Shows that a write comes from this page; central gave it with the session. */
 let csrf = ''
@@ -113,7 +115,7 @@ export async function send<Body>(
 
 async function asked(path: string, init: RequestInit): Promise<Response> {
   try {
-    return await fetch(`${BASE}${path}`, { credentials: 'same-origin', ...init })
+    return await fetch(`${API}${path}`, { credentials: 'same-origin', ...init })
   } catch (cause) {
     if (init.signal?.aborted === true) throw cause
     throw new Problem(0, { title: 'central does not answer' })

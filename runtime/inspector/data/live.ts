@@ -1,4 +1,5 @@
 import type { EventView } from '../../control/views.ts'
+import { BASE } from './base.ts'
 import { createStore } from './store.ts'
 
 /**
@@ -25,7 +26,8 @@ type Heard =
   | { readonly type: 'reset' | 'alive' | 'away' }
 
 const listeners = new Set<(event: EventView | undefined) => void>()
-const LOCK = 'konor-events'
+/** Another cluster may stand below another path of this host. */
+const LOCK = `konor-events${BASE}`
 const EVENTS_KEPT_MAX = 200
 
 /** The newest events, newest first: what happened while a page was elsewhere. */
@@ -88,7 +90,7 @@ function holdStream(tell: (heard: Heard) => void): () => void {
 
 function openStream(tell: (heard: Heard) => void): () => void {
   const since = lastId === undefined ? '' : `&since=${encodeURIComponent(lastId)}`
-  const source = new EventSource(`/api/v1/events?typed=false${since}`)
+  const source = new EventSource(`${BASE}/api/v1/events?typed=false${since}`)
   source.addEventListener('open', () => tell({ type: 'alive' }))
   source.addEventListener('error', () => tell({ type: 'away' }))
   const hear = (message: MessageEvent<string>): void => {

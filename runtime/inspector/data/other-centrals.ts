@@ -1,5 +1,7 @@
+import { here } from '../app/route.ts'
 import type { CentralView } from '../../control/fleet-views.ts'
 import { Problem, send } from './api.ts'
+import { BASE } from './base.ts'
 import { connection, heardNow, listenAnew } from './live.ts'
 import { createStore } from './store.ts'
 import { isStillSignedIn } from './session.ts'
@@ -59,7 +61,7 @@ function withThoseBefore(named: readonly CentralView[]): readonly CentralView[] 
 export function goOnAt({ url }: CentralView): void {
   const hash = ticket === undefined ? '' : `#ticket=${ticket}`
   ticket = undefined
-  location.replace(`${url}${location.pathname}${location.search}${hash}`)
+  location.replace(`${url}${here()}${hash}`)
 }
 
 /** A central that was only started again is back by then. */
@@ -79,7 +81,7 @@ export function goOnElsewhere(): () => void {
     const { heardMs } = connection.get()
     connection.set({ state: 'away', heardMs })
     for (let unheardMs = Date.now(); !isOver && connection.get().state === 'away';) {
-      if (await answers(location.origin)) {
+      if (await answers(`${location.origin}${BASE}`)) {
         // Central refuses the stream of a session that has ended, and the browser does not ask for it again.
         if (!(await isStillSignedIn())) break
         listenAnew()
@@ -109,11 +111,11 @@ async function firstThatAnswers(centrals: readonly CentralView[]): Promise<Centr
 }
 
 /** Whether somebody is there; of another central a page may know no more. */
-async function answers(origin: string): Promise<boolean> {
+async function answers(url: string): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(OWN_ANSWER_MS_MAX)
-    const { type, ok } = await fetch(`${origin}/health`, {
-      mode: origin === location.origin ? 'same-origin' : 'no-cors',
+    const { type, ok } = await fetch(`${url}/health`, {
+      mode: new URL(url).origin === location.origin ? 'same-origin' : 'no-cors',
       credentials: 'omit',
       cache: 'no-store',
       signal,

@@ -1,6 +1,7 @@
-import { go } from '../app/route.ts'
+import { currentRoute, go, here } from '../app/route.ts'
 import type { WhoView } from '../../control/request-views.ts'
 import { getJson, keepSession, Problem, send, useCsrf } from './api.ts'
+import { BASE } from './base.ts'
 import { connection, listenAnew } from './live.ts'
 import { createStore } from './store.ts'
 import { hasUnsent } from './unsent.ts'
@@ -29,7 +30,7 @@ export const session = createStore<SessionView | null | undefined>(undefined)
 export const isCutOff = createStore(false)
 
 /** A sign-in at one tab holds for the others. */
-const tabs = new BroadcastChannel('konor-session')
+const tabs = new BroadcastChannel(`konor-session${BASE}`)
 tabs.addEventListener('message', () => void joinSession())
 
 function begun(found: SessionView): void {
@@ -94,7 +95,7 @@ const SECRETS = {
 
 /** Goes on with the session of the browser, or signs in by what stands behind the `#`, which is spent with that. */
 export async function resumeSession(): Promise<void> {
-  if (location.pathname === RETURN_PATH && location.search !== '') return comeBack(location.search.slice(1))
+  if (currentRoute().path === RETURN_PATH && location.search !== '') return comeBack(location.search.slice(1))
   const [, kind, secret] = /^#(code|ticket)=(.+)$/.exec(location.hash) ?? []
   if (secret !== undefined) {
     history.replaceState(null, '', location.pathname + location.search)
@@ -139,9 +140,9 @@ export async function signIn(apiKey: string): Promise<void> {
 
 /** Leaves for the identity provider. */
 export async function goToProvider(): Promise<void> {
-  const returnTo = `${location.origin}${RETURN_PATH}`
+  const returnTo = `${location.origin}${BASE}${RETURN_PATH}`
   const { url } = await send<{ readonly url: string }>('POST', '/sign-in', { body: { returnTo } })
-  sessionStorage.setItem(WANTED, location.pathname + location.search)
+  sessionStorage.setItem(WANTED, here())
   location.assign(url)
 }
 
