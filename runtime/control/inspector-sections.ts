@@ -17,6 +17,8 @@ export const INSPECTOR_SECTIONS = [
   { title: 'Policies', path: '/policies', key: 'p' },
   { title: 'Actors', path: '/actors', key: 'a' },
   { title: 'Audit', path: '/audit', key: 'u' },
+  { title: 'Keys', path: '/keys', key: 'k' },
+  { title: 'Begin', path: '/begin', key: 'b' },
 ] as const
 
 export type InspectorSection = (typeof INSPECTOR_SECTIONS)[number]

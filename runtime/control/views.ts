@@ -274,6 +274,8 @@ export interface TokenView {
   readonly state: 'active' | 'exhausted' | 'revoked' | 'expired'
   readonly uses: number
   readonly used: number
+  /** The nodes that joined with it last and are still there, the newest first; left out for none. */
+  readonly nodes?: readonly string[]
   readonly expiresAt: string
   readonly createdAt: string
   readonly by: string
@@ -287,6 +289,9 @@ export interface PolicyView {
   /** The statechart as data, for drawing. */
   readonly machine: CborValue
   readonly builtIn: boolean
+  /** Of a built-in one: what it does, in a sentence, and the JSON Schema of `with`. */
+  readonly summary?: string
+  readonly options?: Readonly<Record<string, CborValue>>
   /** Why it may be used although it was refuted. */
   readonly unverified?: string
   /** Why it is not proved, though nothing refuted it. */

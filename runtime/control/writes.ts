@@ -99,6 +99,8 @@ export interface AccessWrites {
   ): Promise<{
     readonly id: string
     readonly token: string
+    /** Where agents look for central, as the token has it. */
+    readonly address?: string
     readonly uses: number
     readonly expiresAt: string
   }>

@@ -31,7 +31,7 @@ export function stepHindrances(view: StateView, principal: string, id: string): 
   }
 }
 
-/** Why somebody may not steer a group, drain a node or ask for a change of a ConfigSet; undefined when they may. */
+/** Why somebody may not steer a group, drain a node, make keys or ask for a change of a ConfigSet; undefined when they may. */
 export function hindranceAt(view: StateView, principal: string, about: string): string | undefined {
   const name = restOf(about as Address)
   const asked = ASKED[kindOf(about as Address)]?.(name)
@@ -46,6 +46,7 @@ const ASKED: Readonly<
 > = {
   group: group => ({ route: 'control', body: { group } }),
   deployment: path => ({ route: 'steer-stack', body: { path: `/${path}`, action: 'abort' } }),
+  key: name => ({ route: 'create-key', body: { name } }),
   node: node => ({ route: 'drain-node', body: { node } }),
   configset: path => {
     const set = { path: `/${path}`, base: 0, declare: { digest: '' } }

@@ -232,7 +232,7 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
   const schema = routeSchema({
     tag: 'keys',
     summary: 'Who this key speaks for, and what keeps them from something',
-    query: query({ about: text('an address: `group/NAME`, `node/NAME` or `configset/PATH`') }),
+    query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),
     answers: { 200: who },
   })
   app.get<{ Querystring: { readonly about?: string } }>('/api/v1/whoami', { schema }, async request => {

@@ -188,7 +188,7 @@ const token = object({
   expiresAt: time,
   createdAt: time,
   by: text(),
-})
+}, { nodes: array(text('one of the last nodes that joined with it, the newest first')) })
 
 const apiKey = object(
   {

@@ -1,3 +1,4 @@
+import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResetView, ControlReads } from '../../control/reads.ts'
 import { freezeOf } from '../../engine/lookups.ts'
@@ -6,7 +7,8 @@ import type { Leader } from '../../engine/leader.ts'
 import type { TokenView } from '../../control/views.ts'
 import { readerOf } from '../../governance/reader.ts'
 import type { Journal } from '../../journal/journal.ts'
-import { contextOf, isDone, type ActorRecord } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { contextAt, contextOf, isDone, type ActorRecord } from '../../kernel/actor-record.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import { KINDS } from '../../kinds/kinds.ts'
@@ -81,7 +83,7 @@ export function createReads(options: ReadsOptions): ControlReads {
         {
           items: leader.view.list('token'),
           keyOf: record => contextOf(record).id,
-          view: record => tokenView(record, clock.wallMs()),
+          view: record => tokenView(leader.view, record, clock.wallMs()),
         },
         page,
       ),
@@ -123,16 +125,21 @@ function timeReference({ position }: Leader, feed: FoldedFeed, clock: Clock): Ti
   return { timeMs: position.timeMs, wallMs: feed.last?.wallMs ?? clock.wallMs() }
 }
 
+/** Nodes that are named with the token that they joined with; `used` counts all. */
+const TOKEN_NODES_MAX = 20
+
 /** A subscription token, never its secret. That it expired is a matter of the wall clock at `wallMs`. */
-function tokenView(record: ActorRecord<'token'>, wallMs: number): TokenView {
+function tokenView(view: StateView, record: ActorRecord<'token'>, wallMs: number): TokenView {
   const { id, group, uses, redeemedBy, expiresAtMs, createdAtMs, by } = contextOf(record)
   const state = stateText(record) as TokenView['state']
+  const nodes = redeemedBy.slice(-TOKEN_NODES_MAX).flatMap(key => contextAt(view, identityAddress(key))?.node ?? [])
   return {
     id,
     group,
     state: state === 'active' && wallMs >= expiresAtMs ? 'expired' : state,
     uses,
     used: redeemedBy.length,
+    ...(nodes.length > 0 && { nodes: nodes.toReversed() }),
     expiresAt: isoTime(expiresAtMs),
     createdAt: isoTime(createdAtMs),
     by,

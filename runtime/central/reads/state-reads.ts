@@ -146,6 +146,7 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
     // A statechart as data holds nothing but JSON; its interface has no index signature to say so.
     machine: machine as unknown as CborValue,
     builtIn: declared === undefined,
+    ...(declared === undefined && builtIn && { summary: builtIn.summary, options: builtIn.options }),
     ...(declared?.unverified === undefined ? {} : { unverified: declared.unverified }),
     ...(declared?.bounded === undefined ? {} : { bounded: declared.bounded }),
     ...sourceField(view, policyAddress(name)),

@@ -2,6 +2,7 @@ import { TOKEN_USES_MAX } from '../../../actors/token/chart.ts'
 import { tokenAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { decodeToken } from '../../../actors/vocabulary/token.ts'
 import { idempotencyOf } from '../../engine/input-of.ts'
 import { contextOf, isIn } from '../../kernel/actor-record.ts'
 import { newId, submitPlain, type WritesContext } from './writes-context.ts'
@@ -36,7 +37,8 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
       }
       const made = contextOf(record)
       const expiresAt = new Date(made.expiresAtMs).toISOString()
-      return { id, token: tokens.textOf(id, made.group), uses: made.uses, expiresAt }
+      const token = tokens.textOf(id, made.group)
+      return { id, token, address: decodeToken(token).address, uses: made.uses, expiresAt }
     },
     async revokeToken(id, caller) {
       const record = leader.view.get(tokenAddress(id))

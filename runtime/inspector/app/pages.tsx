@@ -49,6 +49,11 @@ const PAGES: Readonly<Record<InspectorSection['path'], SectionPages>> = {
   '/policies': { list: () => <PoliciesPage />, one: name => <PolicyPage name={name} /> },
   '/actors': { list: () => <ActorsPage />, one: address => <ActorPage address={address} /> },
   '/audit': { list: () => <AuditPage /> },
+  '/keys': { list: () => <Later page={({ KeysPage }) => <KeysPage />} /> },
+  '/begin': {
+    list: () => <Later page={({ BeginPage }) => <BeginPage />} />,
+    one: step => <Later page={({ StepPage }) => <StepPage key={step} step={step} />} />,
+  },
 }
 
 export function sectionOf(path: string): InspectorSection | undefined {

@@ -62,7 +62,8 @@ const components = {
       machine: anyValue,
       builtIn: boolean,
     },
-    { unverified: text('why it may be used although it was refuted'), bounded, source: fromSource },
+    { unverified: text('why it may be used although it was refuted'), bounded, source: fromSource,
+summary: text('what a built-in one does'), options: { ...mapOf(anyValue), description: 'of a built-in one: the JSON Schema of `with`' } },
   ),
   PolicyVerdict: object({
     verdict,

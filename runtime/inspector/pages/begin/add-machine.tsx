@@ -1,0 +1,172 @@
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { GroupView, NodeView, TokenView } from '../../../control/views.ts'
+import { useAll } from '../../app/list.ts'
+import { go, useRoute, withQuery } from '../../app/route.ts'
+import { send } from '../../data/api.ts'
+import { useResource } from '../../data/resource.ts'
+import { useHindranceAt } from '../../data/session.ts'
+import { useUnsent } from '../../data/unsent.ts'
+import { Action } from '../../parts/action.tsx'
+import { DOTS, Field, Form, SecretText, useToldOnce, wordsIn } from '../../parts/form.tsx'
+import { Loaded } from '../../parts/panel.tsx'
+import { Status } from '../../parts/status.tsx'
+import { Time } from '../../parts/time.tsx'
+import { plural } from '../../parts/words.ts'
+import { isLoopback, joinLine, type Machine, wrongIn } from './join-line.ts'
+
+interface Made {
+  readonly id: string
+  readonly token: string
+  readonly address?: string
+  readonly group: string
+  readonly machine: Machine
+}
+
+const LIFETIMES = [
+  ['1h', 'an hour'],
+  ['24h', 'a day'],
+  ['7d', 'a week'],
+] as const
+
+/** A token in a line to paste, and the nodes that join with it. */
+export function AddMachine() {
+  const groups = useAll<GroupView>('/groups')
+  return (
+    <Loaded of={groups}>
+      {({ items }) =>
+        items.length === 0 ? (
+          <p>
+            A machine joins a group, and there is none yet. <a href="/begin/group">Declare a group</a> first.
+          </p>
+        ) : (
+          <Joining groups={items.map(({ name }) => name)} />
+        )
+      }
+    </Loaded>
+  )
+}
+
+function Joining({ groups }: { readonly groups: readonly string[] }) {
+  const route = useRoute()
+  const wanted = groups.find(name => name === route.query.get('group'))
+  // With several groups, the first of the alphabet would be a guess at which values a machine gets.
+  const group = wanted ?? (groups.length === 1 ? groups[0] : undefined) ?? ''
+  const [typed, setTyped] = useState({ name: '', labels: '', uses: '1', expires: '1h' })
+  const field = (name: keyof typeof typed) => ({
+    value: typed[name],
+    set: (value: string) => setTyped({ ...typed, [name]: value }),
+  })
+  const [made, setMade] = useToldOnce<Made>()
+  useUnsent(made !== undefined)
+  const uses = Number(typed.uses)
+  const machine = { name: typed.name.trim(), labels: wordsIn(typed.labels) }
+  const make = async (): Promise<void> => {
+    const body = { uses, expires: typed.expires }
+    const token = await send<Made>('POST', `/groups/${encodeURIComponent(group)}/tokens`, { body })
+    setMade({ ...token, group, machine })
+  }
+  return (
+    <div class="making">
+      <Form
+        label={made === undefined ? 'Make the line' : 'Make another line'}
+        isDone={made !== undefined}
+        denied={useHindranceAt(`group/${group}`)}
+        lacks={group === '' ? 'choose a group' : wrongIn(machine, uses)}
+        act={make}
+      >
+        <Field
+          label="Group"
+          value={group}
+          set={name => go(withQuery(route, { group: name }), { replace: true })}
+          choices={[...(group === '' ? [['', 'choose one'] as const] : []), ...groups.map(one => [one, one] as const)]}
+        />
+        <div class="form-row">
+          <Field label="Name" hint="Left empty: the name of the host." {...field('name')} />
+          <Field label="Labels" hint="Optional, as in zone=eu-1 tier=web." {...field('labels')} />
+        </div>
+        <div class="form-row">
+          <Field label="Machines" hint="How many may join with this line." {...field('uses')} />
+          <Field label="Good for" hint="Nodes that joined stay." choices={LIFETIMES} {...field('expires')} />
+        </div>
+      </Form>
+      {made !== undefined && <Line key={made.id} made={made} />}
+    </div>
+  )
+}
+
+function Line({ made: { id, token, address, group, machine } }: { readonly made: Made }) {
+  const tokens = useAll<TokenView>('/tokens', { isOpen: () => true })
+  const known = tokens.data?.items.find(one => one.id === id)
+  const heading = useRef<HTMLHeadingElement>(null)
+  // On a narrow screen it stands below the form, out of sight.
+  useEffect(() => heading.current?.focus(), [])
+  const isGood = known === undefined || known.state === 'active'
+  return (
+    <section class="review" aria-label="The line to paste">
+      <h2 ref={heading} tabIndex={-1}>
+        {isGood ? 'Paste this on the machine' : `This line is ${known.state === 'exhausted' ? 'used up' : known.state}`}
+      </h2>
+      {isGood && (
+        <>
+          <SecretText name="the line" text={joinLine(token, machine)} covered={joinLine(DOTS, machine)} />
+          <p class="quiet">
+            It needs <code>konor</code> installed there, and the agent stays in that terminal. The token is shown
+            only here, and only until you leave this page.
+          </p>
+          {address !== undefined && isLoopback(address) && (
+            <p class="note warn">
+              Agents look for central at <code>{address}</code>, so this works only on central’s own machine. For
+              others, start central with <code>--link</code> and <code>--gossip</code> on an address that they
+              reach, and make a new line.
+            </p>
+          )}
+        </>
+      )}
+      <div role="status">
+        <ul class="plain">
+          {known?.nodes?.map(name => <Joined key={name} name={name} group={group} />)}
+        </ul>
+        {known?.state === 'active' && (
+          <p>
+            <Status is="waiting" /> for {plural(known.uses - known.used, known.used > 0 ? 'more machine' : 'machine')}{' '}
+            to join {group}.
+          </p>
+        )}
+      </div>
+      {known?.state === 'active' && (
+        <div class="actions">
+          <Action
+            verb="revoke"
+            object={`token ${id}`}
+            label="Revoke"
+            effect="No further machine can join with this line. Nodes that joined stay."
+            command={`konor token revoke ${id}`}
+            act={() => send('DELETE', `/tokens/${encodeURIComponent(id)}`)}
+          />
+          <span>
+            Good until <Time at={known.expiresAt} />
+          </span>
+        </div>
+      )}
+      {known !== undefined && known.used > 0 && (
+        <p>
+          Next, start a program there with its values: <code>konor run --group {group} -- COMMAND</code>
+        </p>
+      )}
+    </section>
+  )
+}
+
+function Joined({ name, group }: { readonly name: string; readonly group: string }) {
+  const path = `/nodes/${encodeURIComponent(name)}`
+  const activeIn = (node: NodeView | undefined): number | null =>
+    node?.groups.find(one => one.group === group)?.active ?? null
+  const { data } = useResource<NodeView>(path, { isOpen: node => activeIn(node) === null })
+  const active = activeIn(data)
+  return (
+    <li>
+      <a href={path}>{name}</a> has joined{active !== null && ` and has revision ${active}`}.{' '}
+      {data !== undefined && <Status is={data.liveness === 'alive' ? data.lifecycle : data.liveness} />}
+    </li>
+  )
+}

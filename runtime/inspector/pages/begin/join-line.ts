@@ -1,0 +1,30 @@
+import { isName } from '../../../../actors/vocabulary/names.ts'
+import { quoted } from '../config/change-commands.ts'
+
+export interface Machine {
+  /** Empty for the name of its host. */
+  readonly name: string
+  /** Each as `zone=eu-1`. */
+  readonly labels: readonly string[]
+}
+
+/** Starts an agent that joins. The token goes by the environment: every user of a machine can read a flag. */
+export function joinLine(token: string, { name, labels }: Machine): string {
+  const named = name === '' ? [] : ['--name', quoted(name)]
+  const labelled = labels.flatMap(label => ['--label', quoted(label)])
+  return [`KONOR_TOKEN=${token}`, 'konor agent', ...named, ...labelled].join(' ')
+}
+
+/** Why the line would fail on the machine, where nobody wants to find that out. */
+export function wrongIn({ name, labels }: Machine, uses: number): string | undefined {
+  if (!Number.isSafeInteger(uses) || uses < 1) return 'the number of machines is a whole number above 0'
+  if (name !== '' && uses > 1) return 'several machines cannot have one name: leave it empty'
+  if (name !== '' && !isName(name)) return 'a name has lower-case letters, digits, and “-”, “.” or “_” between them'
+  const wrong = labels.find(label => !label.includes('=') || !isName(label.slice(0, label.indexOf('='))))
+  return wrong === undefined ? undefined : `${wrong} is no label: write it as zone=eu-1`
+}
+
+/** Whether only central's own machine reaches all addresses of a token. */
+export function isLoopback(addresses: string): boolean {
+  return addresses.split(',').every(one => /^(?:127\.|localhost:|\[::1\]:)/.test(one))
+}

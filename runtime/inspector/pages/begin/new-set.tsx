@@ -1,0 +1,135 @@
+import { useKept } from '../../data/kept.ts'
+import { useHindranceAt } from '../../data/session.ts'
+import { Field } from '../../parts/form.tsx'
+import { namesText, pathHref, plural } from '../../parts/words.ts'
+import { isTypedSecret, type TypedText, VALUE_TYPES, type ValueType, valueOf } from '../config/typed-value.ts'
+import { Declare } from './declare.tsx'
+import { documentOf } from './documents.ts'
+
+interface Row extends TypedText {
+  readonly key: string
+  /** Its value looked like a secret, and did not outlive the page. */
+  readonly isDropped?: boolean
+}
+
+interface Draft {
+  readonly path: string
+  readonly rows: readonly Row[]
+}
+
+const EMPTY_ROW: Row = { key: '', type: 'text', text: '' }
+/** A longer text is scrolled. */
+const ROWS_MAX = 12
+
+export function NewSet() {
+  const [draft = { path: '', rows: [EMPTY_ROW] }, keep] = useKept<Draft>('new/config')
+  const change = (part: Partial<Draft>): void => {
+    const next = { ...draft, ...part }
+    const rows = next.rows.map(row => (hasSecret(row) ? { ...row, text: '', isDropped: true } : row))
+    keep(next, { ...next, rows })
+  }
+  const path = draft.path.trim()
+  const rows = draft.rows.filter(({ key, text }) => key !== '' || text !== '')
+  const entries = rows.flatMap(row => {
+    const read = valueOf(row)
+    return 'wrong' in read || row.key.trim() === '' ? [] : [[row.key.trim(), read.value] as const]
+  })
+  const secrets = rows.filter(hasSecret).map(({ key }) => key)
+  const denied = useHindranceAt(`configset${path.startsWith('/') ? path : '/'}`)
+  return (
+    <Declare
+      document={documentOf('ConfigSet', { path }, { entries: Object.fromEntries(entries) })}
+      href={pathHref(path)}
+      asked={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
+      denied={denied}
+      lacks={/^(\/[^/]+)+$/.test(path) ? wrongIn(rows) : 'it needs a path such as /shop/web'}
+      effect={`It declares ${path} with ${plural(entries.length, 'key')}.`}
+      done={() => keep(undefined)}
+    >
+      <Field label="Path" hint="As in /shop/web." value={draft.path} set={text => change({ path: text })} />
+      <fieldset>
+        <legend>Values</legend>
+        {draft.rows.map((row, at) => (
+          <EntryRow
+            key={at}
+            row={row}
+            number={at + 1}
+            edit={next => change({ rows: draft.rows.with(at, next) })}
+            remove={() => change({ rows: draft.rows.toSpliced(at, 1) })}
+          />
+        ))}
+        <div>
+          <button type="button" onClick={() => change({ rows: [...draft.rows, EMPTY_ROW] })}>
+            Add a key
+          </button>
+        </div>
+      </fieldset>
+      {secrets.length > 0 && (
+        <p class="note warn">
+          What looks like a secret ({namesText(secrets)}) is stored as it is, unless a schema seals it. To seal it
+          yourself, leave it out here and add it on the page of the ConfigSet.
+        </p>
+      )}
+    </Declare>
+  )
+}
+
+function hasSecret(row: Row): boolean {
+  return row.text !== '' && isTypedSecret(row.key, row)
+}
+
+function wrongIn(rows: readonly Row[]): string | undefined {
+  const keys = rows.map(({ key }) => key.trim())
+  if (keys.includes('')) return 'a value has no key'
+  const twice = keys.find((key, at) => keys.indexOf(key) !== at)
+  if (twice !== undefined) return `${twice} is there twice`
+  const dropped = rows.find(({ isDropped }) => isDropped)
+  if (dropped !== undefined) return `the value of ${dropped.key} was not kept: type it again`
+  const wrong = rows.find(row => 'wrong' in valueOf(row))
+  return wrong && `the value of ${wrong.key} is not of the type “${wrong.type}”`
+}
+
+interface EntryRowProps {
+  readonly row: Row
+  readonly number: number
+  readonly edit: (row: Row) => void
+  readonly remove: () => void
+}
+
+function EntryRow({ row, number, edit, remove }: EntryRowProps) {
+  return (
+    <div class="form-entry">
+      <input
+        aria-label={`key ${number}`}
+        placeholder="key"
+        autocomplete="off"
+        autocapitalize="off"
+        spellcheck={false}
+        value={row.key}
+        onInput={event => edit({ ...row, key: event.currentTarget.value })}
+      />
+      <textarea
+        aria-label={`value ${number}`}
+        placeholder={row.isDropped === true ? 'not kept: type it again' : 'value'}
+        class={hasSecret(row) ? 'covered' : undefined}
+        autocomplete="off"
+        spellcheck={false}
+        rows={Math.min(ROWS_MAX, row.text.split('\n').length)}
+        value={row.text}
+        onInput={event => edit({ ...row, text: event.currentTarget.value, isDropped: false })}
+      />
+      <select
+        aria-label={`type of value ${number}`}
+        value={row.type}
+        onChange={event => edit({ ...row, type: event.currentTarget.value as ValueType })}
+      >
+        {VALUE_TYPES.map(type => (
+          <option key={type}>{type}</option>
+        ))}
+      </select>
+      <button type="button" aria-label={`remove key ${number}`} onClick={remove}>
+        remove
+      </button>
+    </div>
+  )
+}

@@ -1,0 +1,120 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import process from 'node:process'
+import type { ExecutionContext } from 'ava'
+import type { Page } from 'playwright-core'
+import { manifests } from '../../runtime/governance/central.test.kit.ts'
+import { testWith } from '../kit/test-with.ts'
+import { Person } from './browse.ts'
+import { type Story, tellStories } from './tell-stories.test.kit.ts'
+
+const testInBrowser = await testWith('chromium')
+
+const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
+
+async function reviewAndApply(page: Page, heading: string): Promise<void> {
+  await press(page, 'Review')
+  await press(page, 'Apply')
+  await page.getByRole('heading', { name: heading, exact: true, level: 1 }).waitFor()
+}
+
+/** Runs a line in a shell, as on a machine where `konor` is installed. */
+function paste(t: ExecutionContext, line: string): void {
+  const home = mkdtempSync(join(tmpdir(), 'konor-'))
+  const konor = `konor() { exec "${process.execPath}" build/runtime/cli/main.js "$@"; }`
+  const env = { KONOR_DATA: home, KONOR_SOCKET: join(home, 'sock'), KONOR_GOSSIP: '127.0.0.1:0', HOME: home }
+  const agent = spawn('bash', ['-c', `${konor}; ${line}`], { env: { ...process.env, ...env }, stdio: 'ignore' })
+  const ended = once(agent, 'exit')
+  t.teardown(async () => {
+    agent.kill('SIGKILL')
+    await ended
+    rmSync(home, { recursive: true, force: true })
+  })
+}
+
+const declaresFromNothing: Story = async (t, { ben, person, page }) => {
+  await person.goTo('/begin')
+  t.deepEqual(await person.barriers(), [])
+  await page.getByRole('link', { name: 'New ConfigSet' }).click()
+  await page.getByLabel('Path').fill('/shop')
+  await page.getByLabel('key 1', { exact: true }).fill('greeting')
+  await page.getByLabel('value 1', { exact: true }).fill('yes')
+  await page.getByText('greeting: "yes"').waitFor()
+  t.deepEqual(await person.barriers(), [])
+  await reviewAndApply(page, '/shop')
+
+  await person.goTo('/begin/policy')
+  await page.getByLabel('Name', { exact: true }).fill('careful')
+  await page.getByLabel('waves', { exact: true }).fill('1, 50%, 100%')
+  await page.getByLabel('bake', { exact: true }).fill('soon')
+  await press(page, 'Review')
+  t.regex(await page.getByRole('alert').innerText(), /bake/)
+  t.deepEqual(await person.barriers(), [])
+  await page.getByLabel('bake', { exact: true }).fill('1s')
+  await reviewAndApply(page, 'careful')
+  t.like((await ben('GET', 'policies/careful')).body, { with: { waves: [1, '50%', '100%'], bake: '1s' } })
+
+  await person.goTo('/begin/group')
+  await page.getByLabel('Name', { exact: true }).fill('shop')
+  await page.getByLabel('ConfigSets', { exact: true }).selectOption('/shop')
+  await page.getByLabel('Policy', { exact: true }).selectOption('careful')
+  await reviewAndApply(page, 'shop')
+
+  await person.goTo('/begin/config')
+  await page.getByLabel('Path').fill('/shop')
+  await press(page, 'Review')
+  await person.sees('/shop exists already')
+}
+
+const addsAMachine: Story = async (t, { person, page }) => {
+  await person.goTo('/groups/shop')
+  await page.getByRole('link', { name: 'Add a machine' }).click()
+  await page.getByLabel('Name', { exact: true }).fill('n7')
+  await page.getByLabel('Labels').fill('zone=eu-1')
+  await press(page, 'Make the line')
+  await person.sees('works only on central’s own machine')
+  t.notRegex(await page.content(), /konor\d+\.[\w-]{40}/)
+  t.deepEqual(await person.barriers(), [])
+  await press(page, 'show the line')
+  paste(t, await page.locator('.secret-text code').innerText())
+  await page.getByText('n7 has joined and has revision').waitFor({ timeout: 90_000 })
+  await person.sees('This line is used up')
+  t.regex(page.url(), /\/begin\/machine\?group=shop$/)
+}
+
+const makesAndRevokesKeys: Story = async (t, { ben, person, page }) => {
+  await person.goTo('/keys')
+  await page.getByLabel('Name', { exact: true }).fill('board')
+  await page.getByLabel('May', { exact: true }).selectOption('read')
+  await press(page, 'Make the key')
+  await press(page, 'show the key')
+  const key = await page.locator('.secret-text code').innerText()
+  t.deepEqual(await person.barriers(), [])
+  await press(page, 'Done')
+  t.false((await page.content()).includes(key))
+
+  const browser = person.context.browser()
+  if (browser === null) return t.fail()
+  const reader = await Person.arrives(browser, { control: { url: person.url, apiKey: () => key } })
+  for (const path of ['/keys', '/begin/config', '/begin/machine']) {
+    await reader.goTo(path)
+    await reader.sees('Not possible: your key may only read.')
+  }
+  await reader.context.close()
+
+  const row = page.getByRole('row', { name: /^board/ })
+  await row.getByRole('button', { name: 'Revoke' }).click()
+  await press(page, 'Revoke the key board')
+  await row.getByText('revoked').waitFor()
+
+  await ben('POST', 'apply', manifests('Team devs { members: [ana] }', 'Namespace /pay { owner: devs }'))
+  await person.goTo('/keys')
+  await page.getByRole('status').getByText('given with its first key only').waitFor()
+}
+
+testInBrowser('from an empty central to a machine with its values, and keys for others', (t, chromium) =>
+  tellStories(t, chromium, [declaresFromNothing, addsAMachine, makesAndRevokesKeys]),
+)
