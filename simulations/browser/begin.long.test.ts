@@ -26,7 +26,10 @@ function paste(t: ExecutionContext, line: string): void {
   const home = mkdtempSync(join(tmpdir(), 'konor-'))
   const konor = `konor() { exec "${process.execPath}" build/runtime/cli/main.js "$@"; }`
   const env = { KONOR_DATA: home, KONOR_SOCKET: join(home, 'sock'), KONOR_GOSSIP: '127.0.0.1:0', HOME: home }
-  const agent = spawn('bash', ['-c', `${konor}; ${line}`], { env: { ...process.env, ...env }, stdio: 'ignore' })
+  const agent = spawn('bash', ['-c', `${konor}; ${line}`], {
+    env: { ...process.env, ...env },
+    stdio: 'ignore',
+  })
   const ended = once(agent, 'exit')
   t.teardown(async () => {
     agent.kill('SIGKILL')

@@ -128,7 +128,12 @@ export function tokenRoutes(app: FastifyInstance, { control }: ApiContext): void
         },
       ),
     ),
-    answers: { 201: object({ id: text(), token: text(), uses: integer, expiresAt: time }, { address: text('where agents look for central, as the token has it') }) },
+    answers: {
+      201: object(
+        { id: text(), token: text(), uses: integer, expiresAt: time },
+        { address: text('where agents look for central, as the token has it') },
+      ),
+    },
   })
   app.post<{ Params: { readonly name: string }; Body: TokenBody | null | undefined }>(
     '/api/v1/groups/:name/tokens',

@@ -179,16 +179,19 @@ const gossip = object({
   membersMore: integer,
 })
 
-const token = object({
-  id: text(),
-  group: text(),
-  state: oneOf('active', 'exhausted', 'revoked', 'expired'),
-  uses: integer,
-  used: integer,
-  expiresAt: time,
-  createdAt: time,
-  by: text(),
-}, { nodes: array(text('one of the last nodes that joined with it, the newest first')) })
+const token = object(
+  {
+    id: text(),
+    group: text(),
+    state: oneOf('active', 'exhausted', 'revoked', 'expired'),
+    uses: integer,
+    used: integer,
+    expiresAt: time,
+    createdAt: time,
+    by: text(),
+  },
+  { nodes: array(text('one of the last nodes that joined with it, the newest first')) },
+)
 
 const apiKey = object(
   {

@@ -132,7 +132,9 @@ const TOKEN_NODES_MAX = 20
 function tokenView(view: StateView, record: ActorRecord<'token'>, wallMs: number): TokenView {
   const { id, group, uses, redeemedBy, expiresAtMs, createdAtMs, by } = contextOf(record)
   const state = stateText(record) as TokenView['state']
-  const nodes = redeemedBy.slice(-TOKEN_NODES_MAX).flatMap(key => contextAt(view, identityAddress(key))?.node ?? [])
+  const nodes = redeemedBy
+    .slice(-TOKEN_NODES_MAX)
+    .flatMap(key => contextAt(view, identityAddress(key))?.node ?? [])
   return {
     id,
     group,

@@ -62,8 +62,13 @@ const components = {
       machine: anyValue,
       builtIn: boolean,
     },
-    { unverified: text('why it may be used although it was refuted'), bounded, source: fromSource,
-summary: text('what a built-in one does'), options: { ...mapOf(anyValue), description: 'of a built-in one: the JSON Schema of `with`' } },
+    {
+      unverified: text('why it may be used although it was refuted'),
+      bounded,
+      source: fromSource,
+      summary: text('what a built-in one does'),
+      options: { ...mapOf(anyValue), description: 'of a built-in one: the JSON Schema of `with`' },
+    },
   ),
   PolicyVerdict: object({
     verdict,

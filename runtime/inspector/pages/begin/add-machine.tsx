@@ -78,7 +78,10 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
           label="Group"
           value={group}
           set={name => go(withQuery(route, { group: name }), { replace: true })}
-          choices={[...(group === '' ? [['', 'choose one'] as const] : []), ...groups.map(one => [one, one] as const)]}
+          choices={[
+            ...(group === '' ? [['', 'choose one'] as const] : []),
+            ...groups.map(one => [one, one] as const),
+          ]}
         />
         <div class="form-row">
           <Field label="Name" hint="Left empty: the name of the host." {...field('name')} />
@@ -104,32 +107,36 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
   return (
     <section class="review" aria-label="The line to paste">
       <h2 ref={heading} tabIndex={-1}>
-        {isGood ? 'Paste this on the machine' : `This line is ${known.state === 'exhausted' ? 'used up' : known.state}`}
+        {isGood
+          ? 'Paste this on the machine'
+          : `This line is ${known.state === 'exhausted' ? 'used up' : known.state}`}
       </h2>
       {isGood && (
         <>
           <SecretText name="the line" text={joinLine(token, machine)} covered={joinLine(DOTS, machine)} />
           <p class="quiet">
-            It needs <code>konor</code> installed there, and the agent stays in that terminal. The token is shown
-            only here, and only until you leave this page.
+            It needs <code>konor</code> installed there, and the agent stays in that terminal. The token is
+            shown only here, and only until you leave this page.
           </p>
           {address !== undefined && isLoopback(address) && (
             <p class="note warn">
-              Agents look for central at <code>{address}</code>, so this works only on central’s own machine. For
-              others, start central with <code>--link</code> and <code>--gossip</code> on an address that they
-              reach, and make a new line.
+              Agents look for central at <code>{address}</code>, so this works only on central’s own machine.
+              For others, start central with <code>--link</code> and <code>--gossip</code> on an address that
+              they reach, and make a new line.
             </p>
           )}
         </>
       )}
       <div role="status">
         <ul class="plain">
-          {known?.nodes?.map(name => <Joined key={name} name={name} group={group} />)}
+          {known?.nodes?.map(name => (
+            <Joined key={name} name={name} group={group} />
+          ))}
         </ul>
         {known?.state === 'active' && (
           <p>
-            <Status is="waiting" /> for {plural(known.uses - known.used, known.used > 0 ? 'more machine' : 'machine')}{' '}
-            to join {group}.
+            <Status is="waiting" /> for{' '}
+            {plural(known.uses - known.used, known.used > 0 ? 'more machine' : 'machine')} to join {group}.
           </p>
         )}
       </div>

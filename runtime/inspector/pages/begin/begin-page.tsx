@@ -55,8 +55,8 @@ export function BeginPage() {
     <>
       <Heading title="Begin here" />
       <p class="lead-in">
-        From nothing to a machine that has its configuration. You review each step before it is applied, and get
-        it as YAML for Git.
+        From nothing to a machine that has its configuration. You review each step before it is applied, and
+        get it as YAML for Git.
       </p>
       <ol class="first-steps">
         {STEPS.map(({ step, title, about, link }, at) => (

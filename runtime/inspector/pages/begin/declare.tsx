@@ -37,7 +37,9 @@ export function Declare(props: DeclareProps) {
   const review = async (): Promise<void> => {
     await refuseTaken(document, asked)
     try {
-      const { diff } = await send<{ readonly diff: DiffView }>('POST', '/apply?dryRun=true', { body: document })
+      const { diff } = await send<{ readonly diff: DiffView }>('POST', '/apply?dryRun=true', {
+        body: document,
+      })
       setReviewed({ of, diff })
     } catch (thrown) {
       if (!(thrown instanceof Problem) || thrown.code !== 'KONOR_REQUEST_NEEDED') throw thrown
@@ -79,8 +81,12 @@ function Review(props: DeclareProps & { readonly asked: string; readonly diff: D
       </h2>
       <Form label={diff === undefined ? 'Request it' : 'Apply'} act={apply}>
         <div>
-          <p>{diff === undefined ? 'Changes here need approval: nothing changes until others agree.' : effect}</p>
-          {diff?.sets.map(({ path, changes }) => changes.length > 0 && <EntryChanges key={path} changes={changes} />)}
+          <p>
+            {diff === undefined ? 'Changes here need approval: nothing changes until others agree.' : effect}
+          </p>
+          {diff?.sets.map(
+            ({ path, changes }) => changes.length > 0 && <EntryChanges key={path} changes={changes} />,
+          )}
           {diff?.groups.map(({ group, changes }) => (
             <div key={group}>
               <h3>What the nodes of {group} get</h3>

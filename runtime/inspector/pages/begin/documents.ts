@@ -54,7 +54,11 @@ function optionText(value: unknown): string {
 }
 
 /** What is typed, read as in a manifest by `parse`; a list needs no brackets. Throws what cannot be read. */
-export function optionValue({ isText, isList }: Option, typed: string, parse: (yaml: string) => unknown): unknown {
+export function optionValue(
+  { isText, isList }: Option,
+  typed: string,
+  parse: (yaml: string) => unknown,
+): unknown {
   const text = typed.trim()
   if (isText) return text
   return parse(isList && !text.startsWith('[') ? `[${text}]` : text)

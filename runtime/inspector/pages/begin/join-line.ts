@@ -19,7 +19,8 @@ export function joinLine(token: string, { name, labels }: Machine): string {
 export function wrongIn({ name, labels }: Machine, uses: number): string | undefined {
   if (!Number.isSafeInteger(uses) || uses < 1) return 'the number of machines is a whole number above 0'
   if (name !== '' && uses > 1) return 'several machines cannot have one name: leave it empty'
-  if (name !== '' && !isName(name)) return 'a name has lower-case letters, digits, and “-”, “.” or “_” between them'
+  if (name !== '' && !isName(name))
+    return 'a name has lower-case letters, digits, and “-”, “.” or “_” between them'
   const wrong = labels.find(label => !label.includes('=') || !isName(label.slice(0, label.indexOf('='))))
   return wrong === undefined ? undefined : `${wrong} is no label: write it as zone=eu-1`
 }

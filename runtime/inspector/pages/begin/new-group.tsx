@@ -56,7 +56,10 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
         hint="Where several have the same key, the later one wins."
         value=""
         set={path => path !== '' && change({ sets: [...sets, path] })}
-        choices={[['', free.length === 0 ? 'all are chosen' : 'add one'], ...free.map(path => [path, path] as const)]}
+        choices={[
+          ['', free.length === 0 ? 'all are chosen' : 'add one'],
+          ...free.map(path => [path, path] as const),
+        ]}
       />
       {sets.length > 0 && (
         <ol class="form-layers" aria-label="Chosen ConfigSets">

@@ -21,14 +21,18 @@ const FIRST_OPTIONS = 4
 
 export function NewPolicy() {
   const policies = useAll<PolicyView>('/policies')
-  return <Loaded of={policies}>{({ items }) => <PolicyForm builtIn={items.filter(one => one.builtIn)} />}</Loaded>
+  return (
+    <Loaded of={policies}>{({ items }) => <PolicyForm builtIn={items.filter(one => one.builtIn)} />}</Loaded>
+  )
 }
 
 function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
   const [draft = EMPTY, keep] = useKept<Draft>('new/policy')
   const change = (part: Partial<Draft>): void => {
     const next = { ...draft, ...part }
-    const typed = Object.fromEntries(Object.entries(next.typed).filter(([key, text]) => !looksSecret(key, text)))
+    const typed = Object.fromEntries(
+      Object.entries(next.typed).filter(([key, text]) => !looksSecret(key, text)),
+    )
     keep(next, { ...next, typed })
   }
   const { uses, typed } = draft
@@ -50,7 +54,11 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
   )
   return (
     <Declare
-      document={documentOf('Policy', { name }, { uses, ...(Object.keys(given).length > 0 && { with: given }) })}
+      document={documentOf(
+        'Policy',
+        { name },
+        { uses, ...(Object.keys(given).length > 0 && { with: given }) },
+      )}
       href={`/policies/${encodeURIComponent(name)}`}
       lacks={name === '' ? 'it needs a name' : wrong}
       effect={`It declares the policy ${name}. Nothing goes out by it until a group names it.`}
@@ -61,7 +69,12 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
         <legend>Based on</legend>
         {builtIn.map(one => (
           <label class="form-choice" key={one.name}>
-            <input type="radio" name="uses" checked={one.name === uses} onChange={() => change({ uses: one.name })} />
+            <input
+              type="radio"
+              name="uses"
+              checked={one.name === uses}
+              onChange={() => change({ uses: one.name })}
+            />
             <span>
               {one.name} <small>{one.summary}</small>
             </span>

@@ -66,8 +66,8 @@ export function NewSet() {
       </fieldset>
       {secrets.length > 0 && (
         <p class="note warn">
-          What looks like a secret ({namesText(secrets)}) is stored as it is, unless a schema seals it. To seal it
-          yourself, leave it out here and add it on the page of the ConfigSet.
+          What looks like a secret ({namesText(secrets)}) is stored as it is, unless a schema seals it. To
+          seal it yourself, leave it out here and add it on the page of the ConfigSet.
         </p>
       )}
     </Declare>

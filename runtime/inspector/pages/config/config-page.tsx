@@ -21,7 +21,14 @@ export function ConfigListPage() {
   const sets = useAll<SetRow>('/config/')
   return (
     <>
-      <Heading title="Config" />
+      <Heading
+        title="Config"
+        aside={
+          <a class="step-link" href="/begin/config" data-now>
+            New ConfigSet
+          </a>
+        }
+      />
       <Loaded of={sets}>
         {({ items, next }) => (
           <LongTable

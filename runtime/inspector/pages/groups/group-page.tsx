@@ -63,7 +63,14 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
     isOpen: ({ items }) => items.some(one => !QUIET.has(phaseOf(one, revision))),
   })
   return (
-    <Panel title="Nodes">
+    <Panel
+      title="Nodes"
+      aside={
+        <a class="step-link" href={`/begin/machine?group=${group.name}`} data-now>
+          Add a machine
+        </a>
+      }
+    >
       <Loaded of={nodes}>
         {({ items, next }) => (
           <>

@@ -14,7 +14,14 @@ export function GroupsPage() {
   })
   return (
     <>
-      <Heading title="Groups" />
+      <Heading
+        title="Groups"
+        aside={
+          <a class="step-link" href="/begin/group" data-now>
+            New group
+          </a>
+        }
+      />
       <Loaded of={groups}>
         {({ items, next }) => (
           <LongTable

@@ -30,7 +30,9 @@ export function KeysPage() {
   return (
     <>
       <Heading title="API keys" />
-      <p class="lead-in">Give each person and each pipeline a key of their own: the audit then names who did what.</p>
+      <p class="lead-in">
+        Give each person and each pipeline a key of their own: the audit then names who did what.
+      </p>
       <NewKey denied={denied} />
       <Panel title="All keys">
         <OnlyNow what="Keys are known only">
@@ -53,7 +55,12 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
   const name = typed.name.trim()
   const make = async (): Promise<void> => {
     const { may, expires } = typed
-    const body = { name, readOnly: may === 'read', teams: wordsIn(typed.teams), ...(expires !== '' && { expires }) }
+    const body = {
+      name,
+      readOnly: may === 'read',
+      teams: wordsIn(typed.teams),
+      ...(expires !== '' && { expires }),
+    }
     setMade(await send<NewApiKey>('POST', '/keys', { body }))
     setTyped(EMPTY)
   }
@@ -71,7 +78,9 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
           <Field label="Name" hint="Of the person or service, as in build-bot." {...field('name')} />
           <Field
             label="Teams"
-            hint={teams.length === 0 ? 'Optional. No team is declared yet.' : `Optional: ${namesText(teams)}.`}
+            hint={
+              teams.length === 0 ? 'Optional. No team is declared yet.' : `Optional: ${namesText(teams)}.`
+            }
             {...field('teams')}
           />
         </div>
@@ -125,7 +134,10 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
           isAll={next === null}
           rows={items.toSorted((a, b) => Number(b.state === 'active') - Number(a.state === 'active'))}
           columns={[
-            { title: 'Name', cell: ({ id }) => <a href={`/audit?actor=${encodeURIComponent(actorOf(id))}`}>{id}</a> },
+            {
+              title: 'Name',
+              cell: ({ id }) => <a href={`/audit?actor=${encodeURIComponent(actorOf(id))}`}>{id}</a>,
+            },
             { title: 'State', cell: ({ state }) => <Status is={state} /> },
             { title: 'May', cell: ({ readOnly }) => (readOnly ? 'only read' : 'read and change') },
             { title: 'Teams', cell: ({ teams }) => namesText(teams) || 'none' },

@@ -14,7 +14,14 @@ export function NodesPage() {
   const nodes = useAll<NodeView>('/nodes', { isOpen: ({ items }) => items.some(isOnItsWay) })
   return (
     <>
-      <Heading title="Nodes" />
+      <Heading
+        title="Nodes"
+        aside={
+          <a class="step-link" href="/begin/machine" data-now>
+            Add a machine
+          </a>
+        }
+      />
       <Loaded of={nodes}>{({ items, next }) => <Fleet nodes={items} isAll={next === null} />}</Loaded>
     </>
   )

@@ -16,7 +16,14 @@ export function PoliciesPage() {
   const policies = useAll<PolicyView>('/policies')
   return (
     <>
-      <Heading title="Policies" />
+      <Heading
+        title="Policies"
+        aside={
+          <a class="step-link" href="/begin/policy" data-now>
+            New policy
+          </a>
+        }
+      />
       <Loaded of={policies}>
         {({ items, next }) => (
           <LongTable
