@@ -15,6 +15,8 @@ import {
 
 /** An apply that is killed so often, as for its memory, is not begun again. */
 export const CUTS_MAX = 3
+/** Twice the references that one order may have. */
+const SEALED_KEPT_MAX = 128
 
 type Context = StackContext
 type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
@@ -227,8 +229,15 @@ export const stackChart = defineChart<Context>({
       task: task && { ...task, isAssigned: true },
       touched: task?.do === 'apply' ? order : touched,
     }),
-    resolve: ({ order }, { values, inputs, given }: Event<'RESOLVED'>) => ({
+    resolve: (
+      { order, declared, sealed: before = [] },
+      { values, inputs, given, sealed }: Event<'RESOLVED'>,
+    ) => ({
       order: order && { ...order, values, inputs, given },
+      declared: declared.follows === undefined ? declared : { ...declared, follows: given },
+      sealed: [...before.filter(old => !sealed.some(({ text }) => text === old.text)), ...sealed].slice(
+        -SEALED_KEPT_MAX,
+      ),
     }),
     noteState: (_, { state }: Event<'MIRRORED'>) => ({ state }),
     notePlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),

@@ -29,7 +29,15 @@ export interface Need {
 }
 
 /** What an order gets when the outputs that it needs are there. */
-export type Resolution = Pick<Order, 'values' | 'inputs'> & { readonly given: Digest }
+export interface Resolution extends Pick<Order, 'values' | 'inputs'> {
+  readonly given: Digest
+  readonly sealed: readonly SealedOutput[]
+}
+
+/** A sensitive output of another deployment, as its ConfigSet held it. */
+export interface SealedOutput extends Pick<Need, 'path' | 'output'> {
+  readonly text: string
+}
 
 /** What somebody wants of a deployment, with all that was looked up when it was accepted. */
 export interface Order {
@@ -133,6 +141,8 @@ export interface StackContext {
   /** Changes of which nobody knows whether they happened. */
   readonly doubts: readonly ResourceChange[]
   readonly outputs: GivenOut
+  /** The newest that it was ever given. Its state may still hold them, and a later plan would print them. */
+  readonly sealed?: readonly SealedOutput[]
   /** When an engine last said that all is as ordered. */
   readonly seenAtMs: number | null
 }

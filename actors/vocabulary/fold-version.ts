@@ -89,7 +89,9 @@ export const SINCE = {
 
   // Version 8: offers, deployments and their stacks. No older record folds another way.
 
-  // Version 9: references between deployments, quotas, rules and sources. No older record folds another way.
+  // Version 9: references between deployments, quotas, rules and sources.
+  /** The only namespace above a deployment is not deleted without force, also before it has outputs. */
+  onlyNamespaceOfStackStays: 9,
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

@@ -135,7 +135,8 @@ export async function finishWrite(
 ): Promise<JobView> {
   if (options.wait === true) return followJob(session, client, job, fine)
   await session.print(oneOf(job, jobColumns, `job/${job.id}`))
-  session.io.note(`accepted and durable; follow it with: konor wait job/${job.id} --for=succeeded`)
+  if (job.state !== 'cancelled')
+    session.io.note(`accepted and durable; follow it with: konor wait job/${job.id} --for=succeeded`)
   tellStanding(session.io, job)
   return job
 }

@@ -15,6 +15,10 @@ export interface DependencyNode {
   readonly path: string
   readonly uses: string
   readonly state: DeploymentState
+  /** As the deployment itself says it. */
+  readonly held?: string
+  /** It refers to a deployment that the reader may not see, so an edge is missing. */
+  readonly needsOthers?: true
   /** 0 where it needs nothing; otherwise one more than the last that it needs. */
   readonly step: number
   /** Groups whose processes get its outputs. */

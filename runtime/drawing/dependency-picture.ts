@@ -107,12 +107,14 @@ export function pictureOf(view: DependenciesView, asked?: string): DependencyPic
 
 function cardOf(box: Box): Card {
   const counted = WORST_FIRST.flatMap(tone =>
-    DEPLOYMENT_STATES.filter(state => DEPLOYMENT_TONES[state] === tone).flatMap(state => {
-      const count = box.filter(node => node.state === state).length
-      return count === 0
-        ? []
-        : [{ text: box.length === 1 ? state : `${numberText(count)} ${state}`, fill: tone }]
-    }),
+    ([...DEPLOYMENT_STATES, 'held'] as const)
+      .filter(state => DEPLOYMENT_TONES[state === 'held' ? 'paused' : state] === tone)
+      .flatMap(state => {
+        const count = box.filter(node => (node.held ? 'held' : node.state) === state).length
+        return count === 0
+          ? []
+          : [{ text: box.length === 1 ? state : `${numberText(count)} ${state}`, fill: tone }]
+      }),
   )
   const name: Words = { text: shortened(nameOf(box), LETTERS_MAX), fill: 'ink' }
   const offer: Words = { text: shortened(`${box[0]?.uses} `, LETTERS_MAX - STATE_LETTERS), fill: 'ink-quiet' }

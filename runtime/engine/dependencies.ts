@@ -9,7 +9,7 @@ import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
 
 /** Why a task may not begin yet. */
 export type Hold =
-  | { readonly is: 'unmade' | 'changing' | 'half-made' | 'unshared'; readonly path: string }
+  | { readonly is: 'unmade' | 'changing' | 'left' | 'half-made' | 'unshared'; readonly path: string }
   | { readonly is: 'used'; readonly users: readonly StackContext[] }
 
 const USERS: ActorIndex<'stack'> = { kind: 'stack', keysOf: record => neededPaths(contextOf(record)) }
@@ -80,10 +80,11 @@ function readinessOf(needed: StackContext | undefined, { via }: Need, { jobs }: 
   if (needed === undefined || needed.applied === null) return 'unmade'
   const { task, order, declared, applied, touched } = needed
   // A deletion that has not begun waits for this very deployment.
-  if (task !== null && order?.to !== 'destroy') return 'changing'
+  if (task !== null && (order?.to !== 'destroy' || (task.do === 'apply' && task.isAssigned)))
+    return 'changing'
   if (touched?.inputs !== applied.inputs) return 'half-made'
   const isChangeLeft = declared.digest !== applied.digest
-  if (isChangeLeft && jobs.includes(needed.job)) return 'changing'
+  if (isChangeLeft && jobs.includes(needed.job)) return order === null ? 'left' : 'changing'
   // A share is given when its order has passed the gate, and is taken back at once.
   const isShared = via === undefined || [declared, applied].every(({ spec }) => spec.share?.includes(via))
   return isShared ? 'ready' : 'unshared'
@@ -98,8 +99,9 @@ export function holdText(hold: Hold): string {
   const why = {
     unmade: 'which is not made yet',
     changing: 'whose change comes first',
+    left: 'whose change in the same job failed or was aborted: retry that, or abort this and order it again',
     'half-made': 'whose last apply did not come to its end',
-    unshared: 'which is not shared with its team now',
+    unshared: 'which is not shared with its team now; if it is shared with another of yours, order again',
   }
   return `${hold.path}, ${why[hold.is]}`
 }

@@ -1,4 +1,4 @@
-import type { Need, Order, Resolution } from '../../actors/stack/context.ts'
+import type { Need, Order, Resolution, SealedOutput } from '../../actors/stack/context.ts'
 import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
@@ -6,7 +6,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import { isReference, OUTPUT_KEY, referenceTo, valueAt, withNeeds } from '../manifest/output-references.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
-import { isSealed } from '../sealing/sealed-value.ts'
+import { isSealed, SEALED_KEY, type SealedValue } from '../sealing/sealed-value.ts'
 import { givenNow } from './dependencies.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { refuseUnfitValues } from './form-values.ts'
@@ -33,22 +33,36 @@ export function resolveOrder(preparation: Preparation, order: Order, offer?: Off
     const value = found(need)
     return isSealed(value) ? { [OUTPUT_KEY]: referenceTo(need) } : value
   })
-  if (JSON.stringify(values).length > RESOLVED_LENGTH_MAX)
+  const closed = needs.filter(need => isSealed(found(need)))
+  const sealed = closed.map(need => ({
+    path: need.path,
+    output: need.output,
+    text: (found(need) as SealedValue)[SEALED_KEY],
+  }))
+  if (JSON.stringify([values, sealed]).length > RESOLVED_LENGTH_MAX)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
       `with the outputs that it refers to, its values have more than ${RESOLVED_LENGTH_MAX} characters`,
     )
   const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
-  refuseUnfitValues(order.spec.uses, form, openedValues(preparation, { ...order, values }).values)
+  refuseUnfitValues(order.spec.uses, form, values, closed)
+  if (closed.length > 0)
+    refuseUnfitSecrets(order, form, openedValues(preparation, { ...order, values }).values, closed)
   const given = givenNow(preparation.view, order)
   const options = order.options ? [order.options] : []
-  return { values, given, inputs: digestOf([order.offer.digest, engine, module, values, given, ...options]) }
+  return {
+    values,
+    given,
+    sealed,
+    inputs: digestOf([order.offer.digest, engine, module, values, given, ...options]),
+  }
 }
 
 /** What the runner gets of a resolved order, and which of that it must keep secret. */
 export function openedValues(
   preparation: Preparation,
   { values, needs = [] }: Order,
+  earlier: readonly SealedOutput[] = [],
 ): { readonly values: Entries; readonly secrets: readonly CborValue[] } {
   const sealed = needs.filter(({ at }) => isReference(valueAt(values, at)))
   const opened = withNeeds(values, sealed, need => {
@@ -56,7 +70,23 @@ export function openedValues(
     const value = outputOf(preparation, need) ?? null
     return isSealed(value) ? preparation.seals.open(need.path, need.output, value) : value
   })
-  return { values: opened, secrets: sealed.map(({ at }) => valueAt(opened, at)) }
+  const old = earlier.map(
+    ({ path, output, text }) =>
+      preparation.seals.openKnown(path, { [output]: { [SEALED_KEY]: text } })[output] ?? null,
+  )
+  return { values: opened, secrets: [...sealed.map(({ at }) => valueAt(opened, at)), ...old] }
+}
+
+/** The complaint itself is left out: it may name a key within the secret. */
+function refuseUnfitSecrets({ spec }: Order, form: Entries, opened: Entries, closed: readonly Need[]): void {
+  try {
+    refuseUnfitValues(spec.uses, form, opened)
+  } catch {
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      `with the sealed ${closed.map(referenceTo).join(', ')} it does not fit the form of ${spec.uses}`,
+    )
+  }
 }
 
 /** Entries that people added at the path of a deployment are no outputs of it. */

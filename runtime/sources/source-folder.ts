@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import { join, posix, relative, sep } from 'node:path'
+import { ENGINES } from '../../actors/vocabulary/engine-plan.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { decodeText } from '../manifest/decode-text.ts'
 import { refuseTooManyBytes } from '../manifest/manifest-bounds.ts'
@@ -13,7 +14,10 @@ export const SOURCE_BYTES_MAX = 128 * 1024 * 1024
 
 const MAY_BE_MANIFEST = /\.(ya?ml|json)$/i
 /** Also a mistyped version: such a file is to be named, not passed over. */
-const OUR_VERSION = /^[^#\n]{0,200}\bapiVersion["']?\s*:\s*["']?konor/im
+const OUR_VERSION = /(^[^#\n]{0,200}\bapiVersion["']?|"apiVersion")\s*:\s*["']?(konor|\w{0,8}kestra)/im
+/** Where an offer that cannot be parsed seems to have its modules. */
+const MODULE_NAMED = new RegExp(`\\b(?:${ENGINES.join('|')})["']?\\s*:\\s*["']?([\\w./-]+)`, 'g')
+const BYTE_ORDER_MARK = /^(\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF)/
 const SAYS_SOMETHING = /^[ \t]*[^#\s-]/m
 
 /** A manifest by its path from the root of the source, with the modules of its offers. */
@@ -85,7 +89,14 @@ export async function manifestsIn(
     const bytes = await readFile(join(root, file))
     // Without the zeros of UTF-16, ASCII reads the same in every encoding.
     const rough = bytes.toString('latin1').replaceAll('\0', '')
-    if (!(known.has(file) ? SAYS_SOMETHING.test(rough) : OUR_VERSION.test(rough))) continue
+    if (
+      !(known.has(file) ? SAYS_SOMETHING.test(rough.replace(BYTE_ORDER_MARK, '')) : OUR_VERSION.test(rough))
+    )
+      continue
+    // Also while its offer is broken, a manifest within a module is not ours.
+    const seeming = rough.includes('Offer') ? [...rough.matchAll(MODULE_NAMED)] : []
+    for (const folder of seeming.map(([, named = '']) => join(root, file, '..', named)))
+      if (!isWithin(folder, join(root, file))) modules.push(folder)
     try {
       const manifest: ManifestSource = { file: join(root, file), text: decodeText(bytes) }
       refuseTooManyBytes([manifest])

@@ -48,7 +48,7 @@ export const engineErrors = errorTable({
     exit: 2,
     retryable: false,
     title: 'The request contradicts what is declared',
-    help: 'The errors name the places. Declare what is missing first, or in the same apply.',
+    help: 'The errors name the places. Where something is missing, declare it first or in the same apply.',
   },
   KONOR_ENGINE_RULE_DENIED: {
     status: 422,

@@ -20,6 +20,6 @@ export const sourceErrors = errorTable({
     exit: 8,
     retryable: false,
     title: 'Not everything is as the source says',
-    help: 'All else was taken. `konor describe source NAME` names each bad file with its line, and what was not removed and why.',
+    help: 'All else was taken. `konor describe source NAME` names what was not: bad files with their lines, or documents that stay and why.',
   },
 })

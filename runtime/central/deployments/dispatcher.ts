@@ -302,7 +302,9 @@ export class Dispatcher {
       module: order.module,
       ...(order.options && { options: order.options }),
       files: what === 'apply' ? {} : ((offer ?? offerIn(await this.#blob(order.offer.digest))).files ?? {}),
-      ...(await withBlobs(this.#options.leader, preparation => openedValues(preparation, order))),
+      ...(await withBlobs(this.#options.leader, preparation =>
+        openedValues(preparation, order, stack?.sealed),
+      )),
       prefix: order.spec.prefix ?? '',
       state: copy === null || what === 'apply' ? null : Buffer.from(await this.#blob(copy.digest)).toString(),
       stateKeys: keysOf(stateScope(path)),

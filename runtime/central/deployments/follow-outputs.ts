@@ -12,8 +12,8 @@ import type { Random } from '../../ports/random.ts'
 import { prepareOrder } from '../writes/deployment-writes.ts'
 import { newId } from '../writes/writes-context.ts'
 
-/** Orders placed here that runners work on at a time: thousands at once would leave no room for those of people. */
-export const FOLLOWING_MAX = 32
+/** Open orders placed here for one runner: thousands would leave no room for those of people. */
+export const FOLLOWING_MAX = 16
 const LOOK_EVERY_MS = 1_000
 const FOLLOW_ACTION = 'deployment.follow'
 
@@ -31,7 +31,8 @@ interface FollowerOptions {
 export class OutputFollower {
   readonly #options: FollowerOptions
   readonly #due = new Set<string>()
-  readonly #following = new Set<string>()
+  /** By runner, so that one that is away holds up only its own. */
+  readonly #following = new Map<string, Set<string>>()
   readonly #unsubscribe: () => void
   #cancelLook: CancelTimer | undefined
   #isBusy = false
@@ -76,11 +77,14 @@ export class OutputFollower {
 
   async #placeOrders(): Promise<void> {
     const { leader, clock, random } = this.#options
-    for (const path of this.#following)
-      if (!contextAt(leader.view, stackAddress(path))?.task) this.#following.delete(path)
+    for (const paths of this.#following.values())
+      for (const path of paths) if (!contextAt(leader.view, stackAddress(path))?.task) paths.delete(path)
     for (const path of this.#due) {
-      if (this.#isStopped || this.#following.size >= FOLLOWING_MAX) return
+      if (this.#isStopped) return
       const stack = contextAt(leader.view, stackAddress(path))
+      const runner = stack?.runner?.node ?? ''
+      const following = this.#following.get(runner) ?? new Set()
+      if (following.size >= FOLLOWING_MAX) continue
       if (stack === undefined || !isDue(leader.view, stack)) this.#due.delete(path)
       else if (isItsTurn(leader.view, stack)) {
         const caller = { principal: 'system', scopes: ['admin'] } as const
@@ -92,7 +96,7 @@ export class OutputFollower {
           const follows = givenNow(view, stack.declared)
           return prepareOrder(request, path, { ...stack.declared, to: 'change', follows })
         })
-        this.#following.add(path)
+        this.#following.set(runner, following.add(path))
       }
     }
   }
@@ -102,7 +106,7 @@ export class OutputFollower {
 function isItsTurn(view: StateView, stack: StackContext): boolean {
   const isBehind = (path: string): boolean => {
     const needed = contextAt(view, stackAddress(path))
-    return needed !== undefined && isDue(view, needed)
+    return needed !== undefined && isDue(view, needed) && holdOf(view, path, needed.declared) === undefined
   }
   return holdOf(view, stack.path, stack.declared) === undefined && !neededPaths(stack).some(isBehind)
 }

@@ -1,5 +1,6 @@
 import { jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
@@ -35,13 +36,15 @@ export function output(reference: string): { readonly $output: string } {
 
 /**
  * A real leader and dispatcher, and a runner that is played. Its one offer gives out what it was given, `password`
- * sealed; a change of `size` replaces, and `fail: plan` or `fail: apply` fails there.
+ * sealed; a change of `size` replaces, `note` changes no resource, and `fail: plan` or `fail: apply` fails there.
  */
 export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
   const engine = given ?? (await TestEngine.start())
   const { leader, clock } = engine
   const world = new Map<string, Task['values']>()
   const applied: string[] = []
+  const tasks: Task[] = []
+  const stalled = new Map<string, Promise<void>>()
   let dispatcher: Dispatcher
   const link = {
     send(_: string, make: () => Uint8Array) {
@@ -56,7 +59,10 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
         log: [],
         result: carryOut(world, task),
       } as const
-      queueMicrotask(() => dispatcher.heard('r1', link, encodeRunnerMessage(progress)))
+      tasks.push(task)
+      void Promise.resolve(stalled.get(task.path)).then(() =>
+        dispatcher.heard('r1', link, encodeRunnerMessage(progress)),
+      )
     },
   } as unknown as LongMessages
   const lead = (): void => {
@@ -99,7 +105,14 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
     engine,
     world,
     applied,
+    tasks,
     settle,
+    /** The runner says nothing of that path until the answer is called. */
+    stall(path: string): () => Promise<void> {
+      const ends: (() => void)[] = []
+      stalled.set(path, new Promise(end => void ends.push(end)))
+      return () => settled(Promise.resolve(ends[0]?.()))
+    },
     reads: createPlatformReads(leader),
     stack: (path: string) => contextAt(leader.view, stackAddress(path)),
     condition(path: string) {
@@ -133,7 +146,7 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
   }
 }
 
-/** References, a quota and a change that is followed, for the golden journal. */
+/** References, a quota, a change that is followed, and a sync, for the golden journal. */
 export async function tellReferences(engine: TestEngine): Promise<void> {
   const ends: (() => unknown)[] = []
   const { apply, steer, remove } = await playedPlatform({ teardown: end => void ends.push(end) }, engine)
@@ -145,6 +158,19 @@ export async function tellReferences(engine: TestEngine): Promise<void> {
   await steer('abort', '/few/db')
   for (const path of ['/few/db', '/few/net']) await remove(path)
   for (const path of ['/few/db', '/few/net']) await steer('promote', path)
+  const source = { principal: 'source/main', scopes: ['admin'] } as const
+  await apply(
+    manifest('Rule', { path: '/rules/all' }, { expression: 'true', message: 'Never said.' }),
+    source,
+  )
+  const spec = { documents: { 'rule/rules/all': { file: 'rules.yaml' } }, problems: [] }
+  const synced = {
+    kind: 'sync',
+    name: 'main',
+    base: 0,
+    declare: { digest: digestOf(spec), labels: {}, spec },
+  }
+  await engine.submit({ ...source, scopes: ['system'] }, 'sync', synced)
   for (const end of ends) await end()
 }
 
@@ -170,6 +196,6 @@ function changesOf(
   { values, isDestroy }: Task,
 ): readonly ResourceChange[] {
   if (isDestroy || before === undefined) return [{ address: 'thing', action: isDestroy ? 'destroy' : 'add' }]
-  if (JSON.stringify(before) === JSON.stringify(values)) return []
+  if (JSON.stringify({ ...before, note: 0 }) === JSON.stringify({ ...values, note: 0 })) return []
   return [{ address: 'thing', action: before['size'] === values['size'] ? 'change' : 'replace' }]
 }

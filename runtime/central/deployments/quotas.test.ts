@@ -63,3 +63,16 @@ test('the admins of a namespace get past its quota neither by changing it nor by
   await apply(namespace('/shop/own', { deployments: 9 }, { ...roles, inherit: false }), admin)
   await t.throwsAsync(apply(thing('/shop/own/a'), admin), { message: /the quota of \/shop has no room/ })
 })
+
+test('neither a wrong path nor a label of their own leads people past quotas and rules', async t => {
+  const { apply, member } = await playedPlatform(t)
+  const rule = manifest('Rule', { path: '/rule' }, { expression: 'true', message: 'No.' })
+  const own = (labels: object) =>
+    manifest('Namespace', { path: '/prod/shop', labels }, { roles: { admin: ['everyone'] } })
+  await apply(rule + namespace('/prod', undefined, { rules: ['/rule'] }) + own({}))
+  const admin = await member('ana')
+  await t.throwsAsync(apply(thing('/prd/shop/db'), admin), { message: /is in no namespace/ })
+  await t.throwsAsync(apply(own({ env: 'dev' }), admin), {
+    message: /^rules read the labels of \/prod\/shop/,
+  })
+})

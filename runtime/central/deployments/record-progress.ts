@@ -189,7 +189,11 @@ function planOf(view: StateView, path: string, task: string, { counts, changes, 
   const blob = blobOf(encodeCanonical({ task, counts, changes, text } as unknown as CborValue))
   const { order, applied } = contextAt(view, stackAddress(path)) ?? {}
   // An order that changes no resource may still change what is given out, or to which groups.
-  const isSame = totalOf(counts) === 0 && order?.to !== 'destroy' && order?.digest === applied?.digest
+  const isSame =
+    totalOf(counts) === 0 &&
+    order?.to !== 'destroy' &&
+    order?.digest === applied?.digest &&
+    order?.given === applied?.given
   const needed = isSame ? 0 : approvalsAt(view, path)
   const first = changes.slice(0, CHANGES_KEPT_MAX)
   return { blob, plan: { task, digest: blob.digest, counts, changes: first, needed, approvals: [] } }

@@ -122,6 +122,8 @@ test('a plan that was approved with older outputs is not applied', async t => {
   t.deepEqual(world.get('/db'), { size: 1 })
   await steer('promote', '/db')
   t.deepEqual(world.get('/db'), { size: 3 })
+  await apply(thing('/net', { id: 2 }))
+  t.is(condition('/db')?.state, 'paused', 'an output that comes back is followed again')
 })
 
 test('a plan for changed outputs that was aborted is not made again, also not by a new leader', async t => {
@@ -137,11 +139,13 @@ test('a plan for changed outputs that was aborted is not made again, also not by
 })
 
 test('a sealed output reaches the runner of its user, and stands in no order', async t => {
-  const { apply, world, stack } = await playedPlatform(t)
+  const { apply, world, stack, tasks } = await playedPlatform(t)
   await apply(thing('/a', { password: 'first-secret' }) + thing('/b', { password: output('/a#password') }))
   await apply(thing('/a', { password: 'second-secret' }))
   t.deepEqual(world.get('/b'), { password: 'second-secret' })
-  t.notRegex(JSON.stringify(stack('/b')), /-secret|\$sealed/)
+  t.notRegex(JSON.stringify(stack('/b')), /-secret/)
+  await apply(thing('/b', { password: 'its own' }))
+  t.deepEqual(tasks.at(-1)?.secrets, ['first-secret', 'second-secret'], 'its state may still hold them')
 })
 
 test('a team refers to what is shared with it alone, and learns nothing of the rest', async t => {
@@ -159,6 +163,33 @@ test('a team refers to what is shared with it alone, and learns nothing of the r
   await apply(thing('/ops/net', { id: 'two' }), ops)
   t.deepEqual(world.get('/shop/db'), { x: 'one' })
   t.regex(condition('/shop/db')?.waitsFor ?? '', /not shared with its team now/)
+})
+
+test('a changed output needs the approvals of its user, also where no resource changes', async t => {
+  const { apply, steer, condition, member } = await playedPlatform(t)
+  await apply(thing('/net', { id: 1 }) + thing('/shop/app', { note: output('/net#id') }))
+  await apply(
+    manifest('Team', { name: 'leads' }, { members: [] }) +
+      manifest('Namespace', { path: '/shop' }, { roles: { publisher: ['leads'] } }),
+  )
+  await apply(thing('/net', { id: 2 }))
+  t.regex(
+    condition('/shop/app')?.waitsFor ?? '',
+    /approval 1 of 1.*change no resource, and an output that it refers to has changed/,
+  )
+  await steer('promote', '/shop/app', await member('lea', 'leads'))
+  t.is(condition('/shop/app')?.state, 'ready')
+})
+
+test('nothing is made on a deployment while that is being destroyed', async t => {
+  const { apply, remove, steer, applied, stall } = await playedPlatform(t)
+  await apply(thing('/net', { id: 1 }))
+  await remove('/net')
+  const goOn = stall('/net')
+  await steer('promote', '/net')
+  await apply(thing('/net', { id: 1 }) + thing('/db', { net: output('/net#id') }))
+  await goOn()
+  t.deepEqual(applied, ['apply /net', 'destroy /net', 'apply /net', 'apply /db'])
 })
 
 test('whatever is ordered and deleted, the graph is the order, and what is ready has the outputs of now', async t => {

@@ -159,7 +159,7 @@ export function conditionOf(
   if (isDue(view, stack)) {
     const hold = holdOf(view, path, stack.declared)
     const waitsFor = `${hold ? holdText(hold) : 'its turn'}: an output that it refers to has changed, so it is planned anew`
-    return { state: 'changing', waitsFor, needsPerson: false }
+    return { state: 'changing', waitsFor, needsPerson: hold !== undefined && isHeldByPerson(view, hold) }
   }
   if (trouble === null) return { state: 'ready', needsPerson: false }
   const next = trouble.is === 'drifted' ? 'puts it right' : 'plans anew'
@@ -222,10 +222,6 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const { spec, labels, offer, engine } = declared
   const { state, waitsFor } = conditionOf(view, record)
   const isHeld = isHeldIn(view, state, stack)
-  const held =
-    stack.applied?.digest === declared.digest
-      ? `an output that it refers to has changed, and the plan for that was aborted: konor rollout retry ${path} tries it again`
-      : `what is declared was aborted, and what was ordered before runs: konor rollout retry ${path} tries it again, undo takes it back`
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
     path,
@@ -240,7 +236,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     ...(spec.prefix !== undefined && { prefix: spec.prefix }),
     state,
     ...(waitsFor !== undefined && { waitsFor }),
-    ...(isHeld && { held }),
+    ...(isHeld && { held: heldText(stack) }),
     actions: actionsOf(record),
     engine,
     on: stack.runner?.node ?? null,
@@ -258,8 +254,14 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   }
 }
 
-function isHeldIn(view: StateView, state: DeploymentState, stack: StackContext): boolean {
+export function isHeldIn(view: StateView, state: DeploymentState, stack: StackContext): boolean {
   return state === 'ready' && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
+}
+
+export function heldText({ path, declared, applied }: StackContext): string {
+  return applied?.digest === declared.digest
+    ? `an output that it refers to has changed, and the plan for that was aborted: konor rollout retry ${path} tries it again`
+    : `what is declared was aborted, and what was ordered before runs: konor rollout retry ${path} tries it again, undo takes it back`
 }
 
 function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {
@@ -291,13 +293,22 @@ function gateText(view: StateView, stack: StackContext): string {
   const who =
     needed === 0 ? 'a publisher' : `approval ${given + 1} of ${needed}, by a publisher who did not order it`
   const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
-  return `${who}: the plan would ${what || 'change no resource'}${orderChanges(stack)}; konor rollout promote ${path} goes on`
+  return `${who}: the plan would ${what || 'change no resource'}${orderChanges(stack)}${reachText(view, stack)}; konor rollout promote ${path} goes on`
+}
+
+/** Where a plan comes from, and whom a loss would concern. */
+function reachText(view: StateView, { path, order, applied, plan }: StackContext): string {
+  const isFollowing = order?.digest === applied?.digest && order?.given !== applied?.given
+  const users =
+    plan !== null && plan.counts.replace + plan.counts.destroy > 0 ? usersOf(view, path).length : 0
+  const used = `; its outputs are used by ${users}, which konor get dependencies ${path} shows`
+  return `${isFollowing ? ', and an output that it refers to has changed' : ''}${users === 0 ? '' : used}`
 }
 
 /** What an order changes that no engine's plan shows. */
 function orderChanges({ order, applied }: StackContext): string {
   if (order === null || applied === null || order.to === 'destroy') return ''
-  const fields = (['with', 'for', 'prefix'] as const).filter(
+  const fields = (['with', 'for', 'share', 'prefix'] as const).filter(
     field => digestOf(order.spec[field] ?? null) !== digestOf(applied.spec[field] ?? null),
   )
   const shown = fields.map(field => `${field} ${JSON.stringify(order.spec[field] ?? null).slice(0, 200)}`)

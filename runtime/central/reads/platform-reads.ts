@@ -1,6 +1,12 @@
 import type { StackContext } from '../../../actors/stack/context.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { DependenciesView, DependencyEdge, QuotaView, Touched } from '../../control/platform-views.ts'
+import type {
+  DependenciesView,
+  DependencyEdge,
+  DependencyNode,
+  QuotaView,
+  Touched,
+} from '../../control/platform-views.ts'
 import type { PlatformReads } from '../../control/reads.ts'
 import { isUsed, neededPaths, needsOf, stepsOf, usersOf } from '../../engine/dependencies.ts'
 import type { PositionedState } from '../../engine/leader.ts'
@@ -8,7 +14,7 @@ import { quotaAt, usedOf } from '../../engine/routes/quotas.ts'
 import { namespacePaths } from '../../governance/namespaces.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { conditionOf } from './deployment-reads.ts'
+import { conditionOf, heldText, isHeldIn } from './deployment-reads.ts'
 import { notFound } from './look-up.ts'
 import { pageOf } from './page-of.ts'
 
@@ -53,7 +59,8 @@ function wholeGraph(view: StateView, sight: Sight): DependenciesView {
     sight,
   )
   const linked = new Set(edges.flatMap(({ from, to }) => [from, to]))
-  return { nodes: nodes.filter(({ path }) => linked.has(path)), edges, unconnected: all.length - linked.size }
+  const shown = nodes.filter(({ path, needsOthers }) => linked.has(path) || needsOthers)
+  return { nodes: shown, edges, unconnected: all.length - shown.length }
 }
 
 /** A deployment, all that it needs, and all that a change of its outputs would reach. */
@@ -88,9 +95,18 @@ function graphOf(view: StateView, paths: readonly string[], sight: Sight) {
     const stack = contextOf(record)
     const { uses, for: groups = [] } = stack.declared.spec
     for (const to of needed(path)) edges.push({ from: path, to, outputs: outputsOf(stack, to) })
-    return [
-      { path, uses, state: conditionOf(view, record).state, step, for: sight.isOpen(path) ? groups : [] },
-    ]
+    const { state } = conditionOf(view, record)
+    const isOpen = sight.isOpen(path)
+    const node: DependencyNode = {
+      path,
+      uses,
+      state,
+      step,
+      for: isOpen ? groups : [],
+      ...(isHeldIn(view, state, stack) && { held: heldText(stack) }),
+      ...(isOpen && neededPaths(stack).some(one => !sight.isShown(one)) && { needsOthers: true }),
+    }
+    return [node]
   })
   return { nodes, edges }
 }

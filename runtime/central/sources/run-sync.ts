@@ -11,6 +11,7 @@ import { inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
 import { prepareApply } from '../../engine/prepare-apply.ts'
 import { type DeclareBody, type DocumentChange, versionOf } from '../../engine/routes/declare-body.ts'
+import { hasBelow } from '../../engine/routes/in-use.ts'
 import { type OwnedDocument, SYNC_KIND, type Synced, syncedOf } from '../../engine/synced.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -146,6 +147,11 @@ export class SyncRun {
         if (owned.gone !== 'due') continue
         const asked = jobRequest(this.#context, this.#caller, `${kindOf(address as Address)}.delete`)
         const { name } = contextAt(this.#context.leader.view, address as Address<'document'>) ?? {}
+        const reason = this.#whyKept(address, owned)
+        if (reason !== undefined) {
+          this.#owned.set(address, { ...owned, reason })
+          continue
+        }
         const refusal =
           name === undefined
             ? undefined
@@ -158,6 +164,16 @@ export class SyncRun {
         this.#changes.push({ address, change: 'removed' })
       }
     }
+  }
+
+  /** A slip in a file must not take rights, quotas or rules off what they guard. */
+  #whyKept(address: string, { file }: OwnedDocument): string | undefined {
+    if (this.#problems.some(problem => problem.file === file))
+      return `${file} is bad, so all that it had stays`
+    if (kindOf(address as Address) !== 'namespace') return undefined
+    const [path, { view }] = [address.slice('namespace'.length), this.#context.leader]
+    if (!hasBelow(view, 'stack', path) && !hasBelow(view, 'configset', path)) return undefined
+    return `it guards deployments or ConfigSets, or the history of deleted ones: konor delete namespace ${path} --force removes it`
   }
 
   async #record(): Promise<void> {

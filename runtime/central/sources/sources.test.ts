@@ -117,3 +117,23 @@ test('a document of a source has one writer, and a source is for operators', asy
     t.notRegex(refusal, /hunter2/)
   }
 })
+
+test('a slip in a file takes no namespace off its data, and declares nothing of a module', async t => {
+  const shop = manifest('Namespace', '/shop', { approvals: 0 })
+  const { change, ask } = await following(t, {
+    'all.yaml': [team('old'), manifest('Namespace', '/blog', { approvals: 0 })].join('---\n'),
+    'secret.yaml': manifest('Namespace', '/shop/secret', { inherit: false, approvals: 0 }),
+    'shop.yaml': shop,
+    'db.yaml': offer('modules/db'),
+    'modules/db/example.yaml': team('example'),
+  })
+  await ask('POST', 'apply', manifest('ConfigSet', '/shop/secret/a', { entries: { a: 1 } }))
+  t.deepEqual(
+    await change({
+      'all.yaml': [team('new'), manifest('Namespace', '/blog', { rules: ['/typo'] })].join('---\n'),
+      'secret.yaml': null,
+      'db.yaml': `${offer('modules/db')}  oops: [`,
+    }).then(lines => [...new Set(lines.map(line => line.replace(/:\d+$/, '')))]),
+    ['bad all.yaml', 'bad db.yaml', 'kept namespace/shop/secret', 'kept team/old'],
+  )
+})

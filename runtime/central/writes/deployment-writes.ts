@@ -8,6 +8,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { EnginePreview } from '../../control/deployment-views.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { DeploymentWrites } from '../../control/writes.ts'
+import { isUsed } from '../../engine/dependencies.ts'
 import { declaredDocument, documentDigest } from '../../engine/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
@@ -31,6 +32,7 @@ import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes
 
 /** Plans that one diff asks for at a time: as many as a runner makes side by side. */
 const PREVIEWS_AT_ONCE = 8
+const USED_NAMED_MAX = 3
 
 export function deploymentWrites(context: WritesContext): DeploymentWrites {
   const { leader, reads } = context
@@ -210,7 +212,12 @@ export function deploymentWarnings(
       `a group of ${path} has another ${spec.uses} already, whose outputs have the same names: give one a prefix`,
     ]
   })
-  return [...open, ...alike]
+  const used = plainOf(documents, 'deployment').flatMap(({ name: path }) =>
+    isUsed(view, path) && !hiddenAt(view, shownTo, path)
+      ? `deployments that refer to ${path} are planned anew if its outputs change: konor get dependencies ${path}`
+      : [],
+  )
+  return [...open, ...alike, ...used.slice(0, USED_NAMED_MAX)]
 }
 
 /** Offers with the files of their modules: those that came with their manifest, or that their `spec` holds. */

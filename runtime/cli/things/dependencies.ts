@@ -46,10 +46,15 @@ function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>
   return [
     { title: 'STEP', cell: ({ step }) => step },
     { title: 'PATH', cell: ({ path }) => path },
-    { title: 'STATE', cell: ({ state }) => state },
+    { title: 'STATE', cell: ({ state, held }) => (held ? `${state} (held)` : state) },
     { title: 'USES', cell: ({ uses }) => uses },
     { title: 'FOR', cell: node => node.for.join(','), wide: true },
-    { title: 'NEEDS', cell: ({ path }) => needs.get(path)?.join(',') },
+    {
+      title: 'NEEDS',
+      cell: ({ path, needsOthers }) =>
+        [...(needs.get(path) ?? []), ...(needsOthers ? ['(not shared with you)'] : [])].join(',') ||
+        undefined,
+    },
   ]
 }
 

@@ -168,7 +168,7 @@ function stillUsed(
       : documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)
   return (
     (set && refuseListedSet(view, set.path, audit)) ??
-    (namespace && refuseOnlyNamespace(view, namespace.name, audit))
+    (namespace && refuseOnlyNamespace(view, namespace.name, audit, foldVersion))
   )
 }
 

@@ -17,6 +17,7 @@ import {
   approvalsIn,
   isAtLeast,
   type Namespace,
+  namespacePaths,
   namespacesOf,
   needsApprovalToGoBack,
   roleIn,
@@ -127,7 +128,7 @@ function checkDeclared(
     firstOf(policies, policy => checkPolicy(view, person, policy)) ??
     firstOf([...retry, ...superseded, ...replaced], group => checkGroup(view, person, group)) ??
     firstOf(documents, ({ kind, name }) => checkDocument(view, person, kind, name)) ??
-    firstOf(documents, change => checkQuota(view, person, change)) ??
+    firstOf(documents, change => checkQuota(view, person, change) ?? checkLabels(view, person, change)) ??
     firstOf(body.orders ?? [], placed => checkOrder(view, person, placed))
   )
 }
@@ -175,6 +176,25 @@ function checkQuota(view: StateView, person: Person, { kind, name, declare }: Do
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } } as const
 }
 
+/** Rules read the labels of namespaces, so these are for the admins of every namespace above that names a rule. */
+function checkLabels(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+  const before = contextAt(view, addressNamed('namespace', name))
+  const labels = before === undefined || before.head.deleted ? {} : before.labels
+  if (kind !== 'namespace' || digestOf(labels) === digestOf(declare?.labels ?? {})) return undefined
+  const refusal = firstOf(rulesAt(view, name), ({ namespace }) => checkAdmin(view, person, namespace))
+  return refusal && { ...refusal, message: `rules read the labels of ${name}: ${refusal.message}` }
+}
+
+/** One wrong letter in a path must not lead past every quota and rule. */
+function checkPlace(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const isFree = namespacesOf(view, path).length === 0 && view.get(stackAddress(path)) === undefined
+  if (!isFree || person.isOperator) return undefined
+  const hasLimits = (at: string): boolean => quotaAt(view, at) !== undefined || rulesAt(view, at).length > 0
+  if (!namespacePaths(view).some(hasLimits)) return undefined
+  const message = `${path} is in no namespace, and this cluster has quotas or rules: order below a path that konor whoami lists`
+  return { code: 'KONOR_ENGINE_DENIED', message, details: { path } }
+}
+
 /** An offer is code that runners run with the cloud's keys. */
 function checkOffer(view: StateView, person: Person, name: string): InputRefusal | undefined {
   const owner = contextAt(view, addressNamed('offer', name))?.spec['owner']
@@ -191,6 +211,7 @@ function checkOrder(view: StateView, person: Person, { path, order }: PlacedOrde
   const added = order.to === 'change' ? (order.spec.for ?? []).filter(group => !before.includes(group)) : []
   return (
     checkEditor(view, person, path) ??
+    checkPlace(view, person, path) ??
     firstOf(added, group =>
       setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),
     )

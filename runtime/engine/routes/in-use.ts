@@ -1,3 +1,5 @@
+import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Routed } from '../../kernel/input.ts'
@@ -35,7 +37,12 @@ export function refuseGroupWithNodes(view: StateView, group: string, audit: Audi
  * Refuses to delete a namespace when ConfigSets below it are in no other one: every key could read and change them. A
  * deleted one counts, too: what it held stays readable in its history.
  */
-export function refuseOnlyNamespace(view: StateView, path: string, audit: Audit): Routed | undefined {
+export function refuseOnlyNamespace(
+  view: StateView,
+  path: string,
+  audit: Audit,
+  foldVersion: number,
+): Routed | undefined {
   const above = path.slice(0, path.lastIndexOf('/'))
   if (namespacesOf(view, above).length > 0) return undefined
   const opened = view
@@ -43,11 +50,20 @@ export function refuseOnlyNamespace(view: StateView, path: string, audit: Audit)
     .map(record => contextOf(record))
     .filter(one => namespacesOf(view, one.path)[0]?.path === path)
     .map(one => one.path)
-  if (opened.length === 0) return undefined
+  if (opened.length === 0) {
+    const hasStacks = foldVersion >= SINCE.onlyNamespaceOfStackStays && hasBelow(view, 'stack', path)
+    const why = `without the namespace ${path} every key may read and change the deployments below it`
+    return hasStacks ? refuse('KONOR_ENGINE_IN_USE', why, { path }, audit) : undefined
+  }
   const sets = named(opened, 'ConfigSet')
   const message = `without the namespace ${path} every key may read and change ${sets}, and read their history`
   const details = { sets: opened.slice(0, USERS_NAMED_MAX), count: opened.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
+}
+
+/** A deleted ConfigSet counts, since its history stays. */
+export function hasBelow(view: StateView, kind: 'stack' | 'configset', path: string): boolean {
+  return view.get(addressNamed(kind, path)) !== undefined || view.listBelow(`${kind}${path}/`).length > 0
 }
 
 /** `the nodes n1, n2 and 40 more`. */

@@ -104,13 +104,19 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
   Dependencies: object(
     {
       nodes: array(
-        object({
-          path: text(),
-          uses: text(),
-          state: oneOf(...DEPLOYMENT_STATES),
-          step: { ...integer, description: 'one more than the last that it needs' },
-          for: texts,
-        }),
+        object(
+          {
+            path: text(),
+            uses: text(),
+            state: oneOf(...DEPLOYMENT_STATES),
+            step: { ...integer, description: 'one more than the last that it needs' },
+            for: texts,
+          },
+          {
+            held: text('why it is ready, and yet not as declared'),
+            needsOthers: { ...boolean, description: 'it refers to one that the reader may not see' },
+          },
+        ),
       ),
       edges: array(object({ from: text('the one that needs'), to: text(), outputs: texts })),
       unconnected: { ...integer, description: 'deployments without an edge, which are left out' },
