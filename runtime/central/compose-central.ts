@@ -64,7 +64,7 @@ export async function composeLeader(
   const board = new AppsBoard({ clock, view: () => leader.view })
   const runners = history.lookingControl ? undefined : new Dispatcher({ leader, clock, random, logger })
   closers.push(() => runners?.stop())
-  const links = await openLinks(options, leader, clusterId, gossip, boundMs, {
+  const links = await openLinks(options, leader, clusterId, gossip, options.accusesAfterMs ?? boundMs, {
     sink,
     onMeasured: checks.onMeasured,
     apps: board,

@@ -61,6 +61,8 @@ export interface ComposeOptions {
   readonly checkpointRecords?: number
   /** As `CheckpointerOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number
+  /** How long after the start no node is called suspect; default: the time that detection takes. */
+  readonly accusesAfterMs?: number
   onAppended?(appended: Appended): void
   /** As `LeaderOptions.onRefused`. */
   onRefused?(cause: KonorError): void

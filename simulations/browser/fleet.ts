@@ -1,34 +1,33 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import type { Desire } from '../../actors/vocabulary/desire.ts'
-import type { GroupReport, ProgramReport, ProgressPhase } from '../../actors/vocabulary/report.ts'
-import { decodeToken } from '../../actors/vocabulary/token.ts'
+import { createMetrics } from '../../runtime/api/metrics/create-metrics.ts'
+import { composeCentral } from '../../runtime/central/compose-central.ts'
+import { closeAll, type Closers } from '../../runtime/central/compose-options.ts'
+import { adminKey } from '../../runtime/central/keys/admin-key.ts'
+import { clusterKeys } from '../../runtime/central/keys/cluster-keys.ts'
+import { openRest, openSessions } from '../../runtime/central/open-rest.ts'
 import type { GroupView } from '../../runtime/control/views.ts'
-import { type CrowdNode, joinCrowd } from '../kit/crowd-agent.ts'
-import { freePort } from '../kit/free-port.ts'
+import { MemoryJournal } from '../../runtime/journal/memory-journal.ts'
+import { createTcpTransport } from '../../runtime/links/tcp-link.ts'
+import { noFaults } from '../../runtime/ports/fault-points.ts'
+import { silentLogger } from '../../runtime/ports/logger.ts'
+import { nodeClock as clock } from '../../runtime/ports/node/node-clock.ts'
+import { nodeRandom as random } from '../../runtime/ports/node/node-random.ts'
 import { pollUntil } from '../kit/poll-until.ts'
-import { spawnKonor } from '../kit/spawn-konor.ts'
 import type { TeardownContext } from '../kit/teardown-context.ts'
 import { tempDir } from '../kit/temp-dir.ts'
+import { FleetNodes, type NodeHabits, NODES_AT_ONCE_MAX } from './fleet-nodes.ts'
 
-const ZONES = ['eu-1', 'eu-2', 'us-1', 'us-2', 'ap-1', 'ap-2'] as const
-/** Nodes that join side by side share the writes of central's disk. */
-const JOINING_MAX = 100
+export { REFUSAL } from './fleet-nodes.ts'
+
 const PATIENCE_MS = 300_000
-/** What the program of a node says when it refuses. */
-export const REFUSAL = 'rate-limit 250 is more than the pool of 200 connections allows'
+const DAY_MS = 86_400_000
 
-export interface FleetOptions {
+export interface FleetOptions extends NodeHabits {
   readonly nodes: number
   /** Options of the policy `careful`, which is `gradual`; they replace those of the same name. */
   readonly policy?: object
-  /** Whether a node refuses a candidate, by how many nodes were offered it before. Left out: none does. */
-  readonly refuses?: (turn: number) => boolean
-  /** How long the slowest node takes for each step of a rollout. */
-  readonly stepMs?: number
 }
 
-/** A real central with the group `checkout`, whose nodes each run the program `billing`. */
+/** A central with the group `checkout`, whose nodes each run the program `billing`. */
 export interface Fleet {
   /** For `Person.arrives`. */
   readonly control: { readonly url: string; apiKey(): string }
@@ -38,13 +37,15 @@ export interface Fleet {
   change(limit: number): Promise<GroupView>
   /** Lets the next wave begin, and resolves as `change` does. */
   promote(): Promise<GroupView>
+  /** These nodes go offline. */
+  lose(...names: readonly string[]): Promise<void>
   /** The nodes that have refused something. */
   readonly refusing: readonly string[]
 }
 
-/** `konor up`, and so many nodes on real links. Their agents are those of a crowd, in this process. */
+/** A real central in this process, with its journal in memory, and so many nodes that are played. */
 export async function startFleet(t: TeardownContext, options: FleetOptions): Promise<Fleet> {
-  const { url, apiKey: first } = await startCentral(t)
+  const { url, apiKey: first, leader, control } = await startCentral(t)
   const { key } = await askerOf(url, first)<{ key: string }>('POST', 'keys', { name: 'ana' })
   const ask = askerOf(url, key)
   const policy = { waves: [1, '10%', '50%', '100%'], bake: '2s', promote: 'manual', ...options.policy }
@@ -55,22 +56,28 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
     { kind: 'Group', metadata: { name: 'checkout' }, spec: { sets: ['/shop/checkout'], policy: 'careful' } },
   ])
     await ask('POST', 'apply', { apiVersion: 'konorkestra/v1', ...document })
-  const groupWhen = (what: string, holds: (group: GroupView) => boolean): Promise<GroupView> =>
-    pollUntil(what, () => ask<GroupView>('GET', 'groups/checkout').then(group => holds(group) && group), {
-      timeoutMs: PATIENCE_MS,
-    })
+  const groupWhen = (what: string, holds: (group: GroupView) => boolean): Promise<GroupView> => {
+    const check = (): GroupView | false => {
+      const group = control.group('checkout')
+      return holds(group) && group
+    }
+    return pollUntil(what, check, { timeoutMs: PATIENCE_MS })
+  }
   await groupWhen('the group has its first revision', ({ committed }) => committed !== null)
-  const invitation = { uses: options.nodes, expires: '1h' }
-  const { token } = await ask<{ token: string }>('POST', 'groups/checkout/tokens', invitation)
-  const shared: Shared = { ...options, turns: new Map(), refusing: [] }
-  const nodes = Array.from({ length: options.nodes }, (_, index) => fleetNode(index, shared))
-  const agents = await joinCrowd(decodeToken(token), nodes, JOINING_MAX)
-  t.teardown(() => agents.forEach(agent => agent.close()))
+  const nodes = new FleetNodes(leader, 'checkout', options)
+  for (let left = options.nodes; left > 0; left -= NODES_AT_ONCE_MAX) {
+    const uses = Math.min(left, NODES_AT_ONCE_MAX)
+    const { token } = await ask<{ token: string }>('POST', 'groups/checkout/tokens', { uses, expires: '1h' })
+    await nodes.join(token, uses)
+  }
+  nodes.start()
+  t.teardown(() => nodes.stop())
   const rests = ({ rollout }: GroupView): boolean => rollout === undefined || rollout.needsPerson === true
   return {
     control: { url, apiKey: () => key },
     ask,
-    refusing: shared.refusing,
+    refusing: nodes.refusing,
+    lose: (...names) => nodes.lose(names),
     async change(value) {
       const { id } = await ask<{ id: string }>('PUT', 'config/shop/checkout/rate-limit', { value })
       const hasBegun = ({ candidate, committed, wentBack }: GroupView): boolean =>
@@ -84,18 +91,20 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
   }
 }
 
-async function startCentral(t: TeardownContext): Promise<{ readonly url: string; readonly apiKey: string }> {
-  const data = tempDir(t)
-  const address = async (): Promise<string> => `127.0.0.1:${await freePort()}`
-  const http = await address()
-  const doors = ['--http', http, '--link', await address(), '--gossip', await address()]
-  const program = spawnKonor(t, ['up', '--data', data, ...doors], { env: { KONOR_LOG_LEVEL: 'warn' } })
-  const url = `http://${http}`
-  const apiKey = await program.waitUntil('central answers', async () => {
-    const { ok } = await fetch(`${url}/health/ready`)
-    return ok && readFileSync(join(data, 'admin.key'), 'utf8').trim()
-  })
-  return { url, apiKey }
+async function startCentral(t: TeardownContext) {
+  const dataDir = tempDir(t)
+  const closers: Closers = []
+  t.teardown(() => closeAll(closers))
+  const keys = await clusterKeys(dataDir, { random, isNew: true })
+  const apiKey = await adminKey(dataDir, { random, isFirst: true })
+  const world = { version: '1.0.0', clock, random, logger: silentLogger }
+  const links = { transport: createTcpTransport(), link: '127.0.0.1:0', accusesAfterMs: DAY_MS }
+  const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults }
+  const { control, leader } = await composeCentral({ ...world, ...links, ...own }, closers)
+  const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
+  const parts = { control, sessions, metrics: createMetrics(world.version), tls: undefined }
+  const { url } = await openRest({ ...world, http: '127.0.0.1:0' }, parts, closers)
+  return { url, apiKey, leader, control }
 }
 
 function askerOf(url: string, apiKey: string): Fleet['ask'] {
@@ -109,60 +118,4 @@ function askerOf(url: string, apiKey: string): Fleet['ask'] {
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`)
     return JSON.parse(text || '{}')
   }
-}
-
-interface Shared extends FleetOptions {
-  /** Revision → how many nodes were offered it. */
-  readonly turns: Map<number, number>
-  readonly refusing: string[]
-}
-
-function fleetNode(index: number, { turns, refusing, refuses, stepMs = 300 }: Shared): CrowdNode {
-  const zone = ZONES[index % ZONES.length] ?? ''
-  const name = `${zone}-web-${Math.floor(index / ZONES.length) + 1}`
-  const ownStepMs = (stepMs * (1 + ((index * 37) % 100))) / 100
-  let runs: Desire['committed'] = null
-  let heard = 0
-  let activation = 0
-  const onDesire = ({ group, committed, candidate }: Desire, report: (report: GroupReport) => void): void => {
-    const wanted = candidate ?? committed
-    if (wanted === null || wanted.revision <= heard) return
-    const { revision } = wanted
-    heard = revision
-    const say = (phase: ProgressPhase): void => {
-      if (heard !== revision) return
-      if (phase === 'applied') [runs, activation] = [wanted, activation + 1]
-      const active = runs?.revision ?? null
-      const isRefused = phase === 'rejected'
-      const how = isRefused ? ({ state: 'refused', said: REFUSAL } as const) : ({ state: 'running' } as const)
-      const program: ProgramReport = {
-        process: 'billing',
-        instance: '1',
-        revision: active,
-        sinceMs: Date.now(),
-        ...how,
-      }
-      const progress = { revision, phase, ...(isRefused && { reason: `billing: ${REFUSAL}` }) }
-      const digest = runs?.digest ?? null
-      report({
-        group,
-        active,
-        digest,
-        activation,
-        progress,
-        fallback: null,
-        processes: 1,
-        programs: [program],
-      })
-    }
-    if (candidate === null) return say('applied')
-    const turn = turns.get(revision) ?? 0
-    turns.set(revision, turn + 1)
-    const isRefusing = refuses?.(turn) === true
-    if (isRefusing) refusing.push(name)
-    setTimeout(() => say('staged'), ownStepMs).unref()
-    setTimeout(() => say(isRefusing ? 'rejected' : 'applied'), 2 * ownStepMs).unref()
-  }
-  const labels = { zone, tier: index % 5 === 0 ? 'edge' : 'core' }
-  return { name, labels, version: index % 7 === 6 ? '0.9.0' : '1.0.0', onDesire }
 }
