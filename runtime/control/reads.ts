@@ -15,7 +15,7 @@ import type {
   JobLogView,
   OfferView,
 } from './deployment-views.ts'
-import type { RecordDetailView, RecordsView } from './record-views.ts'
+import type { MomentView, RecordDetailView, RecordsView } from './record-views.ts'
 import type { DependenciesView, QuotaView } from './platform-views.ts'
 import type { RequestView, StepHindrances, WhoView } from './request-views.ts'
 import type {
@@ -57,8 +57,8 @@ export interface StateReads extends DeploymentReads, PlatformReads {
     keep?: (path: string) => boolean,
   ): Page<{ readonly path: string; readonly version: number; readonly keys: number }>
   history(path: string, page: PageRequest): Page<HistoryView>
-  /** The same with what each version changed, and what became of it; fewer at once. */
-  changes(path: string, page: PageRequest): Promise<Page<HistoryView>>
+  /** The same with what each version changed, and what became of it; fewer at once. With a key, its changes alone. */
+  changes(path: string, page: PageRequest, key?: string): Promise<Page<HistoryView>>
   group(name: string): GroupView
   groups(page: PageRequest): Page<GroupView>
   groupRevisions(name: string, page: PageRequest): Page<RevisionView>
@@ -136,6 +136,8 @@ export interface JournalReads {
   at(seq: number, signal?: AbortSignal): Promise<StateReads>
   /** The records around a sequence, the oldest first; around the newest one when undefined. */
   records(around: number | undefined, limit: number): Promise<RecordsView>
+  /** The record that was the newest at a time of the wall clock. Throws for the future, and for what is not kept. */
+  moment(wallMs: number | undefined): Promise<MomentView>
   /** One record with its messages: it is folded once more, on the state before it. */
   record(seq: number, signal?: AbortSignal): Promise<RecordDetailView>
   /** The index of the newest folded record, as `TIMELINE-SEQ`. */

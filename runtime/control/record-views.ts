@@ -17,6 +17,14 @@ export interface RecordsView {
   readonly last: number
 }
 
+/** The record that was the newest at some time: what central knew then, it knew from `at` until `until`. */
+export interface MomentView {
+  readonly seq: number
+  readonly at: string
+  /** The time of the next record; left out while there is none. */
+  readonly until?: string
+}
+
 /** One record with what its actors said to one another, in that order. */
 export interface RecordDetailView extends RecordView {
   readonly inputs: readonly { readonly route: string; readonly by: string }[]

@@ -113,6 +113,8 @@ export interface HistoryView {
   /** With `changes`: what it changed, the first keys of `changed`; absent where the version before is gone. */
   readonly changes?: readonly EntryDiff[]
   readonly changed?: number
+  /** With `changes`: why it was asked for, while its job is still known. */
+  readonly message?: string
   /** With `changes`: what became of the job, while that is still known. */
   readonly outcome?: Pick<JobView, 'state' | 'reason' | 'groups'>
 }

@@ -21,7 +21,7 @@ const showsWhereValuesDiffer: Story = async (t, { ben, person, page }) => {
   await ben('PATCH', 'config/long/', { set: { file: file(8080) } })
   const lines = page.locator('.history .text-lines').first()
   await lines.locator('ins', { hasText: 'listen 8080;' }).waitFor()
-  t.regex(await lines.innerText(), /^ b\n c\n d\n-listen 80;\n\+listen 8080;\n e/)
+  t.regex(await lines.innerText(), /^show 1 unchanged line\n b\n c\n d\n-listen 80;\n\+listen 8080;\n e/)
 }
 
 /** The audit goes back as far as there is something. */

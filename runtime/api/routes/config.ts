@@ -253,22 +253,23 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
     query: pageQuery({
       ...atQuery,
       changes: { ...boolean, description: 'also what each changed, key by key, and what became of its job' },
+      key: text('only the versions that changed this key, each with that change'),
     }),
     params: { path: text('the ConfigSet path; its slashes need no encoding') },
     answers: { 200: pageOf('History') },
   })
-  app.get<{ Params: { readonly path: string }; Querystring: PageQuery & { readonly changes?: boolean } }>(
-    '/api/v1/history/:path',
-    { schema },
-    async (request, reply) => {
-      const { params, query } = request
-      const path = assertConfigPath(params.path)
-      const list = `history${path}`
-      const page = pageRequest(list, query)
-      const reads = await readsAt(context, request, reply)
-      return sealPage(list, query.changes ? await reads.changes(path, page) : reads.history(path, page))
-    },
-  )
+  app.get<{
+    Params: { readonly path: string }
+    Querystring: PageQuery & { readonly changes?: boolean; readonly key?: string }
+  }>('/api/v1/history/:path', { schema }, async (request, reply) => {
+    const { params, query } = request
+    const path = assertConfigPath(params.path)
+    const list = `history${path}`
+    const page = pageRequest(list, query)
+    const reads = await readsAt(context, request, reply)
+    const isTold = query.changes === true || query.key !== undefined
+    return sealPage(list, isTold ? await reads.changes(path, page, query.key) : reads.history(path, page))
+  })
 }
 
 export interface Entry {

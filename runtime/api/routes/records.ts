@@ -1,4 +1,5 @@
 import type { FastifyInstance } from 'fastify'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { array, integer, object, text, time } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
@@ -18,6 +19,7 @@ interface RecordsQuery {
 /** The moments that `?at=SEQ` can name. */
 export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, closing } = context
+  momentRoute(app, context)
   const event = object({ type: text(), address: text() })
   const record = object(
     { seq: integer, at: time, events: array(event) },
@@ -68,6 +70,25 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
       return control.record(request.params.seq, AbortSignal.any([gone.signal, closing]))
     },
   )
+}
+
+/** A number and two times tell nothing that a namespace keeps from anybody: every reader may ask. */
+function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const schema = routeSchema({
+    tag: 'events',
+    summary: 'The record that was the newest at a time: `?at=` with it shows what central knew then',
+    query: query({ time: { ...time, description: 'ISO 8601 with a zone; now, unless given' } }),
+    answers: {
+      200: object({ seq: integer, at: time }, { until: { ...time, description: 'of the next record' } }),
+    },
+  })
+  app.get<{ Querystring: { readonly time?: string } }>('/api/v1/moment', { schema }, async request => {
+    const { time: asked } = request.query
+    const wallMs = asked === undefined ? undefined : Date.parse(asked)
+    if (Number.isNaN(wallMs))
+      throw new KonorError('KONOR_API_INVALID_REQUEST', 'time: expected one such as 2026-03-01T12:00:00Z')
+    return control.moment(wallMs)
+  })
 }
 
 const FILTERS = ['actor', 'resource', 'action', 'from', 'to'] as const

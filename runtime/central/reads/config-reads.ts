@@ -17,7 +17,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './look-up.ts'
 import { numberKey, pageOf } from './page-of.ts'
-import { withChanges } from './path-changes.ts'
+import { versionsChanging, withChanges } from './path-changes.ts'
 import { misfitWarnings, valueWarnings, type Warnings } from './value-warnings.ts'
 
 /** Versions whose changes are told at once: the entries of each are read. */
@@ -86,10 +86,14 @@ export function createConfigReads(
     },
     paths: (prefix, page, keep) => pathsBelow(leader, prefix, page, keep),
     history: (path, page) => historyOf(configSetAt(leader.view, path), page),
-    async changes(path, page) {
+    async changes(path, page, key) {
       const set = configSetAt(leader.view, path)
-      const { items, next } = historyOf(set, { ...page, limit: Math.min(page.limit, CHANGES_PAGE_MAX) })
-      return { items: await Promise.all(items.map(one => withChanges(leader, blobs, set, one))), next }
+      const versions = key === undefined ? set.versions : await versionsChanging(blobs, set, key)
+      const { items, next } = historyOf(
+        { ...set, versions },
+        { ...page, limit: Math.min(page.limit, CHANGES_PAGE_MAX) },
+      )
+      return { items: await Promise.all(items.map(one => withChanges(leader, blobs, set, one, key))), next }
     },
   }
 }

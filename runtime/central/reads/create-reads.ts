@@ -25,7 +25,7 @@ import { createKeyReads, whoView } from './key-reads.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { PastStates } from './past-states.ts'
-import { readRecord, readRecords } from './read-records.ts'
+import { readMoment, readRecord, readRecords } from './read-records.ts'
 import { createStateReads } from './state-reads.ts'
 import { readAudit } from './read-audit.ts'
 import { indexText } from './record-index.ts'
@@ -76,6 +76,7 @@ export function createReads(options: ReadsOptions): ControlReads {
       return createStateReads({ standing, blobs, now: () => then, wallMs: () => then.wallMs, kinds })
     },
     records: (around, limit) => readRecords(leader, journal, around, limit),
+    moment: atMs => readMoment(leader, journal, atMs ?? clock.wallMs(), clock.wallMs()),
     record: (seq, signal) => readRecord(journal, past, seq, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, room, id, timeoutMs),
     tokens: page =>

@@ -14,23 +14,60 @@ import { jobView } from './job-view.ts'
 /** Keys of one version that are told with their values; the others are counted. */
 const CHANGES_LISTED_MAX = 100
 
-/** A version of a path with what it changed, key by key, and what became of its job. */
+/** A version of a path with what it changed, key by key or of one key, and what became of its job. */
 export async function withChanges(
   leader: PositionedState,
   blobs: DecodedBlobs,
   set: ConfigSetContext,
   version: HistoryView,
+  key?: string,
 ): Promise<HistoryView> {
-  const outcome = outcomeOf(leader, version)
-  const view = outcome === undefined ? version : { ...version, outcome }
+  const view = { ...version, ...toldByJob(leader, version) }
   const after = set.versions.find(one => one.version === version.version)
   const before = set.versions.find(one => one.version === version.version - 1)
   // The changes of the oldest version that is kept are unknown: the one before it is gone.
   if (after === undefined || (before === undefined && version.version > 1)) return view
   const [old, fresh] = await Promise.all([entriesOf(blobs, before), entriesOf(blobs, after)])
   const changes = diffEntries(layered(set.path, old), layered(set.path, fresh))
-  const told = changes.slice(0, CHANGES_LISTED_MAX).map(withoutOrigin)
+  const told = changes
+    .filter(one => key === undefined || one.key === key)
+    .slice(0, CHANGES_LISTED_MAX)
+    .map(withoutOrigin)
   return { ...view, changes: await withSeals(blobs, after, told), changed: changes.length }
+}
+
+/**
+ * The kept versions that gave a key another value, or took it away, the newest first. Each version knows since when
+ * its keys have their values, so the versions in between are not read.
+ */
+export async function versionsChanging(
+  blobs: DecodedBlobs,
+  { versions }: ConfigSetContext,
+  key: string,
+): Promise<readonly VersionEntry[]> {
+  const found: VersionEntry[] = []
+  const numbered = (version: number) => versions.find(one => one.version === version)
+  for (let entry = versions[0]; entry !== undefined;) {
+    const since = await valueSince(blobs, entry, key)
+    const changing = since === undefined ? entry : numbered(since)
+    if (changing === undefined) break
+    const before = numbered(changing.version - 1)
+    if (since !== undefined || (before && (await valueSince(blobs, before, key)) !== undefined))
+      found.push(changing)
+    entry = before
+  }
+  return found
+}
+
+/** Undefined where the key is not there. */
+async function valueSince(
+  blobs: DecodedBlobs,
+  entry: VersionEntry,
+  key: string,
+): Promise<number | undefined> {
+  if (entry.deleted) return undefined
+  const versions = await blobs.get(entry.versions)
+  return Object.hasOwn(versions, key) ? Math.min(Number(versions[key]), entry.version) : undefined
 }
 
 /**
@@ -61,16 +98,17 @@ function withoutOrigin({ from: _from, ...change }: EntryDiff): EntryDiff {
   return change
 }
 
-/** What became of a version, as long as its job is still readable. */
-function outcomeOf(
+/** Why a version was asked for and what became of it, as long as its job is still readable. */
+function toldByJob(
   { view, position }: PositionedState,
   { path, version, job }: HistoryView,
-): HistoryView['outcome'] {
+): Pick<HistoryView, 'outcome' | 'message'> {
   const record = view.get(jobAddress(job))
-  if (record === undefined) return undefined
-  const { state, reason, groups: ofJob } = jobView(view, record, position.timeline)
-  const groups = versionOutcomes(view, path, version, ofJob)
-  return reason === undefined ? { state, groups } : { state, reason, groups }
+  if (record === undefined) return {}
+  const { state, reason, message, groups: told } = jobView(view, record, position.timeline)
+  const groups = versionOutcomes(view, path, version, told)
+  const outcome = reason === undefined ? { state, groups } : { state, reason, groups }
+  return message === undefined ? { outcome } : { outcome, message }
 }
 
 /**

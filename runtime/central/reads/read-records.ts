@@ -1,6 +1,6 @@
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { PositionedState } from '../../engine/leader.ts'
-import type { RecordDetailView, RecordsView, RecordView } from '../../control/record-views.ts'
+import type { MomentView, RecordDetailView, RecordsView, RecordView } from '../../control/record-views.ts'
 import type { Journal, JournalRecord } from '../../journal/journal.ts'
 import { decodeInputs, decodeOutputs } from '../../kernel/record-codec.ts'
 import { isoTime } from '../../ports/iso-time.ts'
@@ -28,6 +28,42 @@ export async function readRecords(
     for await (const record of journal.read(from, Math.min(last, from + limit - 1)))
       items.push(recordView(record))
   return { items, first, last }
+}
+
+/**
+ * `Control.moment`, by halving. Where a clock was set back, a time was there twice: the answer is one of the two, and
+ * the time always lies between its `at` and its `until`.
+ */
+export async function readMoment(
+  { position }: Pick<PositionedState, 'position'>,
+  journal: Pick<Journal, 'read'>,
+  wallMs: number,
+  nowMs: number,
+): Promise<MomentView> {
+  if (wallMs > nowMs)
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      `${isoTime(wallMs)} is still to come: at central it is ${isoTime(nowMs)}`,
+    )
+  const timeOf = async (seq: number): Promise<number> => {
+    for await (const record of journal.read(seq, seq)) return record.wallMs
+    throw notFound('record', String(seq))
+  }
+  const last = position.seq
+  let [before, after] = [await firstSeq(journal, last), last + 1]
+  const firstMs = await timeOf(before)
+  if (wallMs < firstMs)
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_FOUND',
+      `nothing is known of ${isoTime(wallMs)}: the oldest record that is kept is of ${isoTime(firstMs)}`,
+    )
+  while (after - before > 1) {
+    const middle = Math.floor((before + after) / 2)
+    if ((await timeOf(middle)) <= wallMs) before = middle
+    else after = middle
+  }
+  const at = isoTime(await timeOf(before))
+  return { seq: before, at, ...(after <= last && { until: isoTime(await timeOf(after)) }) }
 }
 
 /** The oldest record that is kept. */

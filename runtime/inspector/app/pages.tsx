@@ -48,7 +48,10 @@ const PAGES: Readonly<Record<InspectorSection['path'], SectionPages>> = {
   '/jobs': { list: () => <JobsPage />, one: id => <JobPage id={id} /> },
   '/policies': { list: () => <PoliciesPage />, one: name => <PolicyPage name={name} /> },
   '/actors': { list: () => <ActorsPage />, one: address => <ActorPage address={address} /> },
-  '/audit': { list: () => <AuditPage /> },
+  '/audit': {
+    list: () => <AuditPage />,
+    one: rest => (rest === 'ran' ? <Later page={({ RanPage }) => <RanPage />} /> : undefined),
+  },
   '/keys': { list: () => <Later page={({ KeysPage }) => <KeysPage />} /> },
   '/begin': {
     list: () => <Later page={({ BeginPage }) => <BeginPage />} />,

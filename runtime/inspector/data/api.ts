@@ -86,6 +86,8 @@ export interface Write {
   readonly body?: unknown
   /** The version or revision that the person saw. */
   readonly ifMatch?: string | undefined
+  /** Why, for the job and the audit. */
+  readonly message?: string
   readonly signal?: AbortSignal
   /** The page writes it by itself: nobody pressed anything. */
   readonly isByItself?: boolean
@@ -94,10 +96,11 @@ export interface Write {
 export async function send<Body>(
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
   path: string,
-  { body, ifMatch, signal, isByItself = false }: Write = {},
+  { body, ifMatch, message = '', signal, isByItself = false }: Write = {},
 ): Promise<Body> {
   const headers: Record<string, string> = {}
   if (body !== undefined) headers['Content-Type'] = 'application/json'
+  if (message !== '') headers['Konor-Message'] = encodeURIComponent(message.toWellFormed())
   if (ifMatch !== undefined) headers['If-Match'] = `"${ifMatch}"`
   const text = body === undefined ? {} : { body: JSON.stringify(body) }
   const attempt = async (): Promise<Body> => {

@@ -1,14 +1,15 @@
 import { useMemo, useState } from 'preact/hooks'
-import { extentText, type TextDiff } from '../../differences/diff-text.ts'
+import { extentText } from '../../differences/diff-text.ts'
 import { diffValues } from '../../differences/diff-values.ts'
 import type { DiffBounds, DiffPart } from '../../differences/value-diff.ts'
 import { plainText } from '../../differences/value-pair.ts'
 import type { EntryDiff } from '../../control/views.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
-import type { Hunk, HunkLine } from '../../differences/hunks-of.ts'
+import { treeLines } from '../../differences/tree-lines.ts'
 import { ShowButton } from './covered.tsx'
-import { plural } from './words.ts'
+import { TextLines } from './text-lines.tsx'
+import { byName, namesText } from './words.ts'
 
 const MARKS = { added: '+', changed: '~', removed: '−' } as const
 /** More would freeze the page, and nobody reads them. */
@@ -30,9 +31,12 @@ export function EntryChanges({ changes, isSecret = () => false }: EntryChangesPr
   return (
     <>
       <ul class="changes">
-        {changes.slice(0, SHOWN_MAX).map(change => (
-          <Changed key={change.key} change={change} isHidden={isSecret(change.key)} />
-        ))}
+        {changes
+          .toSorted((a, b) => byName(a.key, b.key))
+          .slice(0, SHOWN_MAX)
+          .map(change => (
+            <Changed key={change.key} change={change} isHidden={isSecret(change.key)} />
+          ))}
       </ul>
       {changes.length > SHOWN_MAX && <p class="quiet">and {changes.length - SHOWN_MAX} more</p>}
     </>
@@ -52,17 +56,28 @@ function Changed({ change, isHidden }: ChangedProps) {
     () => !isHidden && [before, after].some(value => looksSecret(key, value)),
     [key, before, after, isHidden],
   )
-  const { parts, unshown } = useMemo(() => {
+  const isShown = !isHidden && (isUncovered || !isCovered) && ![before, after].some(isSealed)
+  const { parts, unshown, whole } = useMemo(() => {
     // What looks like a secret is left out, unless it is said to be shown.
     const shown = isHidden ? { isHidden } : isUncovered ? { isHidden: false } : {}
-    return diffValues(
+    const found = diffValues(
       { key, before, after, ...shown, ...(resealed === undefined ? {} : { resealed }) },
       bounds,
     )
-  }, [key, before, after, resealed, isHidden, isUncovered, bounds])
+    const tree = isShown ? treeLines({ key, before, after }, found, bounds) : undefined
+    if (tree === undefined)
+      return { ...found, whole: isShown && typeof after === 'string' ? after : undefined }
+    const part: DiffPart = { path: key, op: 'changed', text: tree.text, note: namesText(tree.members, 3) }
+    return { parts: [part], unshown: 0, whole: tree.whole }
+  }, [key, before, after, resealed, isHidden, isUncovered, isShown, bounds])
   const isCut = unshown > 0 || parts.some(({ text }) => text !== undefined && text.unshown > 0)
-  const isShown = !isHidden && (isUncovered || !isCovered) && ![before, after].some(isSealed)
-  const isLong = isShown && [before, after].some(value => plainText(value).length > FIRST.lengthMax)
+  const hasFolds =
+    whole !== undefined &&
+    parts.some(({ path, op, text }) => path === key && op === 'changed' && text?.hunks.length)
+  const isLong =
+    isShown &&
+    (isCut || !hasFolds) &&
+    [before, after].some(value => plainText(value).length > FIRST.lengthMax)
   return (
     <>
       {parts.map((part, at) => (
@@ -75,6 +90,9 @@ function Changed({ change, isHidden }: ChangedProps) {
           <Part {...part} />
           {isCovered && at === parts.length - 1 && (
             <ShowButton name={key} isShown={isUncovered} show={setUncovered} />
+          )}
+          {part.text !== undefined && (
+            <TextLines text={part.text} whole={hasFolds && part.path === key ? whole : undefined} />
           )}
         </li>
       ))}
@@ -95,10 +113,10 @@ function Changed({ change, isHidden }: ChangedProps) {
 function Part({ before, after, note, text }: DiffPart) {
   if (text !== undefined)
     return (
-      <>
-        <span class="quiet">{extentText(text)}</span>
-        <TextLines text={text} />
-      </>
+      <span class="quiet">
+        {extentText(text)}
+        {note !== undefined && `: ${note}`}
+      </span>
     )
   return (
     <>
@@ -123,43 +141,4 @@ function Whole({ before, after }: { readonly before: unknown; readonly after: un
 
 function wholeText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value, null, 2)
-}
-
-const LINE_MARKS = { same: ' ', removed: '-', added: '+' } as const
-
-/** The lines of a text that differ, with some around them, each with its number. */
-export function TextLines({ text: { hunks, unshown } }: { readonly text: TextDiff }) {
-  if (hunks.length === 0) return null
-  return (
-    <div class="text-lines">
-      {hunks.map(hunk => (
-        <pre key={hunk.oldStart}>{numbered(hunk).map(([at, line]) => lineOf(at, line))}</pre>
-      ))}
-      {unshown > 0 && <p class="quiet">and {plural(unshown, 'line')} more</p>}
-    </div>
-  )
-}
-
-/** Each line with its number: in the old text where it went, in the new one otherwise. */
-function numbered({ oldStart, youngStart, lines }: Hunk): readonly (readonly [number, HunkLine])[] {
-  let [old, young] = [oldStart, youngStart]
-  return lines.map(line => {
-    const at = line.op === 'removed' ? old : young
-    if (line.op !== 'added') old += line.count ?? 1
-    if (line.op !== 'removed') young += line.count ?? 1
-    return [at, line] as const
-  })
-}
-
-function lineOf(at: number, { op, text, differs }: HunkLine) {
-  const Line = op === 'same' ? 'span' : op === 'removed' ? 'del' : 'ins'
-  const [start, end] = differs ?? [0, 0]
-  return (
-    <Line key={`${op}${at}`} data-at={at}>
-      {LINE_MARKS[op]}
-      {text.slice(0, start)}
-      {end > start && <mark>{text.slice(start, end)}</mark>}
-      {text.slice(end)}
-    </Line>
-  )
 }

@@ -1,26 +1,38 @@
 import { useState } from 'preact/hooks'
 import { Value } from './covered.tsx'
-import { plural, valueText } from './words.ts'
+import { byName, plural } from './words.ts'
 
 /** Members shown of one thing at first: contexts of actors can be large, and a page must not freeze on them. */
 const MEMBERS_MAX = 100
 
 /** Any JSON as a tree that opens as far as one looks. */
 export function JsonView({ value, depth = 2 }: { readonly value: unknown; readonly depth?: number }) {
-  if (value === null || typeof value !== 'object') return <code>{valueText(value, 2_000)}</code>
-  return <Members value={value} depth={depth} />
+  if (value === null || typeof value !== 'object') return <Value name="" value={value} lengthMax={2_000} />
+  return <Members within="" value={value} depth={depth} />
 }
 
-function Members({ value, depth }: { readonly value: object; readonly depth: number }) {
+interface MembersProps {
+  /** What the whole is called: the items of `passwords` are secrets, too. */
+  readonly within: string
+  readonly value: object
+  readonly depth: number
+}
+
+function Members({ within, value, depth }: MembersProps) {
   const [isWhole, setWhole] = useState(false)
-  const members = Object.entries(value)
+  const members = Object.entries(value).toSorted(([a], [b]) => byName(a, b))
   if (members.length === 0) return <code>{Array.isArray(value) ? '[]' : '{}'}</code>
   const shown = isWhole ? members : members.slice(0, MEMBERS_MAX)
   return (
     <ul class="json">
       {shown.map(([name, member]) => (
         <li key={name}>
-          <Member name={name} about={nameBeside(value, name)} value={member} depth={depth} />
+          <Member
+            name={name}
+            about={Array.isArray(value) ? within : nameBeside(value, name)}
+            value={member}
+            depth={depth}
+          />
         </li>
       ))}
       {shown.length < members.length && (
@@ -62,9 +74,11 @@ function Member({ name, about, value, depth }: MemberProps) {
     <details open={isOpen} onToggle={event => setOpen(event.currentTarget.open)}>
       <summary>
         <span class="name">{name}</span>{' '}
-        <span class="quiet">{plural(Object.keys(value).length, 'member')}</span>
+        <span class="quiet">
+          {plural(Object.keys(value).length, Array.isArray(value) ? 'item' : 'field')}
+        </span>
       </summary>
-      {isOpen && <Members value={value} depth={depth - 1} />}
+      {isOpen && <Members within={about} value={value} depth={depth - 1} />}
     </details>
   )
 }

@@ -35,6 +35,13 @@ export function plural(count: number, one: string, many = `${one}s`): string {
   return `${count.toLocaleString()} ${count === 1 ? one : many}`
 }
 
+const NAMES = new Intl.Collator('en', { numeric: true })
+
+/** The order in which people look for names: `a`, `B`, `n2`, `n10`. */
+export function byName(one: string, other: string): number {
+  return NAMES.compare(one, other)
+}
+
 /** Names in a row; of very many, the first. */
 export function namesText(names: readonly string[], countMax = 5): string {
   const more = names.length - countMax
@@ -61,6 +68,11 @@ export function pathHref(path: string): string {
   return `/config${path}`
 }
 
+/** Who changed a key, when and why. */
+export function keyHref(path: string, key: string): string {
+  return `${pathHref(path)}?key=${encodeURIComponent(key)}`
+}
+
 /** The first characters of a commit, as people know it. */
 export function commitText(commit: string | null): string {
   return commit === null ? 'nothing' : commit.slice(0, 12)
@@ -74,4 +86,13 @@ export function offerHref(name: string): string {
 /** The page of a deployment; central has the deployment itself at the same path. */
 export function deploymentHref(path: string): string {
   return `/deployments/${path.replace(/^\//, '').split('/').map(encodeURIComponent).join('/')}`
+}
+
+/** A time as a field for dates and times takes it, in the reader's zone; empty for what is no time. */
+export function localText(iso: string, unit: 'minutes' | 'seconds' = 'minutes'): string {
+  const at = new Date(iso)
+  if (Number.isNaN(at.getTime())) return ''
+  return new Date(at.getTime() - at.getTimezoneOffset() * 60_000)
+    .toISOString()
+    .slice(0, unit === 'minutes' ? 16 : 19)
 }

@@ -69,6 +69,7 @@ export const configSet = defineKind<ConfigSetRow>({
       {
         changes: array(ref('EntryDiff')),
         changed: integer,
+        message: text('why it was asked for, while its job is known'),
         outcome: object({ state: text(), groups: array(anyValue) }, { reason: text() }),
       },
     ),

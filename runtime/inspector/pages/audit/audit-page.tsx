@@ -8,7 +8,7 @@ import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
-import { addressHref } from '../../parts/words.ts'
+import { addressHref, localText } from '../../parts/words.ts'
 
 const FILTERS = { actor: 'key/admin', resource: 'group/payments-prod', action: 'apply' } as const
 const TIMES = ['from', 'to'] as const
@@ -34,7 +34,14 @@ export function AuditPage() {
     go(withQuery(route, { [name]: value, [CURSOR]: null }), { replace: true })
   return (
     <>
-      <Heading title="Audit" />
+      <Heading
+        title="Audit"
+        aside={
+          <a class="step-link" href="/audit/ran" data-now>
+            What ran when?
+          </a>
+        }
+      />
       <p class="fields">
         {Object.entries(FILTERS).map(([name, example]) => (
           <label key={name}>
@@ -68,9 +75,16 @@ function Entries({ items, next }: Page<AuditView>) {
         columns={[
           { title: 'When', cell: ({ at }) => <Time at={at} /> },
           { title: 'Who', cell: ({ actor }) => actor },
-          { title: 'Did', cell: ({ action }) => action },
-          { title: 'To', cell: ({ resource }) => <a href={addressHref(resource)}>{resource}</a> },
-          { title: 'Was', cell: ({ outcome, code }) => <Status is={outcome} detail={code} /> },
+          {
+            title: 'Action',
+            cell: ({ action, message }) => (
+              <span>
+                {action} {message !== undefined && <q class="quiet">{message}</q>}
+              </span>
+            ),
+          },
+          { title: 'Resource', cell: ({ resource }) => <a href={addressHref(resource)}>{resource}</a> },
+          { title: 'Outcome', cell: ({ outcome, code }) => <Status is={outcome} detail={code} /> },
           { title: 'Detail', cell: ({ detail }) => <JsonView value={detail} depth={0} /> },
         ]}
       />
@@ -110,10 +124,4 @@ function TimeField({ label, value, choose }: TimeFieldProps) {
       />
     </label>
   )
-}
-
-function localText(iso: string): string {
-  const at = new Date(iso)
-  if (Number.isNaN(at.getTime())) return ''
-  return new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
 }

@@ -1,14 +1,15 @@
 import { Fragment } from 'preact'
-import type { HistoryView } from '../../../control/views.ts'
-import { useAll, useList } from '../../app/list.ts'
+import { useAll } from '../../app/list.ts'
+import { useRoute } from '../../app/route.ts'
+import { useKeptNames } from '../../data/kept.ts'
 import { useResource } from '../../data/resource.ts'
-import { EntryChanges } from '../../parts/diff.tsx'
-import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { pathHref, plural } from '../../parts/words.ts'
+import { pathHref } from '../../parts/words.ts'
 import { EntryEditor } from './entry-editor.tsx'
+import { History, KeyHistory } from './history.tsx'
+import { draftName } from './use-edits.ts'
 import type { SetPage } from './set-page.ts'
 
 interface SetRow {
@@ -19,6 +20,7 @@ interface SetRow {
 
 export function ConfigListPage() {
   const sets = useAll<SetRow>('/config/')
+  const drafts = useKeptNames()
   return (
     <>
       <Heading
@@ -44,7 +46,15 @@ export function ConfigListPage() {
             isAll={next === null}
             rows={items}
             columns={[
-              { title: 'Path', cell: ({ path }) => <a href={pathHref(path)}>{path}</a> },
+              {
+                title: 'Path',
+                cell: ({ path }) => (
+                  <span>
+                    <a href={pathHref(path)}>{path}</a>{' '}
+                    {drafts.includes(draftName(path)) && <span class="tag">changes not applied</span>}
+                  </span>
+                ),
+              },
               { title: 'Version', cell: ({ version }) => version, isNumber: true },
               { title: 'Keys', cell: ({ keys }) => keys, isNumber: true },
             ]}
@@ -57,9 +67,11 @@ export function ConfigListPage() {
 
 export function ConfigPage({ path }: { readonly path: string }) {
   const set = useResource<SetPage>(`/config${path}/?limit=1000`)
+  const key = useRoute().query.get('key')
   return (
     <>
       <Heading title={path} kind="ConfigSet" />
+      {key !== null && <KeyHistory key={key} path={path} name={key} />}
       <Loaded of={set}>
         {found => (
           <>
@@ -88,36 +100,5 @@ export function ConfigPage({ path }: { readonly path: string }) {
       </Loaded>
       <History path={path} />
     </>
-  )
-}
-
-function History({ path }: { readonly path: string }) {
-  const history = useList<HistoryView>(`/history${path}?changes=true`, {}, 20)
-  return (
-    <Panel title="History">
-      <Loaded of={history}>
-        {({ items }) => (
-          <ol class="plain history">
-            {items.map(({ version, by, at, job, changes = [], changed = 0, outcome, deleted }) => (
-              <li key={version}>
-                <p>
-                  <strong>Version {version}</strong> {deleted ? 'deleted ' : ''}by {by}, <Time at={at} />{' '}
-                  {outcome !== undefined && (
-                    <>
-                      <Status is={outcome.state} /> <a href={`/jobs/${job}`}>job</a>
-                    </>
-                  )}
-                </p>
-                {outcome?.reason !== undefined && <p class="quiet">{outcome.reason}</p>}
-                <EntryChanges changes={changes} />
-                {changed > changes.length && (
-                  <p class="quiet">{plural(changed - changes.length, 'more change')}</p>
-                )}
-              </li>
-            ))}
-          </ol>
-        )}
-      </Loaded>
-    </Panel>
   )
 }

@@ -1,12 +1,34 @@
 import type { EntryDiff } from '../../../control/views.ts'
 import { isSealed } from '../../../sealing/sealed-value.ts'
-import { type TypedText, valueOf } from './typed-value.ts'
+import { looksSecret } from '../../../manifest/looks-secret.ts'
+import { isTypedSecret, type TypedText, valueOf } from './typed-value.ts'
 
 /** What somebody typed and has not applied: by key; null removes it. */
 export type Edits = Readonly<Record<string, TypedText | null>>
 
 /** The value that each key had when its edit began; undefined where it was not there. */
 export type Begun = Readonly<Record<string, unknown>>
+
+/** What is kept of a ConfigSet's page while somebody looks elsewhere. */
+export interface Draft {
+  readonly edits: Edits
+  readonly begun: Begun
+  /** Keys whose edits were secrets, and ended when the page was unloaded. */
+  readonly dropped: readonly string[]
+}
+
+/** A draft as a browser may store it: without the keys where the old or the new value is a secret, or looks like one. */
+export function withoutSecrets({ edits, begun, dropped }: Draft, isSecret: (key: string) => boolean): Draft {
+  const secret = Object.entries(edits)
+    .filter(
+      ([key, text]) =>
+        isSecret(key) || looksSecret(key, begun[key]) || (text !== null && isTypedSecret(key, text)),
+    )
+    .map(([key]) => key)
+  const others = <Value>(all: Readonly<Record<string, Value>>) =>
+    Object.fromEntries(Object.entries(all).filter(([key]) => !secret.includes(key)))
+  return { edits: others(edits), begun: others(begun), dropped: [...new Set([...dropped, ...secret])] }
+}
 
 type Items = readonly { readonly key: string; readonly value: unknown }[]
 

@@ -8,7 +8,7 @@ import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { isSealed } from '../../../sealing/sealed-value.ts'
 import { getJson, Problem } from '../../data/api.ts'
-import { valueText } from '../../parts/words.ts'
+import { byName, keyHref, namesText, valueText } from '../../parts/words.ts'
 import type { SetPage } from './set-page.ts'
 import { madeOf } from './edits.ts'
 import { Review } from './review.tsx'
@@ -22,31 +22,45 @@ import { ValueField } from './value-field.tsx'
 export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const start = useStart(declared)
   const { set } = start
-  const editing = useEdits(start)
+  const isSecret = useSecrets(set)
+  const editing = useEdits(start, isSecret)
   const { edits, edit } = editing
   const known = set.items.map(({ key }) => key)
   const added = Object.keys(edits).filter(key => !known.includes(key))
   const canEdit = useCanEdit()
-  const isSecret = useSecrets(set)
+  const isReader = useStore(session)?.role === 'viewer'
   const made = madeOf(edits, set.items)
   useUnsent(Object.keys(made).length > 0)
   return (
-    <Panel title="Entries">
+    <Panel title="Values" aside={isReader && <span class="quiet">Your key may only read.</span>}>
+      {editing.dropped.length > 0 && (
+        <p class="note warn" role="status">
+          Your change of {namesText(editing.dropped)} was not kept when the page was loaded again: what may be
+          a secret is never put into the browser’s storage.{' '}
+          {Object.keys(edits).length === 0 && (
+            <button type="button" onClick={editing.forget}>
+              Dismiss
+            </button>
+          )}
+        </p>
+      )}
       <StartChoice start={start} declared={declared.version} />
       <ul class="entries">
-        {set.items.map(({ key, value }) => (
-          <Entry
-            key={key}
-            path={set.path}
-            version={start.version}
-            name={key}
-            value={value}
-            text={edits[key]}
-            canEdit={canEdit}
-            isSecret={isSecret}
-            edit={edit}
-          />
-        ))}
+        {set.items
+          .toSorted((a, b) => byName(a.key, b.key))
+          .map(({ key, value }) => (
+            <Entry
+              key={key}
+              path={set.path}
+              version={start.version}
+              name={key}
+              value={value}
+              text={edits[key]}
+              canEdit={canEdit}
+              isSecret={isSecret}
+              edit={edit}
+            />
+          ))}
         {added.map(key => (
           <Entry
             key={key}
@@ -103,23 +117,32 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
         ) : (
           <Value name={name} value={value} lengthMax={1_000} />
         )}
-        {canEdit && text === undefined && (
-          <span>
-            <button
-              type="button"
-              onClick={() => edit(name, isSealed(value) ? { type: 'text', text: '' } : typedTextOf(value))}
-              aria-label={`change ${name}`}
-            >
-              change
-            </button>
-            <button type="button" onClick={() => edit(name, null)} aria-label={`remove ${name}`}>
-              remove
-            </button>
+        {text === undefined && (
+          <span class="entry-actions">
+            <a href={keyHref(path, name)} aria-label={`who changed ${name}`}>
+              who changed
+            </a>
+            {canEdit && (
+              <>
+                <button
+                  type="button"
+                  onClick={() =>
+                    edit(name, isSealed(value) ? { type: 'text', text: '' } : typedTextOf(value))
+                  }
+                  aria-label={`change ${name}`}
+                >
+                  change
+                </button>
+                <button type="button" onClick={() => edit(name, null)} aria-label={`remove ${name}`}>
+                  remove
+                </button>
+              </>
+            )}
           </span>
         )}
         {text === null && (
           <button type="button" onClick={() => edit(name, undefined)}>
-            keep it
+            keep
           </button>
         )}
       </li>

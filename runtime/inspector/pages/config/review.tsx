@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { MESSAGE_LENGTH_MAX } from '../../../control/rest-terms.ts'
 import type { EntryDiff } from '../../../control/views.ts'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { go } from '../../app/route.ts'
@@ -41,6 +42,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
     .filter(({ key, after }) => !isSecret(key) && looksSecret(key, after))
     .map(({ key }) => key)
   const [isSealing, setSealing] = useState(false)
+  const [message, setMessage] = useState('')
   const body = {
     set: Object.fromEntries(changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after]]))),
     remove: changes.filter(({ op }) => op === 'removed').map(({ key }) => key),
@@ -68,6 +70,15 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
       {approvals > 0 && (
         <p>Changes here need {plural(approvals, 'approval')}: request it, and others are asked to agree.</p>
       )}
+      <label class="why">
+        Why{' '}
+        <input
+          value={message}
+          maxLength={MESSAGE_LENGTH_MAX}
+          placeholder="optional; the history shows it"
+          onInput={event => setMessage(event.currentTarget.value)}
+        />
+      </label>
       <div class="actions">
         <Action
           verb="apply"
@@ -77,7 +88,11 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
           command={command.apply}
           act={async () => {
             const query = from === undefined ? '' : `?from=${from}`
-            await send('PATCH', `/config${set.path}/${query}`, { body, ifMatch: String(set.version) })
+            await send('PATCH', `/config${set.path}/${query}`, {
+              body,
+              ifMatch: String(set.version),
+              message: message.trim(),
+            })
             done()
           }}
         />
@@ -85,13 +100,14 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
           start={start}
           change={body}
           count={changes.length}
+          title={message.trim()}
           unless={unless}
           command={command.request}
           done={done}
         />
         {reach.groups.length > 0 && wrong === undefined && <Rehearsal set={set} change={body} />}
         <button type="button" onClick={done}>
-          Forget them
+          Discard changes
         </button>
       </div>
     </section>
@@ -102,12 +118,13 @@ interface RequestItProps {
   readonly start: Start
   readonly change: Change
   readonly count: number
+  readonly title: string
   readonly unless: string | undefined
   readonly command: string | undefined
   readonly done: () => void
 }
 
-function RequestIt({ start: { set, from }, change, count, unless, command, done }: RequestItProps) {
+function RequestIt({ start: { set, from }, change, count, title, unless, command, done }: RequestItProps) {
   const asked = { path: set.path, ...change, ...(from !== undefined && { from }) }
   return (
     <Action
@@ -118,7 +135,7 @@ function RequestIt({ start: { set, from }, change, count, unless, command, done 
       command={command}
       act={async () => {
         const { id } = await send<{ readonly id: string }>('POST', '/requests', {
-          body: { changes: [asked], submit: true },
+          body: { changes: [asked], submit: true, ...(title !== '' && { title }) },
         })
         done()
         go(`/requests/${id}`)

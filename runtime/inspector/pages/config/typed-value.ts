@@ -18,6 +18,8 @@ export function typedTextOf(value: unknown): TypedText {
 
 /** Whether it looks like a secret, or will: from its first character on nobody else reads it. */
 export function isTypedSecret(name: string, { type, text }: TypedText): boolean {
+  const read = valueOf({ type, text })
+  if (type === 'JSON' && 'value' in read && looksSecret(name, read.value)) return true
   return (type === 'text' && isSecretName(name)) || looksSecret(name, type === 'number' ? Number(text) : text)
 }
 

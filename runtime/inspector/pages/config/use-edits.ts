@@ -1,11 +1,15 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { EntryDiff } from '../../../control/views.ts'
-import { type Begun, begunFrom, changedSince, type Edits } from './edits.ts'
+import { useKept } from '../../data/kept.ts'
+import { useMoment } from '../../data/moment.ts'
+import { begunFrom, changedSince, type Draft, type Edits, withoutSecrets } from './edits.ts'
+import type { IsSecret } from './secrets.ts'
 import type { TypedText } from './typed-value.ts'
 import type { Start } from './start.tsx'
 
 export interface Editing {
   readonly edits: Edits
+  readonly dropped: Draft['dropped']
   /** What others changed of the same keys meanwhile. */
   readonly meanwhile: readonly EntryDiff[]
   /** Undefined takes the edit of a key back. */
@@ -15,29 +19,38 @@ export interface Editing {
   forget(): void
 }
 
-const NONE = { edits: {}, begun: {} } as const
+const NONE: Draft = { edits: {}, begun: {}, dropped: [] }
 
-/** What somebody types, each key with the value that they saw when they began. */
-export function useEdits({ set: { items }, from, isThere }: Start): Editing {
-  const [{ edits, begun }, set] = useState<{ readonly edits: Edits; readonly begun: Begun }>(NONE)
-  // A browser may keep a page that is left as it is, for going back, and there could be a secret in it.
-  useEffect(() => {
-    const forget = (): void => set(NONE)
-    window.addEventListener('pagehide', forget)
-    return () => window.removeEventListener('pagehide', forget)
-  }, [])
+/** The name under which the edits of a ConfigSet are kept. */
+export function draftName(path: string): string {
+  return `edits${path}`
+}
+
+/** What somebody types, each key with the value that they saw when they began. It stays while they look elsewhere. */
+export function useEdits({ set: { path, items }, from, isThere }: Start, isSecret: IsSecret): Editing {
+  const [kept = NONE, keep] = useKept<Draft>(draftName(path))
+  const { edits, begun: stored, dropped } = useMoment().seq === undefined ? kept : NONE
+  // JSON leaves out that a key was not there.
+  const begun = Object.fromEntries(
+    Object.keys(edits).map(key => [key, Object.hasOwn(stored, key) ? stored[key] : undefined]),
+  )
+  const set = (next: Pick<Draft, 'edits' | 'begun'>): void => {
+    const draft = { ...next, dropped: dropped.filter(key => !Object.hasOwn(next.edits, key)) }
+    keep(Object.keys(next.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
+  }
   // What stood there before somebody chose another version.
   const shown = useRef({ from, items })
   useLayoutEffect(() => {
     if (!isThere) return
     const { from: fromBefore, items: before } = shown.current
     shown.current = { from, items }
-    if (from === undefined || from === fromBefore) return
-    set(now => ({ ...now, begun: begunFrom(now.begun, before, items) }))
+    if (from === undefined || from === fromBefore || Object.keys(edits).length === 0) return
+    set({ edits, begun: begunFrom(begun, before, items) })
   }, [from, items, isThere])
   const nowAt = (key: string): unknown => items.find(one => one.key === key)?.value
   return {
     edits,
+    dropped,
     meanwhile: isThere ? changedSince(begun, items) : [],
     edit(key, text) {
       const { [key]: _, ...others } = edits

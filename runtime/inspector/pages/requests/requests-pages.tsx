@@ -80,7 +80,7 @@ function RequestTable({ requests, ...table }: RequestTableProps) {
       rows={requests}
       columns={[
         { title: 'Request', cell: one => <a href={`/requests/${one.id}`}>{titleOf(one)}</a> },
-        { title: 'Is', cell: ({ state }) => <Status is={state} /> },
+        { title: 'State', cell: ({ state }) => <Status is={state} /> },
         { title: 'Approvals', cell: ({ approvals, needed }) => `${approvals.length} of ${needed}` },
         { title: 'By', cell: ({ author }) => author },
         { title: 'When', cell: ({ changedAt }) => <Time at={changedAt} /> },

@@ -1,0 +1,96 @@
+import type { HistoryView } from '../../../control/views.ts'
+import { useList } from '../../app/list.ts'
+import { EntryChanges } from '../../parts/diff.tsx'
+import { Loaded, Panel } from '../../parts/panel.tsx'
+import { Status } from '../../parts/status.tsx'
+import { Time } from '../../parts/time.tsx'
+import { pathHref, plural } from '../../parts/words.ts'
+
+const VERSIONS_MAX = 20
+/** Of one key: the last change is what people ask for, and the values of the page wait below. */
+const OF_KEY_MAX = 5
+
+export function History({ path }: { readonly path: string }) {
+  const history = useList<HistoryView>(`/history${path}?changes=true`, {}, VERSIONS_MAX)
+  return (
+    <Panel title="History" aside={<AuditLink path={path} />}>
+      <Loaded of={history}>{({ items }) => <Versions versions={items} />}</Loaded>
+    </Panel>
+  )
+}
+
+/** Who gave a key its value, when and why, and who did before. */
+export function KeyHistory({ path, name }: { readonly path: string; readonly name: string }) {
+  const history = useList<HistoryView>(`/history${path}?key=${encodeURIComponent(name)}`, {}, OF_KEY_MAX)
+  return (
+    <div class="key-history">
+      <Panel title={`Who changed ${name}`} aside={<a href={pathHref(path)}>Close</a>}>
+        <Loaded of={history}>
+          {({ items, next }) => (
+            <>
+              <Versions versions={items} isOfKey />
+              {(items.length === 0 || next !== null) && (
+                <p class="quiet">
+                  {next === null
+                    ? 'None of the versions that central keeps has changed it.'
+                    : 'It was changed before, too.'}{' '}
+                  <AuditLink path={path} />
+                </p>
+              )}
+            </>
+          )}
+        </Loaded>
+      </Panel>
+    </div>
+  )
+}
+
+function AuditLink({ path }: { readonly path: string }) {
+  return <a href={`/audit?resource=${encodeURIComponent(`configset${path}`)}`}>Older changes</a>
+}
+
+interface VersionsProps {
+  readonly versions: readonly HistoryView[]
+  readonly isOfKey?: boolean
+}
+
+function Versions({ versions, isOfKey = false }: VersionsProps) {
+  return (
+    <ol class="plain history">
+      {versions.map(({ version, by, at, job, message, changes, changed = 0, outcome, deleted }) => (
+        <li key={version}>
+          <p>
+            <strong>Version {version}</strong> {deleted ? 'deleted ' : ''}by <strong>{by}</strong>,{' '}
+            <Time at={at} />{' '}
+            {outcome !== undefined && (
+              <>
+                <Status is={outcome.state} /> <a href={`/jobs/${job}`}>job</a>
+              </>
+            )}
+          </p>
+          {message !== undefined && (
+            <p>
+              <q>{message}</q>
+            </p>
+          )}
+          {isOfKey && message === undefined && (
+            <p class="quiet">
+              {outcome === undefined
+                ? 'Its job is no longer kept; the audit has its message, if it had one.'
+                : 'No reason was given.'}
+            </p>
+          )}
+          {outcome?.reason !== undefined && <p class="quiet">{outcome.reason}</p>}
+          {changes === undefined ? (
+            <p class="quiet">What it changed is not known: the version before it is no longer kept.</p>
+          ) : (
+            <EntryChanges changes={changes} />
+          )}
+          {changes !== undefined && changed > changes.length && (
+            <p class="quiet">and {plural(changed - changes.length, 'other key')}</p>
+          )}
+        </li>
+      ))}
+    </ol>
+  )
+}
