@@ -17,7 +17,7 @@ export const INSPECTOR_SECTIONS = [
   { title: 'Policies', path: '/policies', key: 'p' },
   { title: 'Actors', path: '/actors', key: 'a' },
   { title: 'Audit', path: '/audit', key: 'u' },
-  { title: 'Keys', path: '/keys', key: 'k' },
+  { title: 'API keys', path: '/keys', key: 'k' },
   { title: 'Begin', path: '/begin', key: 'b' },
 ] as const
 

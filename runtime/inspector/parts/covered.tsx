@@ -11,7 +11,7 @@ interface CoveredProps {
 }
 
 /** Something that looks like a secret: covered until somebody wants to see it, since others may look on. */
-export function Covered({ name, children, cover = <code class="value">covered</code> }: CoveredProps) {
+export function Covered({ name, children, cover = <span class="quiet">covered</span> }: CoveredProps) {
   const [isShown, setShown] = useState(false)
   return (
     <span>

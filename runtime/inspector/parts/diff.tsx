@@ -100,7 +100,7 @@ function Changed({ change, isHidden }: ChangedProps) {
         <li>
           {isCut && bounds !== MORE && (
             <button type="button" onClick={() => setBounds(MORE)}>
-              more of what differs
+              show more
             </button>
           )}
           {isLong && <Whole before={before} after={after} />}

@@ -53,7 +53,7 @@ export function RanThen({ name, time, moment: { seq, at, until } }: RanThenProps
                     : `Programs had applied it on ${counts.applied}.`}
                 </p>
                 <p>
-                  It is of {fullText(committed.at)}
+                  That revision was made on {fullText(committed.at)}
                   {committed.by !== undefined && `, by ${committed.by}`}
                   {committed.job !== undefined && (
                     <>
@@ -73,7 +73,10 @@ export function RanThen({ name, time, moment: { seq, at, until } }: RanThenProps
               {until !== undefined && `; the next record is of ${fullText(until)}`}.{' '}
               <a href={pathAt(path)}>The page of the group at that moment</a>
             </p>
-            <Copyable name="the link" text={location.href} />
+            <Copyable
+              name="the link"
+              text={`${location.origin}${location.pathname}?group=${encodeURIComponent(name)}&time=${new Date(time).toISOString().replace('.000', '')}`}
+            />
             <p class="quiet">The link shows the same for as long as the journal keeps that record.</p>
           </section>
           <Nodes path={path} pathAt={pathAt} />

@@ -135,7 +135,7 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
         </ul>
         {known?.state === 'active' && (
           <p>
-            <Status is="waiting" /> for{' '}
+            <Status is="waiting" tone="busy" /> for{' '}
             {plural(known.uses - known.used, known.used > 0 ? 'more machine' : 'machine')} to join {group}.
           </p>
         )}

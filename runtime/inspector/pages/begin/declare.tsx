@@ -6,7 +6,11 @@ import { go } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Form, SecretText } from '../../parts/form.tsx'
+import { plural } from '../../parts/words.ts'
 import { coveredDocument, type Declared } from './documents.ts'
+
+/** Longer changes are folded, so that the button below them stays in sight. */
+const FEW_CHARACTERS = 600
 
 interface DeclareProps {
   readonly document: Declared
@@ -88,10 +92,12 @@ function Review(props: DeclareProps & { readonly asked: string; readonly diff: D
             ({ path, changes }) => changes.length > 0 && <EntryChanges key={path} changes={changes} />,
           )}
           {diff?.groups.map(({ group, changes }) => (
-            <div key={group}>
-              <h3>What the nodes of {group} get</h3>
+            <details key={group} open={JSON.stringify(changes).length <= FEW_CHARACTERS}>
+              <summary>
+                The nodes of {group} get {plural(changes.length, 'value')}
+              </summary>
               <EntryChanges changes={changes} />
-            </div>
+            </details>
           ))}
           {diff?.warnings?.map(warning => (
             <p class="note warn" key={warning}>

@@ -38,6 +38,13 @@ test('where one command cannot do it, the page offers none', t => {
   })
 })
 
+test('both commands carry the reason', t => {
+  t.deepEqual(changeCommands('/shop', { set: { a: 1 }, remove: [] }, undefined, 'a sale'), {
+    apply: "konor config set /shop a=1 --message 'a sale'",
+    request: "konor request create /shop a=1 --title 'a sale' --submit",
+  })
+})
+
 test('both commands say which version the change starts from', t => {
   t.deepEqual(changeCommands('/shop', { set: { a: 1 }, remove: [] }, 3), {
     apply: 'konor config set /shop a=1 --from 3',

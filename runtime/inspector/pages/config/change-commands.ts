@@ -16,14 +16,20 @@ export interface ChangeCommands {
  * A change of a ConfigSet on the command line, exactly: run in a shell it sets the same values. Where that takes more
  * than one command, or a very long one, there is none: half of a change, or another one, is worse than typing it.
  */
-export function changeCommands(path: string, { set, remove }: Change, from?: number): ChangeCommands {
+export function changeCommands(
+  path: string,
+  { set, remove }: Change,
+  from?: number,
+  why = '',
+): ChangeCommands {
   const pairs = pairsOf(set)
   if (pairs === undefined || [...Object.keys(set), ...remove].some(key => !isPlainKey(key))) return {}
   const removing = remove.map(quoted)
   const start = from === undefined ? [] : [`--from ${from}`]
+  const told = (flag: string): readonly string[] => (why === '' ? [] : [`${flag} ${quoted(why)}`])
   const words = {
-    set: ['konor config set', path, ...pairs, ...start],
-    rm: ['konor config rm', path, ...removing, ...start],
+    set: ['konor config set', path, ...pairs, ...start, ...told('--message')],
+    rm: ['konor config rm', path, ...removing, ...start, ...told('--message')],
   }
   // Both together would be two jobs, and two rollouts.
   const apply = remove.length === 0 ? words.set : pairs.length === 0 ? words.rm : undefined
@@ -33,6 +39,7 @@ export function changeCommands(path: string, { set, remove }: Change, from?: num
     ...pairs,
     ...removing.map(key => `--remove ${key}`),
     ...start,
+    ...told('--title'),
     '--submit',
   ]
   return {

@@ -46,7 +46,7 @@ export function KeyHistory({ path, name }: { readonly path: string; readonly nam
 }
 
 function AuditLink({ path }: { readonly path: string }) {
-  return <a href={`/audit?resource=${encodeURIComponent(`configset${path}`)}`}>Older changes</a>
+  return <a href={`/audit?resource=${encodeURIComponent(`configset${path}`)}`}>All changes, in the audit</a>
 }
 
 interface VersionsProps {
@@ -87,7 +87,7 @@ function Versions({ versions, isOfKey = false }: VersionsProps) {
             <EntryChanges changes={changes} />
           )}
           {changes !== undefined && changed > changes.length && (
-            <p class="quiet">and {plural(changed - changes.length, 'other key')}</p>
+            <p class="quiet">It also changed {plural(changed - changes.length, 'other key')}.</p>
           )}
         </li>
       ))}

@@ -50,35 +50,18 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   }
   // A secret would stand in the history of a shell, and in the list of processes.
   const hasSecret = open.length > 0 || changes.some(({ key, after }) => after !== undefined && isSecret(key))
-  const command = hasSecret ? {} : changeCommands(set.path, body, from)
+  const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim())
   return (
     <section class="review">
       <h3>What this changes</h3>
       <EntryChanges changes={changes} isSecret={isSecret} />
       <Meanwhile changes={meanwhile} isSecret={isSecret} accept={acceptMeanwhile} />
-      {open.length > 0 && (
-        <label>
-          <input
-            type="checkbox"
-            checked={isSealing}
-            onChange={event => setSealing(event.currentTarget.checked)}
-          />{' '}
-          Seal {namesText(open)}: processes get the value, and central writes it down encrypted.
-        </label>
-      )}
+      {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
       <p>{reach.text}</p>
       {approvals > 0 && (
         <p>Changes here need {plural(approvals, 'approval')}: request it, and others are asked to agree.</p>
       )}
-      <label class="why">
-        Why{' '}
-        <input
-          value={message}
-          maxLength={MESSAGE_LENGTH_MAX}
-          placeholder="optional; the history shows it"
-          onInput={event => setMessage(event.currentTarget.value)}
-        />
-      </label>
+      <Why message={message} setMessage={setMessage} />
       <div class="actions">
         <Action
           verb="apply"
@@ -111,6 +94,46 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
         </button>
       </div>
     </section>
+  )
+}
+
+interface SealChoiceProps {
+  /** Keys whose new values look like secrets. */
+  readonly open: readonly string[]
+  readonly isSealing: boolean
+  readonly setSealing: (isSealing: boolean) => void
+}
+
+function SealChoice({ open, isSealing, setSealing }: SealChoiceProps) {
+  return (
+    <label>
+      <input
+        type="checkbox"
+        checked={isSealing}
+        onChange={event => setSealing(event.currentTarget.checked)}
+      />{' '}
+      Seal {namesText(open)}: processes get the value, and central writes it down encrypted.
+    </label>
+  )
+}
+
+function Why({
+  message,
+  setMessage,
+}: {
+  readonly message: string
+  readonly setMessage: (text: string) => void
+}) {
+  return (
+    <label class="why">
+      Why{' '}
+      <input
+        value={message}
+        maxLength={MESSAGE_LENGTH_MAX}
+        placeholder="optional; the history shows it"
+        onInput={event => setMessage(event.currentTarget.value)}
+      />
+    </label>
   )
 }
 

@@ -8,7 +8,7 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status, toneOf } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { addressHref, pathHref, valueText } from '../../parts/words.ts'
+import { addressHref, byName, keyHref, pathHref, valueText } from '../../parts/words.ts'
 import { NodeCells } from '../nodes/node-cells.tsx'
 import { isOpen, isRolling } from './is-open.ts'
 import { Revisions } from './revisions.tsx'
@@ -145,14 +145,21 @@ function phaseOf(
 function Effective({ path }: { readonly path: string }) {
   const effective = useResource<EffectiveView>(`${path}/effective`)
   return (
-    <Panel title="Values that processes read">
+    <Panel
+      title="Values that processes read"
+      aside={
+        <a href={`/audit/ran?group=${path.slice('/groups/'.length)}`} data-now>
+          What ran when?
+        </a>
+      }
+    >
       <Loaded of={effective}>
         {({ entries, from }) => (
           <LongTable
             caption="Effective values"
             empty="None."
             keyOf={([key]) => key}
-            rows={Object.entries(entries)}
+            rows={Object.entries(entries).toSorted(([a], [b]) => byName(a, b))}
             wordsOf={([key, value]) =>
               `${key} ${looksSecret(key, value) ? '' : valueText(value)} ${from[key]}`
             }
@@ -162,6 +169,14 @@ function Effective({ path }: { readonly path: string }) {
               { title: 'Key', cell: ([key]) => <code>{key}</code> },
               { title: 'Value', cell: ([key, value]) => <Value name={key} value={value} /> },
               { title: 'From', cell: ([key]) => <a href={pathHref(from[key] ?? '/')}>{from[key]}</a> },
+              {
+                title: 'History',
+                cell: ([key]) => (
+                  <a href={keyHref(from[key] ?? '/', key)} aria-label={`who changed ${key}`}>
+                    who changed
+                  </a>
+                ),
+              },
             ]}
           />
         )}

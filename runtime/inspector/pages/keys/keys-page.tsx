@@ -138,7 +138,10 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
               title: 'Name',
               cell: ({ id }) => <a href={`/audit?actor=${encodeURIComponent(actorOf(id))}`}>{id}</a>,
             },
-            { title: 'State', cell: ({ state }) => <Status is={state} /> },
+            {
+              title: 'State',
+              cell: ({ state }) => <Status is={state} tone={state === 'active' ? 'good' : 'quiet'} />,
+            },
             { title: 'May', cell: ({ readOnly }) => (readOnly ? 'only read' : 'read and change') },
             { title: 'Teams', cell: ({ teams }) => namesText(teams) || 'none' },
             { title: 'Made by', cell: ({ by }) => by },
