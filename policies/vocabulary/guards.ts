@@ -70,7 +70,7 @@ type Operands = { readonly guards: readonly NamedRef[] }
 type Guard = (context: PolicyContext, event: never, params: never) => boolean
 
 /** Evaluates a guard as a checked machine names it. */
-function guardHolds(ref: NamedRef, context: PolicyContext, event: unknown): boolean {
+export function guardHolds(ref: NamedRef, context: PolicyContext, event: unknown): boolean {
   const { type, params = {} } = typeof ref === 'string' ? { type: ref } : ref
   const guard: Guard = policyGuards[type as keyof typeof policyGuards]
   return guard(context, event as never, params as never)

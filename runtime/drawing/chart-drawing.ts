@@ -5,6 +5,8 @@ export type Mark = 'beginning' | 'end' | 'any'
 export interface Placed {
   readonly id: string
   readonly mark?: Mark
+  readonly isUsual?: boolean
+  readonly notes?: readonly string[]
   readonly x: number
   readonly y: number
   readonly width: number
@@ -24,6 +26,7 @@ interface PlacedLabel {
 
 interface PlacedEdge {
   readonly id: string
+  readonly isUsual?: boolean
   /** The box that its points count from. */
   readonly container?: string
   readonly sections?: readonly {
@@ -34,7 +37,7 @@ interface PlacedEdge {
   readonly labels?: readonly PlacedLabel[]
 }
 
-interface Point {
+export interface Point {
   readonly x: number
   readonly y: number
 }
@@ -54,6 +57,10 @@ export interface DrawnState {
   /** The outer one first. */
   readonly borders: readonly DrawnBorder[]
   readonly title: DrawnText
+  /** Ways out of it that have no arrow. */
+  readonly notes: readonly DrawnText[]
+  /** It lies on the usual way. */
+  readonly isUsual: boolean
 }
 
 /** The attributes of an SVG `rect`. */
@@ -67,7 +74,11 @@ export interface DrawnTransition {
   readonly id: string
   /** The `d` of an SVG path. */
   readonly path: string
+  readonly points: readonly Point[]
   readonly lines: readonly DrawnText[]
+  /** The room that the lines have. */
+  readonly plates: readonly DrawnBorder[]
+  readonly isUsual: boolean
 }
 
 /** Text with its middle above `x`, its foot at `y`. */
@@ -84,20 +95,33 @@ export function drawingOf(placed: Placed): ChartDrawing {
   const { width, height } = placed
   const boxes = new Map<string, Point>([[placed.id, { x: 0, y: 0 }]])
   const states = statesIn(placed, { x: 0, y: 0 }, boxes)
-  const transitions = (placed.edges ?? []).map(edge =>
-    transitionOf(edge, boxes.get(edge.container ?? placed.id)),
-  )
+  const transitions = transitionsIn(placed, boxes)
   return { width, height, states, transitions }
+}
+
+function transitionsIn(
+  { id, edges = [], children = [] }: Placed,
+  boxes: Map<string, Point>,
+): readonly DrawnTransition[] {
+  return [
+    ...edges.map(edge => transitionOf(edge, boxes.get(edge.container ?? id))),
+    ...children.flatMap(child => transitionsIn(child, boxes)),
+  ]
 }
 
 /** A box stands before those within it, so that it is below them. */
 function statesIn({ children = [] }: Placed, from: Point, boxes: Map<string, Point>): readonly DrawnState[] {
   return children.flatMap(child => {
-    const { id, mark, width, height, labels } = child
+    const { id, mark, width, height, labels, isUsual = false } = child
     const [x, y] = [from.x + child.x, from.y + child.y]
     boxes.set(id, { x, y })
-    const foot = child.children === undefined ? height / 2 + 5 : 20
+    const foot = child.notes === undefined ? height / 2 + 5 : 22
     const title = { text: labels?.[0]?.text ?? '', x: x + width / 2, y: y + foot }
+    const notes = (child.notes ?? []).map((text, at) => ({
+      text,
+      x: title.x,
+      y: title.y + (at + 1) * LINE + 1,
+    }))
     const borders = (mark === 'end' ? [0, BORDER_GAP] : [0]).map(gap => ({
       x: x + gap,
       y: y + gap,
@@ -105,21 +129,25 @@ function statesIn({ children = [] }: Placed, from: Point, boxes: Map<string, Poi
       height: height - 2 * gap,
       rx: CORNER - gap,
     }))
-    return [{ id, mark, borders, title }, ...statesIn(child, { x, y }, boxes)]
+    return [{ id, mark, borders, title, notes, isUsual }, ...statesIn(child, { x, y }, boxes)]
   })
 }
 
 function transitionOf(
-  { id, sections = [], labels = [] }: PlacedEdge,
+  { id, sections = [], labels = [], isUsual = false }: PlacedEdge,
   from: Point = { x: 0, y: 0 },
 ): DrawnTransition {
-  const path = sections
-    .map(({ startPoint, bendPoints = [], endPoint }) =>
-      [startPoint, ...bendPoints, endPoint]
-        .map(({ x, y }, index) => `${index === 0 ? 'M' : 'L'}${from.x + x} ${from.y + y}`)
-        .join(''),
-    )
-    .join('')
+  const points = sections
+    .flatMap(({ startPoint, bendPoints = [], endPoint }) => [startPoint, ...bendPoints, endPoint])
+    .map(({ x, y }) => ({ x: from.x + x, y: from.y + y }))
+  const path = points.map(({ x, y }, index) => `${index === 0 ? 'M' : 'L'}${x} ${y}`).join('')
+  const plates = labels.map(({ x, y, width, height }) => ({
+    x: from.x + x,
+    y: from.y + y,
+    width,
+    height,
+    rx: 3,
+  }))
   const lines = labels.flatMap(({ text, x, y, width }) =>
     text.split('\n').map((line, index) => ({
       text: line,
@@ -127,5 +155,5 @@ function transitionOf(
       y: from.y + y + (index + 1) * LINE - 4,
     })),
   )
-  return { id, path, lines }
+  return { id, path, points, lines, plates, isUsual }
 }

@@ -5,6 +5,7 @@ import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Placed } from './chart-drawing.ts'
 import { type GraphNode, graphOf } from './chart-graph.ts'
+import type { Options } from './chart-ways.ts'
 
 /** The layout that browsers load for the inspector: it comes with the package, and is written for a worker. */
 const LAYOUT = fileURLToPath(new URL('../../inspector/assets/elk-worker.js', import.meta.url))
@@ -18,9 +19,9 @@ interface WorkerScope {
   postMessage(answer: Answer['data']): void
 }
 
-/** Places a chart in this process. */
-export function layOutHere(chart: StateConfig): Placed {
-  return placeHere(graphOf(chart))
+/** Places a chart in this process, for a file. */
+export function layOutHere(chart: StateConfig, options?: Options): Placed {
+  return placeHere(graphOf(chart, { options, isSpelledOut: true }))
 }
 
 export function placeHere(graph: GraphNode): Placed {

@@ -13,7 +13,7 @@ export function withoutEnd(all: readonly Reached[]): Counterexample | undefined 
   const resting = all.filter(isAtRest)
   const byItself = ({ move }: Edge): boolean => move.by === 'time' || move.by === 'answer'
   const stuck = firstWithoutWayTo(resting, all, byItself)
-  if (stuck !== undefined) return [stuck, ...roundFrom(stuck), 'and nothing ends it any more']
+  if (stuck !== undefined) return [roundFrom(stuck), 'and nothing ends it any more']
   for (const verdict of all.some(({ play }) => play.asked.includes('check')) ? VERDICTS : []) {
     const asking = firstWithoutWayTo(
       resting,
@@ -38,17 +38,18 @@ export function putOff(all: readonly Reached[]): Counterexample | undefined {
   return undefined
 }
 
-/** What time does from a moment without a way out, once round; nothing where it just waits. */
-function roundFrom(stuck: Reached): readonly string[] {
-  const words: string[] = []
+/** Where time leads from a moment without a way out, once round; the same moment where it just waits. */
+function roundFrom(stuck: Reached): Reached {
+  let last = stuck
   const seen = new Set([stuck])
   for (const at of seen) {
     const edge = at.next.find(({ move }) => move.by === 'time' || move.by === 'answer')
     if (edge === undefined) break
-    words.push(seen.has(edge.to) ? `${edge.move.words}: it is where it was before` : edge.move.words)
+    const words = seen.has(edge.to) ? `${edge.move.words}: it is where it was before` : edge.move.words
+    last = { ...edge.to, from: last, words }
     seen.add(edge.to)
   }
-  return words
+  return last
 }
 
 /** The first step by which somebody resumes a rollout that stays paused, with no way to ask again. */

@@ -2,8 +2,18 @@ import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ActorEvent } from '../../actors/vocabulary/instruction.ts'
 import type { ChecksVerdict } from '../../policies/vocabulary/context.ts'
+import type { Scene } from '../control/verdict-views.ts'
 import type { CastNode } from './casts.ts'
-import { delayOf, offerTo, type Play, type PlayNode, policyOf, rolloutOf, type Stage } from './play.ts'
+import {
+  delayOf,
+  offerTo,
+  type Play,
+  type PlayNode,
+  policyOf,
+  rolloutOf,
+  sceneOf,
+  type Stage,
+} from './play.ts'
 
 /** A moment, and the story that leads to it. */
 export interface Reached {
@@ -31,7 +41,7 @@ export interface ExploreOptions extends KeyOptions {
   /** Told once of each moment. */
   onMoment(moment: Reached): void
   /** A step of the machine never ended, or threw. */
-  onFault(story: readonly string[]): void
+  onFault(after: Reached | undefined, ...end: readonly string[]): void
 }
 
 /**
@@ -88,7 +98,7 @@ export class Exploration {
       this.#options.onStep(step)
       return step
     } catch (thrown) {
-      this.#options.onFault([...storyOf(from), words, faultOf(thrown)])
+      this.#options.onFault(from, words, faultOf(thrown))
       return undefined
     }
   }
@@ -105,10 +115,19 @@ export class Exploration {
   }
 }
 
-export function storyOf(end: Reached | undefined): readonly string[] {
-  const words: string[] = []
-  for (let at = end; at !== undefined; at = at.from) words.unshift(at.words)
-  return words
+export interface Story {
+  readonly story: readonly string[]
+  readonly scenes: readonly Scene[]
+}
+
+/** What leads to a moment, and the lines that say what is wrong there. */
+export function storyOf(last: Reached | undefined, ...end: readonly string[]): Story {
+  const steps: Reached[] = []
+  for (let at = last; at !== undefined; at = at.from) steps.unshift(at)
+  return {
+    story: [...steps.map(({ words }) => words), ...end],
+    scenes: steps.map(({ play }) => sceneOf(play)),
+  }
 }
 
 /** The last line of a story in which a step of the machine threw: in a central that input would be discarded. */

@@ -22,11 +22,13 @@ export function* playScenario(
   policy: ResolvedPolicy,
   scenario: Scenario,
   momentsMax = MOMENTS_MAX,
+  onSentence: (sentence: string, play: Play) => void = () => {},
 ): Generator<void, ScenarioResult, void> {
   const { name, given, steps } = scenario
   const labels = typeof given === 'number' ? Array.from({ length: given }, () => ({})) : given
   const stage = new Stage(policy)
   let play = stage.begin(labels.map((own, index) => ({ node: `n${index + 1}`, labels: own })))
+  onSentence('a rollout begins', play)
   let moments = 0
   for (const [index, step] of steps.entries()) {
     const failed = (sentence: string, why: string): ScenarioResult => ({
@@ -45,10 +47,12 @@ export function* playScenario(
         if (thrown instanceof Impossible) return failed(sentence, thrown.message)
         throw thrown
       }
+      onSentence(sentence, play)
     }
     for (const sentence of sentencesOf(step.then)) {
       const why = wrongWith(() => judgeThen(play, sentence))
       if (why !== undefined) return failed(sentence, why)
+      onSentence(`then ${sentence}`, play)
     }
   }
   return { name, passed: true }

@@ -10,6 +10,8 @@ import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/instruction.ts'
 import type { ProgressPhase } from '../../actors/vocabulary/report.ts'
 import type { PolicyContext } from '../../policies/vocabulary/context.ts'
+import type { Scene, SceneStanding } from '../control/verdict-views.ts'
+import { activePaths } from '../drawing/chart-graph.ts'
 import { candidateFor } from '../engine/candidate-for.ts'
 import { chooseFor } from '../engine/pure-steps.ts'
 import { sharedMachines } from '../engine/charts.ts'
@@ -56,6 +58,7 @@ const ROLLOUT = rolloutAddress(GROUP, REVISION)
 const RUN = policyRunAddress(GROUP, REVISION)
 /** Messages that one step may cause: a policy and its rollout need a few, and a runaway never ends. */
 const MESSAGES_MAX = 1_000
+const SCENE_NODES_MAX = 12
 const RUNNING_BEFORE: CountedNode = { offline: false, active: 1, digest: null, progress: null }
 
 /**
@@ -194,6 +197,21 @@ export function offerTo(play: Play, { node, told }: PlayNode): 'nothing' | 'stag
   const wish = { candidate, cohort: rollout.cohort, isHeld: rollout.paused }
   const offered = candidateFor(wish, { node, active: told.active, progress: told.progress }, null)
   return offered === null ? 'nothing' : offered.activate ? 'run' : 'stage'
+}
+
+/** How things stand, for a drawing. */
+export function sceneOf(play: Play): Scene {
+  const nodes = play.nodes
+    .slice(0, SCENE_NODES_MAX)
+    .map(one => ({ node: one.node, is: standingOf(play, one) }))
+  return { states: activePaths(play.run.value), nodes }
+}
+
+function standingOf(play: Play, node: PlayNode): SceneStanding {
+  const phase = node.told.progress?.phase
+  if (node.told.offline) return 'offline'
+  if (phase === 'staged' || phase === 'applied' || phase === 'rejected') return phase
+  return offerTo(play, node) === 'nothing' ? 'waiting' : 'offered'
 }
 
 /** The name or length of a deadline: `bake`, `10m`. */

@@ -1,6 +1,14 @@
-import type { PoliciesVerdict, PolicyVerdict, PromiseVerdict } from '../control/verdict-views.ts'
+import type {
+  PlayedScenario,
+  PoliciesVerdict,
+  PolicyVerdict,
+  PromiseVerdict,
+  Scene,
+} from '../control/verdict-views.ts'
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { resolvePolicy } from '../../policies/resolve-policy.ts'
+import type { Scenario } from '../../policies/vocabulary/policy-definition.ts'
+import { sceneOf } from './play.ts'
 import { playScenario, type ScenarioResult } from './play-scenarios.ts'
 import { provePolicy, type ProofOptions } from './prove-policy.ts'
 
@@ -24,6 +32,37 @@ export async function proveDocuments(
     promises: policies.length === 1 ? (policies[0]?.promises ?? []) : policies.flatMap(named),
     policies,
   }
+}
+
+/** Sentences of one scenario that are told with their scenes. */
+const TOLD_SENTENCES_MAX = 100
+
+/** The proof, and the scenarios beside each policy as stories: all that an author wants to know of a draft. */
+export async function checkDocuments(
+  documents: readonly PolicyDocument[],
+  breathe: Breathe,
+): Promise<PoliciesVerdict> {
+  const found = await proveDocuments(documents, breathe)
+  const policies: PolicyVerdict[] = []
+  for (const [index, verdict] of found.policies.entries()) {
+    const document = documents[index]
+    const scenarios: PlayedScenario[] = []
+    if (document !== undefined)
+      for (const scenario of document.scenarios ?? []) scenarios.push(await told(document, scenario, breathe))
+    policies.push(scenarios.length === 0 ? verdict : { ...verdict, scenarios })
+  }
+  return { ...found, policies }
+}
+
+async function told(document: PolicyDocument, scenario: Scenario, breathe: Breathe): Promise<PlayedScenario> {
+  const story: string[] = []
+  const scenes: Scene[] = []
+  const played = playScenario(policyOf(document), scenario, undefined, (sentence, play) => {
+    if (story.length === TOLD_SENTENCES_MAX) return
+    story.push(sentence)
+    scenes.push(sceneOf(play))
+  })
+  return { ...(await breathing(played, breathe)), story, scenes }
 }
 
 /** Plays the scenarios that stand beside a policy. */

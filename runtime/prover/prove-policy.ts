@@ -7,7 +7,7 @@ import type { PolicyWarning, PromiseVerdict, Verification } from '../control/ver
 import { castsFor, openingOf } from './casts.ts'
 import { Coverage, type Gaps } from './coverage.ts'
 import { putOff, staysPaused, withoutEnd } from './endings.ts'
-import { Exploration, faultOf, type Reached, storyOf } from './explore.ts'
+import { Exploration, faultOf, type Reached, type Story, storyOf } from './explore.ts'
 import { type Play, policyOf, rolloutOf, Stage } from './play.ts'
 
 export interface ProofOptions {
@@ -52,7 +52,7 @@ export function* provePolicy(
     wavesMax: Math.max(0, ...Object.values(policy.options).map(one => (Array.isArray(one) ? one.length : 0))),
     onStep: step => judge.step(step),
     onMoment: moment => judge.moment(moment),
-    onFault: story => judge.fault(story),
+    onFault: (after, ...end) => judge.fault(after, ...end),
   })
   for (const cast of all) yield* exploration.play(cast, openingOf(cast, nodes))
   // Options switch off parts of a built-in chart, which the author neither wrote nor can mend.
@@ -64,7 +64,7 @@ export function* provePolicy(
 class Judge {
   readonly #stage: Stage
   readonly #hasNext: boolean
-  readonly #broken = new Map<PromiseName, readonly string[]>()
+  readonly #broken = new Map<PromiseName, Story>()
   #early: PolicyWarning | undefined
   #hasFaulted = false
   /** What some story with nodes came to. */
@@ -75,9 +75,9 @@ class Judge {
     this.#hasNext = hasNext
   }
 
-  fault(story: readonly string[]): void {
+  fault(after: Reached | undefined, ...end: readonly string[]): void {
     this.#hasFaulted = true
-    if (!this.#broken.has('always-ends')) this.#broken.set('always-ends', story)
+    this.#refute('always-ends', after, ...end)
   }
 
   step(step: Reached): void {
@@ -94,7 +94,7 @@ class Judge {
     if (2 * (held(counts) - counts.rejected) >= counts.nodes - counts.offline) return
     const message =
       'it may commit when fewer than half of the nodes have it, and the others then get it all at once'
-    this.#early ??= { message, story: [...storyOf(step), commitsWith(counts)] }
+    this.#early ??= { message, ...storyOf(step, commitsWith(counts)) }
   }
 
   moment(now: Reached): void {
@@ -119,16 +119,16 @@ class Judge {
     const isWhole = !isBounded && !this.#hasFaulted
     if (isWhole) this.#judgeWhole(moments, gaps)
     if (gaps.orphans.length > 0)
-      this.#broken.set('uses-every-state', [`nothing leads to ${statesNamed(gaps.orphans)}`])
+      this.#refute('uses-every-state', undefined, `nothing leads to ${statesNamed(gaps.orphans)}`)
     const bounded = isBounded
       ? `nothing was found in ${moments.length} moments, and there are more`
       : notLookedAt(gaps)
     const otherwise = bounded === undefined && isWhole ? 'proved' : 'bounded'
     const promises = (Object.keys(POLICY_PROMISES) as PromiseName[]).map((name): PromiseVerdict => {
-      const counterExample = this.#broken.get(name)
+      const told = this.#broken.get(name)
       const promise = { name, means: POLICY_PROMISES[name] }
-      return counterExample
-        ? { ...promise, verdict: 'refuted', counterExample }
+      return told
+        ? { ...promise, verdict: 'refuted', counterExample: told.story, scenes: told.scenes }
         : { ...promise, verdict: otherwise }
     })
     if (this.#broken.size > 0) return { verdict: 'refuted', promises, moments: moments.length }
@@ -156,14 +156,12 @@ class Judge {
     const never = activated
       ? `no story of a group with ${NODES_MIN} nodes or more that all stay ends in \`commit\``
       : 'no story comes to `activate`: no node runs the candidate before it is decided'
-    this.#broken.set('can-succeed', [
-      never,
-      ...(unplayed.length > 0 ? [`no play reaches ${statesNamed(unplayed)}`] : []),
-    ])
+    const missed = unplayed.length > 0 ? [`no play reaches ${statesNamed(unplayed)}`] : []
+    this.#refute('can-succeed', undefined, never, ...missed)
   }
 
-  #refute(promise: PromiseName, at: Reached, ...end: readonly string[]): void {
-    if (!this.#broken.has(promise)) this.#broken.set(promise, [...storyOf(at), ...end])
+  #refute(promise: PromiseName, at: Reached | undefined, ...end: readonly string[]): void {
+    if (!this.#broken.has(promise)) this.#broken.set(promise, storyOf(at, ...end))
   }
 }
 

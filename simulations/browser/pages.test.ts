@@ -96,7 +96,7 @@ spec:
   t.is((await ben('POST', 'apply', hasty)).status, 202)
   const verified = async (name: string): Promise<string> => {
     await person.goTo(`/policies/${name}`)
-    await page.getByRole('button', { name: 'Verify' }).click()
+    await page.getByRole('button', { name: 'Check' }).click()
     const promises = page.getByRole('region', { name: 'Promises' })
     await promises.getByRole('status').waitFor()
     return promises.innerText()

@@ -18,7 +18,7 @@ import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { hiddenFrom, kept } from '../../governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
 import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
-import { proveDocuments } from '../../prover/prove-documents.ts'
+import { checkDocuments } from '../../prover/prove-documents.ts'
 import {
   deploymentWarnings,
   prepareDestroy,
@@ -67,7 +67,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         ...(await plainSecretsLeft(leader, sets)),
       ])
     },
-    checkPolicies: async sources => proveDocuments(policiesAmong(await documentsOf(sources)), breathe),
+    checkPolicies: async sources => checkDocuments(policiesAmong(await documentsOf(sources)), breathe),
     async changeEntries(change, caller) {
       refuseUnfit(change.set)
       const { supersede = false, isRollback } = change

@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Options } from '../../drawing/chart-ways.ts'
 import { KINDS } from '../../kinds/kinds.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import type { PoliciesVerdict, PolicyVerdict } from '../../control/verdict-views.ts'
@@ -67,7 +68,7 @@ function declareGraph(policy: Command): void {
         data: machines.map(({ name, machine }) => ({ name, machine })),
         names: machines.map(({ name }) => `policy/${name}`),
         text: () => machines.map(({ machine }) => chartText(machine)).join('\n'),
-        svg: () => drawn(onlyOf(machines, file, 'svg').machine),
+        svg: () => drawn(onlyOf(machines, file, 'svg')),
         xstate: async () => {
           const { xstateCode } = await import('../../../policies/kit/xstate-code.ts')
           const { own, machine, options } = onlyOf(machines, file, 'xstate')
@@ -171,13 +172,13 @@ function onlyOf<Machine>(machines: readonly Machine[], file: string, format: str
   )
 }
 
-async function drawn(machine: StateConfig): Promise<string> {
+async function drawn({ machine, options }: { machine: StateConfig; options: Options }): Promise<string> {
   const [{ chartSvg }, { drawingOf }, { layOutHere }] = await Promise.all([
     import('../../drawing/chart-svg.ts'),
     import('../../drawing/chart-drawing.ts'),
     import('../../drawing/lay-out-here.ts'),
   ])
-  return chartSvg(drawingOf(layOutHere(machine)))
+  return chartSvg(drawingOf(layOutHere(machine, options)))
 }
 
 function verdictText({ io }: Session, { policies }: PoliciesVerdict): string {

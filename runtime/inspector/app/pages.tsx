@@ -1,7 +1,5 @@
 import type { ComponentChild } from 'preact'
 import { INSPECTOR_SECTIONS, type InspectorSection } from '../../control/inspector-sections.ts'
-import { ActorPage } from '../pages/actors/actor-page.tsx'
-import { ActorsPage } from '../pages/actors/actors-page.tsx'
 import { AppPage, AppsPage } from '../pages/apps/apps-pages.tsx'
 import { AuditPage } from '../pages/audit/audit-page.tsx'
 import { ConfigListPage, ConfigPage } from '../pages/config/config-page.tsx'
@@ -11,7 +9,6 @@ import { JobPage, JobsPage } from '../pages/jobs/jobs-pages.tsx'
 import { NodePage } from '../pages/nodes/node-page.tsx'
 import { NodesPage } from '../pages/nodes/nodes-page.tsx'
 import { OverviewPage } from '../pages/overview/overview-page.tsx'
-import { PoliciesPage, PolicyPage } from '../pages/policies/policies-pages.tsx'
 import { RequestPage, RequestsPage } from '../pages/requests/requests-pages.tsx'
 import { Heading } from '../parts/panel.tsx'
 import { Later } from './later-pages.tsx'
@@ -46,8 +43,14 @@ const PAGES: Readonly<Record<InspectorSection['path'], SectionPages>> = {
   },
   '/apps': { list: () => <AppsPage />, one: name => <AppPage name={name} /> },
   '/jobs': { list: () => <JobsPage />, one: id => <JobPage id={id} /> },
-  '/policies': { list: () => <PoliciesPage />, one: name => <PolicyPage name={name} /> },
-  '/actors': { list: () => <ActorsPage />, one: address => <ActorPage address={address} /> },
+  '/policies': {
+    list: () => <Later page={({ PoliciesPage }) => <PoliciesPage />} />,
+    one: name => <Later page={({ PolicyPage }) => <PolicyPage key={name} name={name} />} />,
+  },
+  '/actors': {
+    list: () => <Later page={({ ActorsPage }) => <ActorsPage />} />,
+    one: address => <Later page={({ ActorPage }) => <ActorPage key={address} address={address} />} />,
+  },
   '/audit': {
     list: () => <AuditPage />,
     one: rest => (rest === 'ran' ? <Later page={({ RanPage }) => <RanPage />} /> : undefined),

@@ -1,96 +1,119 @@
-import { useEffect, useState } from 'preact/hooks'
+import type { ComponentChildren } from 'preact'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import ELK from 'elkjs/lib/elk-api.js'
 import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
-import { type ChartDrawing, drawingOf, type DrawnText, type Placed } from '../../drawing/chart-drawing.ts'
-import { activePaths, type GraphNode, graphOf } from '../../drawing/chart-graph.ts'
+import { type ChartDrawing, drawingOf, type Placed } from '../../drawing/chart-drawing.ts'
+import { ANY_STATE, type GraphNode, graphOf } from '../../drawing/chart-graph.ts'
+import { type Options, switchedOff, waysOf } from '../../drawing/chart-ways.ts'
 import { BASE } from '../data/base.ts'
+import { plural } from '../parts/words.ts'
+import { ChartPicture } from './chart-picture.tsx'
+import { StateCard } from './state-card.tsx'
+import './chart.css'
 
 interface StatechartProps {
   readonly chart: StateConfig
-  /** The state that the actor is in; left out: none is lit. */
-  readonly value?: unknown
+  /** Those of a policy. */
+  readonly options?: Options
+  /** Paths of the states that are lit. */
+  readonly lit?: readonly string[] | undefined
+  /** Those that were lit a step ago: the way from there is lit, too. */
+  readonly litBefore?: readonly string[] | undefined
+  /** Somebody steps through a story: the lit state is kept in view. */
+  readonly follows?: boolean
+  /** What stands beside the drawing. */
+  readonly children?: ComponentChildren
 }
 
-/** A machine from its own definition, the states that it is in lit. */
-export function Statechart({ chart, value }: StatechartProps) {
-  const [drawn, setDrawn] = useState<ChartDrawing>()
-  const [isWhole, setWhole] = useState(true)
-  const key = JSON.stringify(chart)
-  useEffect(() => {
-    let isGone = false
-    void layOut(chart).then(found => {
-      if (!isGone) setDrawn(found)
-    })
-    return () => {
-      isGone = true
-    }
-  }, [key])
-  const active = new Set(value === undefined ? [] : activePaths(value))
-  const label = active.size === 0 ? 'Statechart' : `Statechart; active: ${[...active].join(', ')}`
-  if (drawn === undefined) return <p class="quiet">the chart is being laid out …</p>
-  const { width, height, states, transitions } = drawn
-  // As wide as the page lets it be, and no wider than it was drawn.
-  const size = isWhole ? { width: '100%', style: { maxWidth: `${width}px` } } : { width, height }
+/** A machine from its own definition, always at full size. A state that is pointed at or focused shows its ways out. */
+export function Statechart({
+  chart,
+  options,
+  lit = [],
+  litBefore = [],
+  follows = false,
+  children,
+}: StatechartProps) {
+  const key = JSON.stringify([chart, options])
+  const [isWhole, setWhole] = useState(false)
+  const off = useMemo(() => (options === undefined ? [] : switchedOff(chart, options)), [key])
+  // A rollout that began with other options may be in such a state.
+  const without = isWhole || lit.some(one => off.includes(one)) ? [] : off
+  const graph = useMemo(() => graphOf(chart, { options, without }), [key, without.length])
+  const ways = useMemo(() => waysOf(chart, options), [key]).filter(({ to }) => !without.includes(to))
+  const drawn = usePlaced(graph)
+  const [pointed, setPointed] = useState<string>()
+  const [chosen, setChosen] = useState<string>()
+  const shown = pointed ?? chosen
+  const path = shown === ANY_STATE ? '' : shown
+  const out = ways.filter(({ from }) => from === path)
+  const frame = useRef<HTMLDivElement>(null)
+  const followed = follows ? lit.at(-1) : undefined
+  useEffect(() => keepInView(frame.current, lit.length > 0), [drawn, followed])
   return (
-    <div class="scrolling" tabIndex={0} role="group" aria-label="Statechart">
-      <button type="button" onClick={() => setWhole(!isWhole)}>
-        {isWhole ? 'Full size' : 'Fit the page'}
-      </button>
-      <svg class="statechart" {...size} viewBox={`0 0 ${width} ${height}`} role="img" aria-label={label}>
-        <defs>
-          <marker
-            id="arrow"
-            viewBox="0 0 8 8"
-            refX="7"
-            refY="4"
-            markerWidth="7"
-            markerHeight="7"
-            orient="auto"
-          >
-            <path d="M0 0 8 4 0 8Z" />
-          </marker>
-        </defs>
-        {states.map(({ id, title, borders, mark = '' }) => (
-          <g key={id} class={`${active.has(id) ? 'state active' : 'state'} ${mark}`.trim()}>
-            {borders.map(border => (
-              <rect key={border.rx} {...border} />
-            ))}
-            <Text of={title} />
-          </g>
-        ))}
-        {transitions.map(({ id, path, lines }) => (
-          <g key={id} class="transition">
-            <path d={path} marker-end="url(#arrow)" />
-            {lines.map(line => (
-              <Text key={line.text} of={line} />
-            ))}
-          </g>
-        ))}
-      </svg>
+    <div class="chart-desk">
+      <div class="chart-side">{children}</div>
+      <div class="chart-stage">
+        {off.length > 0 && (
+          <label class="chart-switch">
+            <input type="checkbox" checked={isWhole} onChange={() => setWhole(!isWhole)} /> Also show{' '}
+            {plural(off.length, 'state')} that these options switch off
+          </label>
+        )}
+        <div class="chart-frame" ref={frame}>
+          {drawn === undefined && <p class="quiet">drawing the chart …</p>}
+          {drawn === 'failed' && <p role="alert">This chart could not be drawn.</p>}
+          {typeof drawn === 'object' && (
+            <ChartPicture
+              drawing={drawn}
+              lit={lit}
+              taken={ways.filter(
+                ({ from, to }) =>
+                  from !== to && litBefore.includes(from) && lit.includes(to) && !litBefore.includes(to),
+              )}
+              shown={shown}
+              out={out}
+              onPoint={setPointed}
+              onChoose={setChosen}
+            />
+          )}
+        </div>
+        <StateCard chart={chart} path={path} out={out} options={options} />
+      </div>
     </div>
   )
 }
 
-function Text({ of: { text, x, y } }: { readonly of: DrawnText }) {
-  return (
-    <text x={x} y={y}>
-      {text}
-    </text>
-  )
+/** Scrolls the frame, never the page: to the lit state, or so that the usual way runs down its middle. */
+function keepInView(frame: HTMLElement | null, isLit: boolean): void {
+  const state = isLit
+    ? [...(frame?.querySelectorAll('.lit.state') ?? [])].at(-1)
+    : frame?.querySelector('.usual.state')
+  if (!frame || !state) return
+  const [outer, inner] = [frame.getBoundingClientRect(), state.getBoundingClientRect()]
+  frame.scrollBy({
+    left: inner.x + inner.width / 2 - (outer.x + outer.width / 2),
+    top: isLit ? inner.y + inner.height / 2 - (outer.y + outer.height / 2) : 0,
+  })
 }
 
-const known = new Map<string, Promise<ChartDrawing>>()
-let elk: { layout(graph: GraphNode): Promise<unknown> } | undefined
-
-/** Places a chart, in a worker, once for each chart: what lights up later moves nothing. */
-function layOut(chart: StateConfig): Promise<ChartDrawing> {
-  const key = JSON.stringify(chart)
-  const laid = known.get(key)
-  if (laid !== undefined) return laid
-  const drawn = placeInWorker(graphOf(chart)).then(drawingOf)
-  known.set(key, drawn)
+/** Places a graph in a worker. The drawing before stays until the next is there, so typing does not flicker. */
+export function usePlaced(graph: GraphNode): ChartDrawing | 'failed' | undefined {
+  const [drawn, setDrawn] = useState<ChartDrawing | 'failed'>()
+  useEffect(() => {
+    let isGone = false
+    void placeInWorker(graph)
+      .then(drawingOf)
+      .catch(() => 'failed' as const)
+      .then(found => isGone || setDrawn(found))
+    return () => {
+      isGone = true
+    }
+  }, [graph])
   return drawn
 }
+
+let elk: { layout(graph: GraphNode): Promise<unknown> } | undefined
 
 export function placeInWorker(graph: GraphNode): Promise<Placed> {
   elk ??= new ELK({ workerUrl: `${BASE}/assets/elk-worker.js` }) as unknown as NonNullable<typeof elk>

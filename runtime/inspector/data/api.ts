@@ -84,6 +84,8 @@ export async function getIndexed<Body>(path: string, signal: AbortSignal): Promi
 
 export interface Write {
   readonly body?: unknown
+  /** In place of `body`: a manifest as it was typed, so that mistakes are told with their lines. */
+  readonly yaml?: string
   /** The version or revision that the person saw. */
   readonly ifMatch?: string | undefined
   /** Why, for the job and the audit. */
@@ -96,13 +98,14 @@ export interface Write {
 export async function send<Body>(
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
   path: string,
-  { body, ifMatch, message = '', signal, isByItself = false }: Write = {},
+  { body, yaml, ifMatch, message = '', signal, isByItself = false }: Write = {},
 ): Promise<Body> {
   const headers: Record<string, string> = {}
   if (body !== undefined) headers['Content-Type'] = 'application/json'
+  if (yaml !== undefined) headers['Content-Type'] = 'application/yaml'
   if (message !== '') headers['Konor-Message'] = encodeURIComponent(message.toWellFormed())
   if (ifMatch !== undefined) headers['If-Match'] = `"${ifMatch}"`
-  const text = body === undefined ? {} : { body: JSON.stringify(body) }
+  const text = body === undefined ? { body: yaml ?? null } : { body: JSON.stringify(body) }
   const attempt = async (): Promise<Body> => {
     const all = { ...headers, 'X-Konor-CSRF': csrf }
     return answerOf<Body>(await asked(path, { method, headers: all, ...text, ...(signal && { signal }) }))

@@ -27,12 +27,31 @@ import { dataOf } from '../part.ts'
 import { fromSource, sourceColumn } from '../plain-kind.ts'
 
 const verdict = oneOf('proved', 'refuted', 'bounded')
+const scenes = {
+  ...array(
+    object({
+      states: array(text('the path of a state that the policy is in')),
+      nodes: array(
+        object({ node: text(), is: oneOf('waiting', 'offered', 'staged', 'applied', 'rejected', 'offline') }),
+      ),
+    }),
+  ),
+  description: 'how things stand after each line of the story in which something happens',
+}
+const played = array(
+  object({ name: text(), passed: boolean, story: array(text()), scenes }, { problem: text() }),
+)
 const promises = array(
-  object({ name: text(), verdict }, { means: text('what is promised'), counterExample: array(text()) }),
+  object(
+    { name: text(), verdict },
+    { means: text('what is promised'), counterExample: array(text()), scenes },
+  ),
 )
 
 const bounded = text('what its verification did not look at')
-const warnings = array(object({ message: text('what is likely not meant') }, { story: array(text()) }))
+const warnings = array(
+  object({ message: text('what is likely not meant') }, { story: array(text()), scenes }),
+)
 
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }
 
@@ -73,7 +92,12 @@ const components = {
   PolicyVerdict: object({
     verdict,
     promises,
-    policies: array(object({ policy: text(), verdict, promises, moments: integer }, { bounded, warnings })),
+    policies: array(
+      object(
+        { policy: text(), verdict, promises, moments: integer },
+        { bounded, warnings, scenarios: played },
+      ),
+    ),
   }),
 }
 

@@ -1,6 +1,7 @@
 import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
 import type { ActorAtView } from '../../../control/actor-views.ts'
 import type { EntryDiff, EventView, Page } from '../../../control/views.ts'
+import { activePaths } from '../../../drawing/chart-graph.ts'
 import { useList } from '../../app/list.ts'
 import { Statechart } from '../../chart/statechart.tsx'
 import { useMoment } from '../../data/moment.ts'
@@ -33,7 +34,7 @@ export function ActorPage({ address }: { readonly address: string }) {
               {found.ended ? ', ended' : ''}; last changed by record {found.changedSeq}.
             </p>
             <Panel title="Chart">
-              <Statechart chart={found.chart as unknown as StateConfig} value={found.value} />
+              <Statechart chart={found.chart as unknown as StateConfig} lit={activePaths(found.value)} />
             </Panel>
             <Deadlines actor={found} />
             <Differences path={path} actor={found} />

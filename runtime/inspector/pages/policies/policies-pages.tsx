@@ -1,16 +1,19 @@
-import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
-import type { PolicyView } from '../../../control/views.ts'
-import type { PoliciesVerdict } from '../../../control/verdict-views.ts'
-import { useAll } from '../../app/list.ts'
-import { Problem, send } from '../../data/api.ts'
-import { useResource } from '../../data/resource.ts'
-import { Statechart } from '../../chart/statechart.tsx'
 import { useState } from 'preact/hooks'
-import { Heading, Loaded, Panel, ProblemNotice } from '../../parts/panel.tsx'
+import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import type { GroupView, PolicyView } from '../../../control/views.ts'
+import { useAll } from '../../app/list.ts'
+import { useRoute, withQuery } from '../../app/route.ts'
+import { Statechart } from '../../chart/statechart.tsx'
+import { useResource } from '../../data/resource.ts'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { JsonView } from '../../parts/json-view.tsx'
-import { Status } from '../../parts/status.tsx'
-import { plural } from '../../parts/words.ts'
+import { valueText } from '../../parts/words.ts'
+import { Draft } from './draft.tsx'
+import { manifestOf } from './draft-text.ts'
+import { Promises, type Told, lightOf } from './promises.tsx'
+
+/** Groups that are named beside the drawing; the others are counted. */
+const GROUPS_SHOWN_MAX = 12
 
 export function PoliciesPage() {
   const policies = useAll<PolicyView>('/policies')
@@ -39,7 +42,7 @@ export function PoliciesPage() {
                 cell: ({ name }) => <a href={`/policies/${encodeURIComponent(name)}`}>{name}</a>,
               },
               { title: 'Decides by', cell: ({ uses }) => uses },
-              { title: 'Declared', cell: ({ builtIn }) => (builtIn ? 'comes with the product' : 'here') },
+              { title: 'Declared', cell: ({ builtIn }) => (builtIn ? 'built in' : 'in this cluster') },
             ]}
           />
         )}
@@ -49,116 +52,110 @@ export function PoliciesPage() {
 }
 
 export function PolicyPage({ name }: { readonly name: string }) {
+  const route = useRoute()
   const policy = useResource<PolicyView>(`/policies/${encodeURIComponent(name)}`)
+  const groups = useAll<GroupView>('/groups', {
+    isMoving: ({ items }) => items.some(one => isUnder(name, one)),
+  })
+  const isDraft = route.query.has('draft')
+  const other = (
+    <a href={withQuery(route, { draft: isDraft ? null : 'open' })}>
+      {isDraft ? 'Back to the policy' : 'Edit a draft'}
+    </a>
+  )
   return (
     <>
-      <Heading title={name} kind="policy" />
+      <Heading title={name} kind={isDraft ? 'draft of a policy' : 'policy'} aside={other} />
       <Loaded of={policy}>
-        {found => (
-          <>
-            {found.bounded !== undefined && <p>This policy is not proved: {found.bounded}.</p>}
-            {found.unverified !== undefined && <p>This policy is used without proof: {found.unverified}</p>}
-            <Panel title="Chart">
-              {found.machine === null ? (
-                <p class="quiet">None.</p>
-              ) : (
-                <Statechart chart={found.machine as unknown as StateConfig} />
-              )}
-            </Panel>
-            <Panel title="Options">
-              <JsonView value={found.with} />
-            </Panel>
-            <Verification policy={found} />
-          </>
-        )}
+        {found =>
+          isDraft ? (
+            <Draft policy={found} groups={groups.data?.items ?? []} />
+          ) : (
+            <Declared policy={found} groups={groups.data?.items} />
+          )
+        }
       </Loaded>
     </>
   )
 }
 
-/** Whether it keeps its promises, played through again on request: that takes central a moment. */
-function Verification({ policy }: { readonly policy: PolicyView }) {
-  const [found, setFound] = useState<PoliciesVerdict>()
-  const [problem, setProblem] = useState<Problem>()
-  const [isUnderWay, setUnderWay] = useState(false)
-  const verify = async (): Promise<void> => {
-    setUnderWay(true)
-    setProblem(undefined)
-    try {
-      setFound(await send<PoliciesVerdict>('POST', '/policies/check', { body: manifestOf(policy) }))
-    } catch (thrown) {
-      setFound(undefined)
-      setProblem(thrown instanceof Problem ? thrown : new Problem(0, { title: String(thrown) }))
-    }
-    setUnderWay(false)
-  }
-  return (
-    <Panel
-      title="Promises"
-      aside={
-        <button type="button" onClick={verify} disabled={isUnderWay}>
-          {isUnderWay ? 'playing it through …' : 'Verify'}
-        </button>
-      }
-    >
-      {problem !== undefined && <ProblemNotice problem={problem} />}
-      {found === undefined ? (
-        <p class="quiet">
-          Every order of facts, deadlines and decisions is played through, with a few nodes.
-        </p>
-      ) : (
-        <Verdict found={found} />
-      )}
-    </Panel>
-  )
+function isUnder(policy: string, { rollout }: GroupView): boolean {
+  return rollout?.policy === policy
 }
 
-function Verdict({ found: { verdict, promises, policies } }: { readonly found: PoliciesVerdict }) {
-  const moments = policies.reduce((sum, one) => sum + one.moments, 0)
+interface DeclaredProps {
+  readonly policy: PolicyView
+  readonly groups: readonly GroupView[] | undefined
+}
+
+function Declared({ policy, groups }: DeclaredProps) {
+  const [told, setTold] = useState<Told>()
+  const phases = (groups ?? []).flatMap(group =>
+    isUnder(policy.name, group) ? [group.rollout?.phase ?? ''] : [],
+  )
+  const live = phases.flatMap(phase =>
+    phase.split('.').map((_, at, names) => names.slice(0, at + 1).join('.')),
+  )
+  const hasBase = !policy.builtIn && policy.uses !== 'machine'
+  const base = useResource<PolicyView>(hasBase ? `/policies/${encodeURIComponent(policy.uses)}` : undefined)
+  const all = { ...base.data?.with, ...policy.with }
+  const options = Object.entries(all).sort(([a], [b]) => (a < b ? -1 : 1))
+  // Without the defaults another way might look like the usual one.
+  if (hasBase && base.data === undefined) return <Loaded of={base}>{() => null}</Loaded>
   return (
     <>
-      <p role="status">
-        <Status is={verdict} /> {VERDICTS[verdict](plural(moments, 'moment'))} {policies[0]?.bounded}
-      </p>
-      {policies[0]?.warnings?.map(({ message, story }) => (
-        <div key={message}>
-          Warning: {message}
-          {story !== undefined && <Story lines={story} />}
-        </div>
-      ))}
-      <ul class="plain">
-        {promises.map(({ name, means = name, verdict: kept, counterExample }) => (
-          <li key={name}>
-            <Status is={kept} /> {means}
-            {counterExample !== undefined && <Story lines={counterExample} />}
-          </li>
-        ))}
-      </ul>
+      {policy.bounded !== undefined && <p class="note">This policy is not proved: {policy.bounded}.</p>}
+      {policy.unverified !== undefined && (
+        <p class="note">This policy is used without proof: {policy.unverified}</p>
+      )}
+      <Statechart
+        chart={(policy.machine ?? {}) as unknown as StateConfig}
+        options={all}
+        {...(told === undefined ? { lit: [...new Set(live)] } : lightOf(told))}
+      >
+        {groups !== undefined && <Users name={policy.name} groups={groups} />}
+        <Promises manifest={JSON.stringify(manifestOf(policy))} told={told} onTell={setTold} />
+        {options.length > 0 && (
+          <Panel title="Options">
+            <dl class="policy-options">
+              {options.flatMap(([name, value]) => [
+                <dt key={name}>{name}</dt>,
+                <dd key={`${name} is`}>
+                  <code>{valueText(value)}</code>
+                  {!Object.hasOwn(policy.with, name) && <span class="quiet"> by default</span>}
+                </dd>,
+              ])}
+            </dl>
+          </Panel>
+        )}
+      </Statechart>
     </>
   )
 }
 
-/** The shortest way to where a promise breaks; its last line is what is wrong there. */
-function Story({ lines }: { readonly lines: readonly string[] }) {
+/** The groups that go by a policy, those with a rollout first: its state is the one that is lit. */
+function Users({ name, groups }: { readonly name: string; readonly groups: readonly GroupView[] }) {
+  const users = [
+    ...groups.filter(group => isUnder(name, group)),
+    ...groups.filter(group => group.policy === name && !isUnder(name, group)),
+  ]
   return (
-    <ol aria-label="how it breaks">
-      {lines.map((line, at) => (
-        // The same may happen twice in a story.
-        <li key={at}>{at === lines.length - 1 ? <strong>{line}</strong> : line}</li>
-      ))}
-    </ol>
+    <Panel title="Used by">
+      {users.length === 0 && <p class="quiet">No group that you can see names it.</p>}
+      <ul class="findings">
+        {users.slice(0, GROUPS_SHOWN_MAX).map(group => (
+          <li key={group.name}>
+            <a href={`/groups/${encodeURIComponent(group.name)}`}>{group.name}</a>{' '}
+            {isUnder(name, group) && (
+              <>
+                rolls out revision {group.rollout?.revision}, now in <strong>{group.rollout?.phase}</strong>
+                <p class="quiet">{group.rollout?.waitsFor?.replaceAll('`', '')}</p>
+              </>
+            )}
+          </li>
+        ))}
+      </ul>
+      {users.length > GROUPS_SHOWN_MAX && <p class="quiet">and {users.length - GROUPS_SHOWN_MAX} more</p>}
+    </Panel>
   )
-}
-
-const VERDICTS: Readonly<Record<PoliciesVerdict['verdict'], (moments: string) => string>> = {
-  proved: moments => `It keeps all of them, in all ${moments} that it can come to.`,
-  refuted: () => 'It breaks a promise: below is the shortest story in which that happens.',
-  bounded: () => 'It is not proved:',
-}
-
-/** What would declare it; a policy that comes with the product has a name that nobody can declare. */
-function manifestOf({ name, uses, with: options, machine, builtIn }: PolicyView) {
-  const spec = uses === 'machine' ? { machine, with: options } : { uses, with: options }
-  const metadata = { name: builtIn ? `${name}-as-it-comes` : name }
-  return { apiVersion: 'konorkestra/v1', kind: 'Policy', metadata, spec }
 }

@@ -1,0 +1,71 @@
+import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import { checkMachine } from '../../../../policies/kit/check-machine.ts'
+import { type Fields, isFields, plainMachine } from '../../../../policies/kit/plain-machine.ts'
+import type { PolicyView } from '../../../control/views.ts'
+import type * as Yaml from 'yaml'
+
+/** What would declare a policy. The name of a built-in one is taken, so a copy of it gets another. */
+export function manifestOf({ name, uses, with: options, machine, builtIn, unverified }: PolicyView) {
+  const spec = {
+    ...(uses === 'machine' ? { with: options, machine } : { uses, with: options }),
+    ...(unverified && { unverified }),
+  }
+  return {
+    apiVersion: 'konorkestra/v1',
+    kind: 'Policy',
+    metadata: { name: builtIn ? `my-${name}` : name },
+    spec,
+  }
+}
+
+/** So long as JSON, a list or a map is written on one line. */
+const ONE_LINE_MAX = 48
+
+export function yamlOf(yaml: typeof Yaml, manifest: object): string {
+  const document = new yaml.Document(manifest, { aliasDuplicateObjects: false })
+  yaml.visit(document, {
+    Collection(key, node) {
+      node.flow = key === 'value' && JSON.stringify(node).length <= ONE_LINE_MAX
+    },
+  })
+  return document.toString({ lineWidth: 0 })
+}
+
+/** As much of a draft as its drawing needs. */
+export interface Drafted {
+  readonly name: string
+  readonly options: Fields
+  /** A built-in policy, or else a machine of its own. */
+  readonly uses?: string
+  readonly machine?: StateConfig
+}
+
+/** Reads a draft while it is typed, or says why it cannot be drawn. Central says whether it is a good policy. */
+export function readDraft(
+  yaml: typeof Yaml,
+  text: string,
+): Drafted | { readonly mistakes: readonly string[] } {
+  let document: unknown
+  try {
+    document = yaml.parse(text, { logLevel: 'error' })
+  } catch (thrown) {
+    const isSeveral = thrown instanceof yaml.YAMLError && thrown.code === 'MULTIPLE_DOCS'
+    const [first = ''] = (thrown as Error).message.split(':\n')
+    return { mistakes: [isSeveral ? 'A draft is one policy: take out the other documents.' : first] }
+  }
+  const { kind, metadata, spec } = isFields(document) ? document : ({} as Fields)
+  if (kind !== 'Policy' || !isFields(spec) || !isFields(metadata) || typeof metadata['name'] !== 'string')
+    return { mistakes: ['Expected kind: Policy, with metadata.name and spec.'] }
+  const { uses, machine } = spec
+  const drafted = { name: metadata['name'], options: isFields(spec['with']) ? spec['with'] : {} }
+  if (machine === undefined)
+    return typeof uses === 'string' && uses !== ''
+      ? { ...drafted, uses }
+      : { mistakes: ['Expected spec.uses or spec.machine.'] }
+  const mistakes = checkMachine(machine, drafted.options).map(
+    ({ at, message }) => `${['machine', ...at].join('.')}: ${message}`,
+  )
+  return mistakes.length > 0
+    ? { mistakes }
+    : { ...drafted, machine: plainMachine(machine as Fields, drafted.options) }
+}

@@ -1,0 +1,116 @@
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type * as Yaml from 'yaml'
+import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import type { GroupView, PolicyView } from '../../../control/views.ts'
+import { Statechart } from '../../chart/statechart.tsx'
+import { useResource } from '../../data/resource.ts'
+import { useUnsent } from '../../data/unsent.ts'
+import { Copyable } from '../../parts/action.tsx'
+import { Panel } from '../../parts/panel.tsx'
+import { type Drafted, manifestOf, readDraft, yamlOf } from './draft-text.ts'
+import { lightOf, Promises, type Told } from './promises.tsx'
+import { Trial } from './trial.tsx'
+
+interface DraftProps {
+  readonly policy: PolicyView
+  readonly groups: readonly GroupView[]
+}
+
+/** What was typed, by the policy that it began from: it is still there after a look at another page. */
+const typed = new Map<string, string>()
+/** The drawing follows when typing rests for so long. */
+const REST_MS = 300
+
+/** A policy is edited, checked and tried beside its drawing. Nothing is declared from here: it leaves as YAML. */
+export function Draft(props: DraftProps) {
+  const [yaml, setYaml] = useState<typeof Yaml | 'failed'>()
+  useEffect(() => void import('yaml').then(setYaml, () => setYaml('failed')), [])
+  if (yaml === 'failed') return <p role="alert">The editor could not be loaded. Load the page again.</p>
+  return yaml === undefined ? <p class="quiet">asking central …</p> : <Editor {...props} yaml={yaml} />
+}
+
+function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Yaml }) {
+  const original = useMemo(() => yamlOf(yaml, manifestOf(policy)), [policy.digest])
+  const [text, setText] = useState(typed.get(policy.name) ?? original)
+  const [read, setRead] = useState(() => readDraft(yaml, text))
+  const [told, setTold] = useState<Told>()
+  useUnsent(text !== original)
+  useEffect(() => {
+    if (text === original) typed.delete(policy.name)
+    else typed.set(policy.name, text)
+    const timer = window.setTimeout(() => setRead(readDraft(yaml, text)), REST_MS)
+    return () => window.clearTimeout(timer)
+  }, [text])
+  const { drawn, mistakes } = useDrawable(read, policy)
+  const file = `${drawn.name}.yaml`
+  const reset = text !== original && (
+    <button type="button" onClick={() => setText(original)}>
+      Discard changes
+    </button>
+  )
+  return (
+    <Statechart chart={drawn.chart} options={drawn.options} {...(told && lightOf(told))}>
+      <Panel title="Draft" aside={reset}>
+        <div class="draft">
+          <textarea
+            aria-label="The policy as YAML"
+            rows={Math.min(18, text.split('\n').length + 1)}
+            spellcheck={false}
+            value={text}
+            onInput={event => setText(event.currentTarget.value)}
+          />
+          <div aria-live="polite">
+            {mistakes.length > 0 && (
+              <div class="note">
+                The drawing is of an earlier text.
+                <ul>
+                  {mistakes.map(mistake => (
+                    <li key={mistake}>{mistake}</li>
+                  ))}
+                </ul>
+              </div>
+            )}
+          </div>
+        </div>
+      </Panel>
+      <Promises manifest={text} told={told} onTell={setTold} />
+      <Trial key={text} manifest={text} name={drawn.name} groups={groups} />
+      <Panel title="Take it with you">
+        <p>
+          <a
+            href={`data:application/yaml;charset=utf-8,${encodeURIComponent(text.toWellFormed())}`}
+            download={file}
+          >
+            Download {file}
+          </a>
+          . Nothing changes in the cluster until it is applied:
+        </p>
+        <Copyable text={`konor apply -f ${file}`} />
+        {!policy.builtIn && (
+          <p class="quiet">
+            The draft began without the labels and scenarios of the file that declared {policy.name}.
+          </p>
+        )}
+      </Panel>
+    </Statechart>
+  )
+}
+
+/** The last draft that could be drawn, and what keeps the present one from it. Central has the built-in machines. */
+function useDrawable(read: Drafted | { readonly mistakes: readonly string[] }, policy: PolicyView) {
+  const last = useRef({
+    name: manifestOf(policy).metadata.name,
+    chart: (policy.machine ?? {}) as StateConfig,
+    options: policy.with as Drafted['options'],
+  })
+  const uses = 'mistakes' in read ? undefined : read.uses
+  const base = useResource<PolicyView>(
+    uses === undefined ? undefined : `/policies/${encodeURIComponent(uses)}`,
+  )
+  if ('mistakes' in read) return { drawn: last.current, mistakes: read.mistakes }
+  const chart = read.machine ?? (base.data?.builtIn === true ? (base.data.machine as StateConfig) : undefined)
+  if (chart !== undefined)
+    last.current = { name: read.name, chart, options: { ...base.data?.with, ...read.options } }
+  const isUnknown = base.problem?.status === 404 || base.data?.builtIn === false
+  return { drawn: last.current, mistakes: isUnknown ? [`uses: no built-in policy is called ${uses}`] : [] }
+}

@@ -1,0 +1,114 @@
+import { useState } from 'preact/hooks'
+import type { GroupView } from '../../../control/views.ts'
+import type { RehearsalView } from '../../../rehearsals/rehearsal-view.ts'
+import { type Problem, problemOf, send } from '../../data/api.ts'
+import { useResource } from '../../data/resource.ts'
+import { Panel, ProblemNotice } from '../../parts/panel.tsx'
+import { Status } from '../../parts/status.tsx'
+import { plural, span } from '../../parts/words.ts'
+
+interface TrialProps {
+  /** The draft, and the name that it gives its policy. */
+  readonly manifest: string
+  readonly name: string
+  readonly groups: readonly GroupView[]
+}
+
+const SEEDS = 20
+/** A policy does nothing without a change: the rehearsal layers this ConfigSet onto the group. */
+const TRIAL_PATH = '/policy-trial'
+
+/** A change goes through a group by the draft, on a simulated copy of this cluster, under faults. */
+export function Trial({ manifest, name, groups }: TrialProps) {
+  const [chosen, setChosen] = useState<string>()
+  const [id, setId] = useState<string>()
+  const [problem, setProblem] = useState<Problem>()
+  const { data } = useResource<RehearsalView>(id === undefined ? undefined : `/rehearsals/${id}`, {
+    isMoving: ({ state }) => state === 'running',
+    isOfAllTimes: true,
+  })
+  const group =
+    groups.find(one => one.name === chosen) ?? groups.find(one => one.policy === name) ?? groups[0]
+  if (group === undefined) return null
+  const begin = async (): Promise<void> => {
+    const manifests = [{ file: 'draft', text: manifest }, ...changeOf(group, name)]
+    setProblem(undefined)
+    setId(undefined)
+    await send<RehearsalView>('POST', '/rehearsals', { body: { manifests, seeds: SEEDS } }).then(
+      started => setId(started.id),
+      (thrown: unknown) => setProblem(problemOf(thrown)),
+    )
+  }
+  const choose = (next: string): void => {
+    setChosen(next)
+    setId(undefined)
+  }
+  return (
+    <Panel title="Try it">
+      <p class="quiet">
+        A made-up change goes through a simulated copy of a group, with faults. No real node moves.
+      </p>
+      <p class="fields">
+        <label>
+          Group{' '}
+          <select value={group.name} onChange={event => choose(event.currentTarget.value)}>
+            {groups.map(one => (
+              <option key={one.name}>{one.name}</option>
+            ))}
+          </select>
+        </label>
+        <button type="button" onClick={begin} disabled={data?.state === 'running'}>
+          Rehearse
+        </button>
+      </p>
+      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {data !== undefined && <Outcome rehearsal={data} />}
+    </Panel>
+  )
+}
+
+function changeOf({ name, labels, sets }: GroupView, policy: string) {
+  return [
+    { kind: 'ConfigSet', metadata: { path: TRIAL_PATH }, spec: { entries: { 'policy-trial': true } } },
+    { kind: 'Group', metadata: { name, labels }, spec: { sets: [...sets, TRIAL_PATH], policy } },
+  ].map(document => ({
+    file: document.kind,
+    text: JSON.stringify({ apiVersion: 'konorkestra/v1', ...document }),
+  }))
+}
+
+function Outcome({
+  rehearsal: { runs, wanted, ends, report, notes, error },
+}: {
+  readonly rehearsal: RehearsalView
+}) {
+  return (
+    <div role="status">
+      <ul class="scene-nodes">
+        <li>
+          {runs} of {plural(wanted, 'run')}
+        </li>
+        {Object.entries(ends).map(
+          ([end, count]) =>
+            count > 0 && (
+              <li key={end}>
+                {count} <Status is={end} />
+              </li>
+            ),
+        )}
+      </ul>
+      {report?.commitMs && <p>Half of the commits came within {span(report.commitMs.p50)}.</p>}
+      {report?.worst?.reason && (
+        <p>
+          The worst run: {report.worst.reason}
+          {report.worst.because && ` (${report.worst.because})`}
+        </p>
+      )}
+      {[...notes, ...(error ? [error.message] : [])].map(note => (
+        <p key={note} class="quiet">
+          {note}
+        </p>
+      ))}
+    </div>
+  )
+}

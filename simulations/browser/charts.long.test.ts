@@ -1,0 +1,71 @@
+import { readFileSync } from 'node:fs'
+import { testWith } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+import { startFleet } from './fleet.ts'
+
+const testInBrowser = await testWith('chromium')
+
+const HASTY = `apiVersion: konorkestra/v1
+kind: Policy
+metadata: { name: hasty }
+spec:
+  machine:
+    initial: begin
+    on: { ABORT: { target: .undone, actions: { type: rollback, params: { reason: aborted } } } }
+    states:
+      begin: { entry: [stage, activate], after: { 10m: baking } }
+      baking: { after: { 5m: { target: settled, actions: commit } } }
+      settled: { type: final, entry: finish }
+      undone: { type: final }
+  scenarios:
+    - { name: it takes a quarter of an hour, given: 2, steps: [{ when: 15m pass, then: it commits }] }
+`
+
+testInBrowser('an author sees where a rollout is, and finds the mistake in a draft', async (t, chromium) => {
+  t.timeout(4 * 60_000)
+  const fleet = await startFleet(t, { nodes: 4, stepMs: 10, policy: { bake: '1s' } })
+  await fleet.change(150)
+  const person = await Person.arrives(await openBrowser(t, chromium), fleet)
+  const { page } = person
+  const state = (name: string) => page.getByRole('img', { name: `state ${name}`, exact: true })
+  const isLit = (name: string) => state(name).and(page.locator('[aria-current]')).waitFor()
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+
+  await page.setViewportSize({ width: 375, height: 800 })
+  await person.goTo('/policies/careful')
+  await isLit('waiting')
+  const sizes = await page.evaluate<number[]>(`[...document.querySelectorAll('.statechart text')]
+    .map(text => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a)`)
+  t.true(Math.min(...sizes) >= 11.99)
+  t.is(await page.locator('.statechart').getByText('PAUSE', { exact: true }).count(), 0)
+  await state('baking').focus()
+  await page.locator('.statechart').getByText('PAUSE', { exact: true }).waitFor()
+  t.deepEqual(await person.barriers(), [])
+
+  await page.setViewportSize({ width: 1440, height: 900 })
+  await page.getByRole('link', { name: 'Edit a draft' }).click()
+  const draft = page.getByLabel('The policy as YAML')
+  await draft.fill((await draft.inputValue()).replace('manual', 'automatic'))
+  await state('waiting').waitFor({ state: 'detached' })
+  await press('Rehearse')
+  await person.sees('20 of 20 runs')
+
+  await draft.fill(HASTY.replace('10m: baking', '10m: bakin'))
+  await person.sees('The drawing is of an earlier text')
+  await draft.fill(HASTY)
+  await press('Check')
+  await isLit('begin')
+  await press('Next')
+  await isLit('baking')
+  await press('Play')
+  await isLit('settled')
+  await person.sees(/passed\s+scenario: it takes a quarter of an hour/)
+  t.deepEqual(await person.barriers(), [])
+
+  await page.getByRole('link', { name: 'Back to the policy' }).click()
+  await page.getByRole('link', { name: 'Edit a draft' }).click()
+  const download = page.waitForEvent('download')
+  await page.getByRole('link', { name: 'Download hasty.yaml' }).click()
+  t.is(readFileSync(await (await download).path(), 'utf8'), HASTY)
+  t.deepEqual(person.complaints, [])
+})
