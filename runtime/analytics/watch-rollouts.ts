@@ -11,7 +11,7 @@ export const ALERT_REASON_LENGTH_MAX = 500
 const PAUSED_BY_SOMEBODY = 'paused by an admin'
 
 /** Reasons of rollouts that somebody took back: they know it. */
-const BY_SOMEBODY = /^(rolled-back$|superseded by job )/
+export const BY_SOMEBODY = /^(rolled-back$|superseded by job )/
 
 /**
  * What the state says of rollouts by itself: the last change of a group went back or waits for a person, or the group

@@ -55,6 +55,7 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     history: ofPath(reads.history),
     changes: ofPath(reads.changes),
     paths: (prefix, page) => reads.paths(prefix, page, path => reader.may('viewer', path)),
+    findKeys: (words, limit) => reads.findKeys(words, limit, path => reader.may('viewer', path)),
     group: name => hidePins(reader, reads.group(name)),
     groups: page => {
       const { items, next } = reads.groups(page)

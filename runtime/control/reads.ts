@@ -16,6 +16,7 @@ import type {
   OfferView,
 } from './deployment-views.ts'
 import type { MomentView, RecordDetailView, RecordsView } from './record-views.ts'
+import type { FoundKeys } from './overview-views.ts'
 import type { DependenciesView, QuotaView } from './platform-views.ts'
 import type { RequestView, StepHindrances, WhoView } from './request-views.ts'
 import type {
@@ -56,6 +57,8 @@ export interface StateReads extends DeploymentReads, PlatformReads {
     page: PageRequest,
     keep?: (path: string) => boolean,
   ): Page<{ readonly path: string; readonly version: number; readonly keys: number }>
+  /** The keys in whose path, name or value all `words` stand, which are in lower case. */
+  findKeys(words: readonly string[], limit: number, keep?: (path: string) => boolean): Promise<FoundKeys>
   history(path: string, page: PageRequest): Page<HistoryView>
   /** The same with what each version changed, and what became of it; fewer at once. With a key, its changes alone. */
   changes(path: string, page: PageRequest, key?: string): Promise<Page<HistoryView>>

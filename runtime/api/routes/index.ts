@@ -16,6 +16,7 @@ import { jobRoutes } from './jobs.ts'
 import { kindRoutes } from './kinds.ts'
 import { manifestRoutes } from './manifests.ts'
 import { nodeRoutes } from './nodes.ts'
+import { overviewRoutes } from './overview.ts'
 import { pageRoutes } from './pages.ts'
 import { auditRoutes, recordRoutes } from './records.ts'
 import { errorPageRoutes, openApiRoutes } from './reference.ts'
@@ -36,6 +37,7 @@ export const routes: readonly DeclareRoutes[] = [
   healthRoutes,
   metricsRoutes,
   openApiRoutes,
+  overviewRoutes,
   manifestRoutes,
   rehearsalRoutes,
   jobRoutes,

@@ -256,7 +256,11 @@ function contentOf({ title, changes = [], documents = [] }: Body): RequestConten
 }
 
 /** Buttons say beforehand what central would refuse. */
-function withHindrances({ control }: ApiContext, request: FastifyRequest, found: RequestView): RequestView {
+export function withHindrances(
+  { control }: ApiContext,
+  request: FastifyRequest,
+  found: RequestView,
+): RequestView {
   const unless = control.stepHindrances(callerOf(request).principal, found.id)
   return Object.keys(unless).length === 0 ? found : { ...found, unless }
 }

@@ -26,14 +26,14 @@ const params = nameParam
 const config = { answeredBy: 'leader' } as const
 
 /** A source names the documents of all teams, and its problems quote them. */
-function maySee(reader: Reader, { status }: SourceView): boolean {
+export function maySeeSource(reader: Reader, { status }: SourceView): boolean {
   return reader.seesAll && !status.documents.some(({ address }) => reader.isKept(address))
 }
 
 export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const shown = (request: FastifyRequest, source: SourceView): SourceView => {
-    if (maySee(readerOf(context, request), source)) return source
+    if (maySeeSource(readerOf(context, request), source)) return source
     throw kept(`all documents of the source ${source.name}`)
   }
   const list = routeSchema({
@@ -45,7 +45,7 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   app.get<{ Querystring: PageQuery }>(url, { config, schema: list }, async request => {
     const reader = readerOf(context, request)
     const { items, next } = control.sources(pageRequest(tag, request.query))
-    return sealPage(tag, { items: items.filter(source => maySee(reader, source)), next })
+    return sealPage(tag, { items: items.filter(source => maySeeSource(reader, source)), next })
   })
   const one = routeSchema({ tag, summary: 'One source', params, answers: { 200: ref('Source') } })
   app.get<ByName>(`${url}/:name`, { config, schema: one }, async request =>

@@ -22,6 +22,7 @@ import type { DecodedBlobs } from './decoded-blobs.ts'
 import { createDeploymentReads } from './deployment-reads.ts'
 import { createPlatformReads } from './platform-reads.ts'
 import { createEffectiveReads } from './effective-reads.ts'
+import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
 import { notFound } from './look-up.ts'
@@ -55,6 +56,7 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
     ...createDeploymentReads(standing, blobs),
     ...createPlatformReads(standing),
     ...createRequestReads(standing, blobs),
+    findKeys: (words, limit, keep = () => true) => findKeys(standing.view, blobs, { words, limit, keep }),
     actors: (page, filter) => listActors(standing.view, kinds, page, filter),
   }
 }

@@ -1,0 +1,127 @@
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
+import { FOUND_KINDS, NEED_TONES } from '../../control/overview-views.ts'
+import type { StateReads } from '../../control/reads.ts'
+import type { Reader } from '../../governance/vocabulary.ts'
+import {
+  array,
+  boolean,
+  integer,
+  liveness,
+  mapOf,
+  object,
+  oneOf,
+  ref,
+  text,
+  time,
+} from '../../manifest/json-schema.ts'
+import type { ApiContext } from '../api-context.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { shownRequest } from '../guard-reads.ts'
+import { ALL } from '../overview/group-cases.ts'
+import { type Looked, needsOf } from '../overview/needs.ts'
+import { overviewOf } from '../overview/overview.ts'
+import { NEWEST_MAX, search } from '../overview/search.ts'
+import { query, routeSchema } from '../schemas/route-schema.ts'
+import { withHindrances } from './requests.ts'
+import { maySeeSource } from './sources.ts'
+
+const tag = 'overview'
+const unseen = array(text('what the answer cannot tell of, as a sentence'))
+
+const oneCase = object(
+  { name: text('a name, a path, an id; of an alert its subject'), reason: text() },
+  {
+    nodes: array(text('a node that the reason names')),
+    verbs: array(oneOf('promote', 'resume', 'retry', 'abort')),
+    revision: integer,
+    committed: integer,
+    held: array({ type: 'object' }),
+    job: text(),
+    by: text(),
+    message: text(),
+    at: time,
+  },
+)
+const need = object(
+  { kind: oneOf(...Object.keys(NEED_TONES)), count: integer, cases: array(oneCase) },
+  { isRemainder: { ...boolean, description: 'all further cases of its kind, whatever their causes' } },
+)
+const overview = object({
+  groups: object({ all: integer, steady: integer, moving: integer, items: array(ref('Group')) }),
+  deployments: object({ counts: mapOf(integer), held: integer, items: array(ref('Deployment')) }),
+  nodes: object({ counts: mapOf(integer), away: array(object({ name: text(), liveness, since: time })) }),
+})
+const found = object(
+  { kind: oneOf(...FOUND_KINDS), name: text() },
+  { path: text('of a key: its ConfigSet'), state: text(), detail: text() },
+)
+
+/** What needs the caller, what moves, and a search of everything: each made of reads that the caller may do. */
+export function overviewRoutes(app: FastifyInstance, context: ApiContext): void {
+  const needs = routeSchema({
+    tag,
+    summary: 'What waits for a person or went wrong, the gravest first; one item for each cause',
+    query: query(atQuery),
+    answers: { 200: object({ items: array(need), unseen }) },
+  })
+  app.get('/api/v1/needs', { schema: needs }, async (request, reply) =>
+    needsOf(await lookedAt(context, request, await readsAt(context, request, reply))),
+  )
+
+  const moving = routeSchema({
+    tag,
+    summary: 'The rollouts and deployments that go on by themselves, and the rest in numbers',
+    query: query(atQuery),
+    answers: { 200: overview },
+  })
+  app.get('/api/v1/overview', { schema: moving }, async (request, reply) =>
+    overviewOf(await readsAt(context, request, reply)),
+  )
+
+  const schema = routeSchema({
+    tag,
+    summary:
+      'Find names, keys, values, people and jobs; values that are sealed or look secret are not searched',
+    query: query({
+      search: { ...text('words, all of which stand in what is found'), maxLength: 200 },
+      limit: { ...integer, minimum: 1, maximum: 100, default: 5, description: 'of each kind' },
+      ...atQuery,
+    }),
+    answers: { 200: object({ items: array(found), counts: mapOf(integer), unseen }) },
+  })
+  app.get<{ Querystring: { readonly search?: string; readonly limit: number } }>(
+    '/api/v1/search',
+    { schema },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      const requests = await requestsOf(reads, readerOf(context, request))
+      const keys = context.control.apiKeys(ALL).items
+      return search({ reads, keys, requests }, request.query.search ?? '', request.query.limit)
+    },
+  )
+}
+
+async function lookedAt(context: ApiContext, request: FastifyRequest, reads: StateReads): Promise<Looked> {
+  const { control } = context
+  const reader = readerOf(context, request)
+  const open = await Promise.all(
+    ['pending-review', 'approved'].map(state => requestsOf(reads, reader, state)),
+  )
+  const requests = open.flatMap(({ items }) => items.map(one => withHindrances(context, request, one)))
+  if ('at' in (request.query as object)) return { reads, requests }
+  const now = {
+    isFrozen: control.frozen(),
+    alerts: control.alerts(ALL, { state: 'raised' }).items.filter(({ subject }) => !reader.isKept(subject)),
+    sources: control.sources(ALL).items.filter(source => maySeeSource(reader, source)),
+  }
+  return { reads, requests, now }
+}
+
+async function requestsOf(reads: StateReads, reader: Reader, state?: string) {
+  const { items, next } = await reads.requests(
+    { limit: NEWEST_MAX },
+    { ...(state !== undefined && { state }), keep: ({ id }) => !reader.isKept(requestAddress(id)) },
+  )
+  return { items: items.map(one => shownRequest(reader, one)), next }
+}
