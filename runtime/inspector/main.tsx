@@ -7,6 +7,8 @@ import './styles/tokens.css'
 import './styles/base.css'
 import './styles/parts.css'
 import './styles/controls.css'
+import './styles/frame.css'
+import './styles/overview.css'
 import './styles/orders.css'
 
 applyTheme()

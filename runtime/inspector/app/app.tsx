@@ -1,22 +1,21 @@
 import { Fragment } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
 import type { CentralView } from '../../control/fleet-views.ts'
 import { connection, listen } from '../data/live.ts'
 import { useMoment } from '../data/moment.ts'
+import { Needs, useAskedNeeds } from '../data/needs.ts'
 import { goOnAt, goOnElsewhere, otherCentrals } from '../data/other-centrals.ts'
-import { cameFrom, isCutOff, session, signOut } from '../data/session.ts'
+import { cameFrom, isCutOff, session } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
 import { hasUnsent } from '../data/unsent.ts'
 import { useNow } from '../parts/time.tsx'
 import { span } from '../parts/words.ts'
 import { SignInPage } from '../pages/sign-in/sign-in-page.tsx'
-import { KeysHelp, listenToKeys } from './keys.tsx'
-import { pageAt, sectionOf } from './pages.tsx'
+import { listenToKeys } from './keys.tsx'
+import { Navigation } from './navigation.tsx'
+import { pageAt } from './pages.tsx'
 import { labelColours } from './label-colours.ts'
 import { here, useRoute, withQuery } from './route.ts'
-import { Search } from './search.tsx'
-import { ThemeChoice } from './theme.tsx'
 
 export function App() {
   const who = useStore(session)
@@ -38,14 +37,9 @@ function Shell() {
   useEffect(listenToKeys, [])
   // Somebody who hears the page is told where they are.
   useEffect(() => document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true }), [path])
-  // On a narrow screen the sections are a strip that scrolls.
-  useEffect(
-    () =>
-      document.querySelector('nav [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }),
-    [path],
-  )
+  const needs = useAskedNeeds()
   return (
-    <>
+    <Needs.Provider value={needs}>
       <a class="skip" href="#main">
         Skip to the page
       </a>
@@ -54,29 +48,7 @@ function Shell() {
           {who.environment.label}
         </p>
       )}
-      <nav aria-label="Main">
-        <strong class="brand">Konorkestra</strong>
-        <ul>
-          {INSPECTOR_SECTIONS.map(({ title, path: own }) => (
-            <li key={own}>
-              <a href={own} aria-current={sectionOf(path)?.path === own ? 'page' : undefined}>
-                {title}
-              </a>
-            </li>
-          ))}
-        </ul>
-        <Search />
-        <footer>
-          <ThemeChoice />
-          <KeysHelp />
-          <span>
-            {who?.name} {who?.role === 'viewer' && '(may read)'}
-          </span>
-          <button type="button" onClick={signOut}>
-            Sign out
-          </button>
-        </footer>
-      </nav>
+      <Navigation />
       <div class="page">
         <CutOff />
         {who?.warning !== undefined && (
@@ -89,7 +61,7 @@ function Shell() {
         <Past />
         <main id="main">{pageAt(path)}</main>
       </div>
-    </>
+    </Needs.Provider>
   )
 }
 

@@ -53,10 +53,10 @@ export function KeysHelp() {
   return (
     <>
       <button type="button" onClick={() => document.querySelector<HTMLDialogElement>('#keys')?.showModal()}>
-        Keys
+        Shortcuts
       </button>
-      <dialog id="keys" aria-label="Keys">
-        <h2>Keys</h2>
+      <dialog id="keys" aria-label="Shortcuts">
+        <h2>Shortcuts</h2>
         <dl class="keys">
           {all.map(([key, does]) => (
             <div key={key}>

@@ -1,111 +1,176 @@
-import { useRef, useState } from 'preact/hooks'
-import type { DeploymentsView } from '../../control/deployment-views.ts'
-import type { Page } from '../../control/views.ts'
-import { getJson } from '../data/api.ts'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { FoundKind, FoundView, SearchView } from '../../control/overview-views.ts'
+import { getJson, Problem, problemOf } from '../data/api.ts'
+import { useMoment } from '../data/moment.ts'
+import { Status } from '../parts/status.tsx'
+import { addressHref, deploymentHref, offerHref, pathHref } from '../parts/words.ts'
 import { atThisMoment, go } from './route.ts'
 
-interface Found {
-  readonly kind: string
-  readonly name: string
-  readonly href: string
+/** Central is asked when the typing rests for so long. */
+const ASKED_AFTER_MS = 150
+/** Of each kind: at first, and when somebody wants more. */
+const [FEW, MANY] = [4, 100]
+
+const KINDS: Readonly<Record<FoundKind, readonly [word: string, href: (found: FoundView) => string]>> = {
+  group: ['group', ({ name }) => `/groups/${encodeURIComponent(name)}`],
+  node: ['node', ({ name }) => `/nodes/${encodeURIComponent(name)}`],
+  configset: ['ConfigSet', ({ name }) => pathHref(name)],
+  key: ['key', ({ path = '' }) => pathHref(path)],
+  deployment: ['deployment', ({ name }) => deploymentHref(name)],
+  offer: ['offer', ({ name }) => offerHref(name)],
+  policy: ['policy', ({ name }) => `/policies/${encodeURIComponent(name)}`],
+  person: ['person', ({ name }) => `/audit?actor=${encodeURIComponent(name)}`],
+  request: ['request', ({ name }) => `/requests/${name}`],
+  job: ['job', ({ name }) => `/jobs/${name}`],
 }
 
-type Listed = Readonly<Record<string, unknown>>
-
-/** What can be found by its name. Jobs and actors are found by typing their id or address. */
-const SOURCES = [
-  { kind: 'group', path: '/groups', name: 'name', href: '/groups/' },
-  { kind: 'node', path: '/nodes', name: 'name', href: '/nodes/' },
-  { kind: 'ConfigSet', path: '/config/', name: 'path', href: '/config' },
-  { kind: 'offer', path: '/catalog', name: 'name', href: '/catalog/' },
-  { kind: 'policy', path: '/policies', name: 'name', href: '/policies/' },
-] as const
-const SHOWN_MAX = 12
-/** Names of one kind that are looked through. */
-const NAMES_MAX = 50_000
-
-let known: Promise<readonly Found[]> | undefined
-
-/** Names are read when somebody begins to search, and again after a while. */
-function names(): Promise<readonly Found[]> {
-  known ??= Promise.all(
-    SOURCES.map(async ({ kind, path, name, href }) => {
-      const found: Found[] = []
-      for (let query: string | undefined = ''; query !== undefined && found.length < NAMES_MAX;) {
-        const { items, next }: Page<Listed> = await getJson<Page<Listed>>(`${path}?limit=1000${query}`)
-        for (const item of items)
-          found.push({ kind, name: String(item[name]), href: `${href}${String(item[name])}` })
-        query = next === null ? undefined : `&cursor=${encodeURIComponent(next)}`
-      }
-      return found
-    }),
-  ).then(found => found.flat())
-  window.setTimeout(() => (known = undefined), 30_000)
-  return known
+interface Answer {
+  readonly text: string
+  readonly found: SearchView | Problem
 }
 
-/** There may be many thousands, and each is large: central looks for them. */
-async function deploymentsWith(text: string): Promise<readonly Found[]> {
-  const query = new URLSearchParams({ search: text, limit: String(SHOWN_MAX) })
-  const { items } = await getJson<DeploymentsView>(`/deployments?${query}`)
-  return items.map(({ path }) => ({ kind: 'deployment', name: path, href: `/deployments${path}` }))
+function useAnswer(text: string, limit: number): Answer | undefined {
+  const [answer, setAnswer] = useState<Answer>()
+  const path = useMoment().pathAt(`/search?${new URLSearchParams({ search: text, limit: String(limit) })}`)
+  useEffect(() => {
+    if (text === '') return setAnswer(undefined)
+    const overtaken = new AbortController()
+    const ask = async (): Promise<void> => {
+      const found = await getJson<SearchView>(path, overtaken.signal).catch(problemOf)
+      if (!overtaken.signal.aborted) setAnswer({ text, found })
+    }
+    const timer = window.setTimeout(() => void ask(), ASKED_AFTER_MS)
+    return () => {
+      window.clearTimeout(timer)
+      overtaken.abort()
+    }
+  }, [path])
+  return answer
 }
 
+/** Finds anything that the reader may see. Enter opens the first, the arrows lead through the others. */
 export function Search() {
-  const [found, setFound] = useState<readonly Found[]>([])
+  const [typed, setTyped] = useState('')
+  const [limit, setLimit] = useState(FEW)
+  // Enter may come before the answer does.
+  const [isEntered, setEntered] = useState(false)
   const field = useRef<HTMLInputElement>(null)
-  const search = async (text: string): Promise<void> => {
-    const wanted = text.trim().toLowerCase()
-    if (wanted === '') return setFound([])
-    const [all, ordered] = await Promise.all([
-      names().catch(() => []),
-      deploymentsWith(wanted).catch(() => []),
-    ])
-    // Answers may overtake each other.
-    if (field.current?.value !== text) return
-    const named = all.filter(({ name }) => name.toLowerCase().includes(wanted))
-    // Each deployment has a ConfigSet of its name, and these must not crowd it out.
-    const few = ordered.slice(0, Math.max(SHOWN_MAX / 2, SHOWN_MAX - named.length))
-    const direct = directly(text.trim())
-    setFound([...direct, ...named.slice(0, SHOWN_MAX - few.length - direct.length), ...few])
+  const text = typed.trim()
+  const answer = useAnswer(text, limit)
+  const type = (next: string): void => {
+    setTyped(next)
+    setLimit(FEW)
+    setEntered(false)
   }
-  const end = (): void => {
-    if (field.current !== null) field.current.value = ''
-    setFound([])
+  useEffect(() => {
+    const [first] = isEntered && answer?.text === text ? rowsOf(answer) : []
+    if (first === undefined) return
+    type('')
+    field.current?.blur()
+    go(atThisMoment(first.href))
+  }, [isEntered, answer])
+  const press = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
+    if (event.key === 'Enter' && event.target === field.current) setEntered(true)
+    if (event.key === 'Escape') {
+      type('')
+      field.current?.focus()
+    }
+    if (event.key !== 'ArrowDown' && event.key !== 'ArrowUp') return
+    event.preventDefault()
+    const stops = [...event.currentTarget.querySelectorAll<HTMLElement>('input, a, button')]
+    stops[stops.indexOf(event.target as HTMLElement) + (event.key === 'ArrowDown' ? 1 : -1)]?.focus()
   }
-  const press = ({ key }: KeyboardEvent): void => {
-    const [first] = found
-    if (key === 'Enter' && first !== undefined) go(atThisMoment(first.href))
-    if (key === 'Escape' || (key === 'Enter' && first !== undefined)) end()
+  const showMore = (): void => {
+    setLimit(MANY)
+    field.current?.focus()
   }
   return (
-    <search>
-      <label>
-        <span class="unseen">Search</span>
-        <input
-          ref={field}
-          id="search"
-          type="search"
-          placeholder="Search  /"
-          onInput={event => void search(event.currentTarget.value)}
-          onKeyDown={press}
-        />
-      </label>
-      <ul class="found" aria-live="polite">
-        {found.map(({ kind, name, href }) => (
-          <li key={href}>
-            <a href={href} onClick={end}>
-              <span class="quiet">{kind}</span> {name}
-            </a>
-          </li>
-        ))}
-      </ul>
+    <search onKeyDown={press}>
+      <input
+        ref={field}
+        id="search"
+        type="search"
+        aria-label="Search"
+        placeholder="Search  /"
+        autocomplete="off"
+        maxLength={200}
+        value={typed}
+        onInput={event => type(event.currentTarget.value)}
+      />
+      <div aria-live="polite">
+        {text !== '' && answer !== undefined && (
+          <Results answer={answer} end={() => type('')} showMore={limit === FEW ? showMore : undefined} />
+        )}
+      </div>
     </search>
   )
 }
 
-/** The id of a job, or the address of an actor, is known already. */
-function directly(text: string): readonly Found[] {
-  if (/^[0-9a-z]{26}$/.test(text)) return [{ kind: 'job', name: text, href: `/jobs/${text}` }]
-  return /^[a-z-]+\/.+/.test(text) ? [{ kind: 'actor', name: text, href: `/actors/${text}` }] : []
+interface Row extends Omit<FoundView, 'kind'> {
+  readonly word: string
+  readonly href: string
+}
+
+function rowsOf({ text, found }: Answer): readonly Row[] {
+  if (found instanceof Problem) return []
+  const rows = found.items.map(one => ({ ...one, word: KINDS[one.kind][0], href: KINDS[one.kind][1](one) }))
+  // Central has no search of actors: what looks like the address of one leads there.
+  const isAddress = rows.length === 0 && /^[a-z-]+\/\S+$/.test(text)
+  return isAddress
+    ? [{ word: 'actor', name: text, href: addressHref(text), detail: 'if there is one' }]
+    : rows
+}
+
+interface ResultsProps {
+  readonly answer: Answer
+  readonly end: () => void
+  readonly showMore: (() => void) | undefined
+}
+
+function Results({ answer, end, showMore }: ResultsProps) {
+  const { text, found } = answer
+  if (found instanceof Problem)
+    return (
+      <div class="found">
+        <p class="bad">The search failed: {found.message}</p>
+      </div>
+    )
+  const rows = rowsOf(answer)
+  const more = Object.values(found.counts).reduce((sum, count) => sum + count, 0) - found.items.length
+  return (
+    // Safari gives a link no focus when it is pressed: the list would close before the click.
+    <div class="found" onMouseDown={event => event.preventDefault()}>
+      {found.items.length === 0 && (
+        <p>
+          Nothing found for “{text}”.{' '}
+          <span class="quiet">Secrets, and what you have no role for, are not searched.</span>
+        </p>
+      )}
+      <ul>
+        {rows.map(({ word, name, href, path, state, detail }) => (
+          <li key={`${word} ${href} ${name}`}>
+            <a href={href} onClick={end}>
+              <span class="quiet">{word}</span>{' '}
+              <span>
+                <strong>{name}</strong> {path !== undefined && `in ${path} `}
+                {state !== undefined && <Status is={state} />}
+                {detail !== undefined && <small class={word === 'key' ? 'value' : undefined}>{detail}</small>}
+              </span>
+            </a>
+          </li>
+        ))}
+      </ul>
+      {more > 0 && (
+        <p class="quiet">
+          {more.toLocaleString()} more: another word narrows it.{' '}
+          {showMore && (
+            <button type="button" onClick={showMore}>
+              Show more
+            </button>
+          )}
+        </p>
+      )}
+      {found.unseen.length > 0 && <p class="quiet">{found.unseen.join(' ')}</p>}
+    </div>
+  )
 }

@@ -15,7 +15,9 @@ export function ThemeChoice() {
       <span class="unseen">Theme</span>
       <select value={theme} onChange={event => choose(event.currentTarget.value)}>
         {THEMES.map(one => (
-          <option key={one}>{one}</option>
+          <option key={one} value={one}>
+            {one} theme
+          </option>
         ))}
       </select>
     </label>

@@ -71,7 +71,7 @@ export function GroupsPage() {
 function statesOf({ state, held, rollout, wentBack }: GroupView): readonly string[] {
   return [
     state,
-    ...(rollout?.needsPerson ? ['waits for a person'] : []),
+    ...(rollout?.needsPerson || state === 'paused' ? ['waits for a person'] : []),
     ...(held.length > 0 ? ['held'] : []),
     ...(wentBack?.outcome === 'rolled-back' ? ['rolled-back'] : []),
   ]

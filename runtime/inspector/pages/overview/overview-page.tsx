@@ -1,235 +1,188 @@
-import type { AlertView } from '../../../control/analytics-views.ts'
-import type { GroupView, JobView, NodeView } from '../../../control/views.ts'
-import { useAll, useList } from '../../app/list.ts'
-import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
-import { Action, OnlyNow } from '../../parts/action.tsx'
-import { Reason, Status } from '../../parts/status.tsx'
-import { Table } from '../../parts/table.tsx'
-import { Time } from '../../parts/time.tsx'
-import { namesText, plural } from '../../parts/words.ts'
-import { ToReview } from '../requests/requests-pages.tsx'
-import { OpenDeployments } from '../deployments/deployment-status.tsx'
-import { targetsOf } from '../jobs/jobs-pages.tsx'
-import { Held } from '../groups/truths.tsx'
-import { isOpen, isRolling } from '../groups/is-open.ts'
-import { RolloutCard } from '../groups/rollout-card.tsx'
-import { isOnItsWay, NodeCells } from '../nodes/node-cells.tsx'
-import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import type { OverviewView } from '../../../control/overview-views.ts'
+import type { JobView } from '../../../control/views.ts'
+import { useList } from '../../app/list.ts'
+import { useNeeds } from '../../data/needs.ts'
 import { useResource } from '../../data/resource.ts'
+import { OnlyNow } from '../../parts/action.tsx'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Reason, Status, toneOf } from '../../parts/status.tsx'
+import { Time } from '../../parts/time.tsx'
+import { deploymentHref, namesText, plural } from '../../parts/words.ts'
+import { DeploymentStatus, sentenceOf } from '../deployments/deployment-status.tsx'
+import { RolloutCard } from '../groups/rollout-card.tsx'
+import { targetsOf } from '../jobs/jobs-pages.tsx'
+import { Freeze } from './freeze.tsx'
+import { NeedList } from './needs.tsx'
 
-/** What is rolling out, what waits and why, what changed, and whether the fleet is well. */
+/** What needs the reader, then what moves by itself, then what is well. */
 export function OverviewPage() {
-  const groups = useAll<GroupView>('/groups', {
-    isMoving: ({ items }) => items.some(isRolling),
-    isOpen: ({ items }) => items.some(isOpen),
+  const needs = useNeeds()
+  const overview = useResource<OverviewView>('/overview', {
+    isMoving: ({ groups }) => groups.moving > 0,
+    isOpen: () => true,
   })
+  const mayFreeze = needs.data?.items.every(({ kind }) => kind !== 'frozen') === true
+  const isEmpty = overview.data !== undefined && hasNothing(overview.data)
   return (
     <>
-      <Heading
-        title="Overview"
-        aside={
-          <OnlyNow>
-            <Freeze />
-          </OnlyNow>
-        }
-      />
-      <Loaded of={groups}>{({ items, next }) => <Rollouts groups={items} isAll={next === null} />}</Loaded>
-      <OpenDeployments />
-      <div class="columns uneven">
-        <Fleet />
-        <Changes />
-      </div>
-      <ToReview />
-      <OnlyNow>
-        <Alerts />
-      </OnlyNow>
+      <Heading title="Overview" aside={<OnlyNow>{mayFreeze && <Freeze />}</OnlyNow>} />
+      <Loaded of={needs}>
+        {found => (!isEmpty || found.items.length > 0) && <NeedList needs={found} />}
+      </Loaded>
+      <Loaded of={overview}>
+        {found => (
+          <>
+            {isEmpty ? <Begin /> : <Moving {...found} />}
+            <Well {...found} />
+            <div class="columns uneven">
+              {!isEmpty && <Fleet {...found.nodes} />}
+              <LatestJobs />
+            </div>
+          </>
+        )}
+      </Loaded>
     </>
   )
 }
 
-interface RolloutsProps {
-  readonly groups: readonly GroupView[]
-  readonly isAll: boolean
+function sum(counts: Readonly<Record<string, number>>): number {
+  return Object.values(counts).reduce((all, count) => all + count, 0)
 }
 
-function Rollouts({ groups, isAll }: RolloutsProps) {
-  const moving = groups.filter(({ rollout }) => rollout !== undefined)
-  const troubled = groups.filter(({ state }) => state === 'degraded')
-  const held = groups.filter(({ state, held: sets }) => state === 'steady' && sets.length > 0)
-  const steady = groups.length - moving.length - troubled.length - held.length
+function hasNothing({ groups, nodes, deployments }: OverviewView): boolean {
+  return groups.all + sum(nodes.counts) + sum(deployments.counts) === 0
+}
+
+function Begin() {
   return (
-    <Panel title="Rollouts">
-      {groups.length === 0 && (
-        <p>
-          No group is declared yet: <code>konor apply -f FILE</code> declares one.
-        </p>
-      )}
+    <Panel title="No group and no machine yet" weight="main">
+      <p>Three steps lead to a first rollout: some values, a group that gets them, and a machine in it.</p>
+      <p>
+        <a class="button main" href="/begin">
+          Begin here
+        </a>
+      </p>
+    </Panel>
+  )
+}
+
+function Moving({ groups, deployments }: OverviewView) {
+  const moreGroups = groups.moving - groups.items.length
+  const moreDeployments = deployments.counts.changing + deployments.counts.deleting - deployments.items.length
+  if (groups.items.length + deployments.items.length === 0) return null
+  return (
+    <Panel title="Under way">
       <div class="cards">
-        {moving.map(group => (
+        {groups.items.map(group => (
           <RolloutCard key={group.name} group={group} isLinked />
         ))}
-        {troubled.map(({ name, reason }) => (
-          <article class="card" key={name}>
+        {deployments.items.map(one => (
+          <article class="card" key={one.path}>
             <header>
-              <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a> <Status is="degraded" />
+              <a class="reason" href={deploymentHref(one.path)}>
+                {one.path}
+              </a>{' '}
+              <DeploymentStatus of={one} />
             </header>
-            <p class="why">{reason}</p>
-          </article>
-        ))}
-        {held.map(({ name, held: sets }) => (
-          <article class="card" key={name}>
-            <header>
-              <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a> <Status is="held" />
-            </header>
-            <Held held={sets} />
+            <p class="why">
+              <Reason text={sentenceOf(one)} />
+            </p>
           </article>
         ))}
       </div>
-      <FirstOnes shown={groups.length} isMore={!isAll} />
-      {groups.length > 0 && isAll && (
-        <p class="quiet">
-          {moving.length + troubled.length === 0 ? 'Nothing is being rolled out. ' : ''}
-          {steady > 0 && `${plural(steady, 'group')} ${steady === 1 ? 'is' : 'are'} steady.`}
+      {moreGroups > 0 && (
+        <p>
+          <a href="/groups?state=rolling">and {plural(moreGroups, 'more rollout')}</a>
+        </p>
+      )}
+      {moreDeployments > 0 && (
+        <p>
+          <a href="/deployments?state=changing,deleting">and {plural(moreDeployments, 'more deployment')}</a>
         </p>
       )}
     </Panel>
   )
 }
 
-const AWAY_MAX = 5
-
-function Fleet() {
-  const nodes = useAll<NodeView>('/nodes', { isOpen: ({ items }) => items.some(isOnItsWay) })
-  return (
-    <Panel title="Fleet" aside={<a href="/nodes">all nodes</a>}>
-      <Loaded of={nodes}>
-        {({ items, next }) =>
-          items.length === 0 ? (
-            <p>
-              No node has joined: <code>konor token create GROUP</code> makes a token for the first.
-            </p>
-          ) : (
-            <>
-              <NodeCells nodes={items.map(({ name, liveness }) => ({ name, is: liveness }))} />
-              <Away
-                nodes={items.filter(({ liveness }) => liveness === 'offline' || liveness === 'suspect')}
-              />
-              <FirstOnes shown={items.length} isMore={next !== null} />
-            </>
-          )
-        }
-      </Loaded>
-    </Panel>
-  )
+/** Only what was counted: never "all else is well". */
+function Well({ groups, nodes, deployments }: OverviewView) {
+  const ready = deployments.counts.ready - deployments.held
+  const said = (
+    [
+      [groups.steady, groups.all, 'group', 'steady'],
+      [nodes.counts.alive, sum(nodes.counts), 'node', 'alive'],
+      [ready, sum(deployments.counts), 'deployment', 'ready'],
+    ] as const
+  ).flatMap(([count, all, what, word]) => {
+    const which = count === all ? plural(all, what) : `${count.toLocaleString()} of ${plural(all, what)}`
+    return count === 0 ? [] : [`${which} ${count === 1 ? 'is' : 'are'} ${word}.`]
+  })
+  return said.length === 0 ? null : <p class="well">{said.join(' ')}</p>
 }
 
-/** By name, since a map tells none without a mouse; the nodes that went last come first, not those replaced long ago. */
-function Away({ nodes }: { readonly nodes: readonly NodeView[] }) {
-  const newest = nodes.toSorted((a, b) => Date.parse(b.since) - Date.parse(a.since))
+function Fleet({ counts, away }: OverviewView['nodes']) {
+  const there = Object.entries(counts).filter(([, count]) => count > 0)
+  const more = counts.offline + counts.suspect - away.length
   return (
-    <ul class="plain">
-      {newest.slice(0, AWAY_MAX).map(({ name, liveness, since }) => (
-        <li key={name}>
-          <a href={`/nodes/${encodeURIComponent(name)}`}>{name}</a> <Status is={liveness} />{' '}
-          <Time at={since} />
-        </li>
-      ))}
-      {nodes.length > AWAY_MAX && (
-        <li>
-          <a href="/nodes">and {nodes.length - AWAY_MAX} more</a>
-        </li>
+    <Panel title="Fleet" weight="minor" aside={<a href="/nodes">all nodes</a>}>
+      {there.length === 0 ? (
+        <p>
+          No node has joined yet. <a href="/begin">Add a machine</a>
+        </p>
+      ) : (
+        <>
+          <div class="shares" aria-hidden="true">
+            {there.map(([is, count]) => (
+              <span key={is} class={toneOf(is)} style={{ flexGrow: count }} />
+            ))}
+          </div>
+          <p class="fields">
+            {there.map(([is, count]) => (
+              <a key={is} href={`/nodes?state=${is}`}>
+                {count.toLocaleString()} {is}
+              </a>
+            ))}
+          </p>
+        </>
       )}
-    </ul>
-  )
-}
-
-function Changes() {
-  const jobs = useList<JobView>('/jobs', {}, 8)
-  return (
-    <Panel title="Latest jobs" aside={<a href="/jobs">all jobs</a>}>
-      <Loaded of={jobs}>
-        {({ items }) => (
-          <Table
-            caption="Latest jobs"
-            empty="None yet."
-            keyOf={({ id }) => id}
-            rows={items}
-            columns={[
-              { title: 'Job', cell: ({ id, kind }) => <a href={`/jobs/${id}`}>{kind}</a> },
-              { title: 'For', cell: job => namesText(targetsOf(job), 2) },
-              {
-                title: 'Is',
-                cell: ({ state, reason }) => (
-                  <span>
-                    <Status is={state} /> {state !== 'succeeded' && <Reason text={reason} />}
-                  </span>
-                ),
-              },
-              { title: 'By', cell: ({ by }) => by },
-              { title: 'When', cell: ({ createdAt }) => <Time at={createdAt} /> },
-            ]}
-          />
-        )}
-      </Loaded>
-    </Panel>
-  )
-}
-
-function Alerts() {
-  const alerts = useList<AlertView>('/alerts?state=raised')
-  const items = alerts.data?.items ?? []
-  if (items.length === 0) return null
-  return (
-    <Panel title="Alerts">
-      <ul class="plain">
-        {items.map(({ id, severity, summary, raisedAt }) => (
-          <li key={id}>
-            <Status is={severity} /> {summary} <Time at={raisedAt} />
+      <ul class="lines">
+        {away.map(({ name, liveness, since }) => (
+          <li key={name}>
+            <a href={`/nodes/${encodeURIComponent(name)}`}>{name}</a> <Status is={liveness} />{' '}
+            <Time at={since} />
           </li>
         ))}
+        {more > 0 && <li class="quiet">and {more.toLocaleString()} more</li>}
       </ul>
     </Panel>
   )
 }
 
-/** Stops every rollout where it is, while nobody knows yet which change it was. */
-export function Freeze() {
-  const { data } = useResource<{ readonly frozen: boolean }>('/freeze')
-  const unless = useHindranceAt('cluster/main')
-  if (data === undefined) return null
-  const object = 'the cluster'
-  if (!data.frozen)
-    return (
-      <Action
-        {...{ object, unless }}
-        verb="freeze"
-        isGrave
-        command="konor freeze"
-        effect="No rollout reaches a further node until somebody thaws it. Going back stays possible."
-        act={() => send('POST', '/freeze')}
-      />
-    )
+const JOBS_MAX = 6
+
+function LatestJobs() {
+  const jobs = useList<JobView>('/jobs', {}, JOBS_MAX)
+  if (jobs.data?.items.length === 0) return null
   return (
-    <>
-      <strong class="warn">Frozen: no rollout reaches a further node.</strong>{' '}
-      <Action
-        {...{ object, unless }}
-        verb="thaw"
-        command="konor thaw"
-        effect="Rollouts go on, and those that wait begin."
-        act={() => send('POST', '/thaw')}
-      />
-    </>
+    <Panel title="Latest jobs" weight="minor" aside={<a href="/jobs">all jobs</a>}>
+      <Loaded of={jobs}>
+        {({ items }) => (
+          <ul class="lines">
+            {items.map(job => (
+              <li key={job.id}>
+                <span>
+                  <a href={`/jobs/${job.id}`}>
+                    {job.kind} {namesText(targetsOf(job), 2)}
+                  </a>{' '}
+                  <span class="quiet">by {job.by}</span> {job.message !== undefined && `“${job.message}”`}
+                </span>
+                <Status is={job.needsPerson ? 'waits for a person' : job.state} detail={job.reason} />
+                <Time at={job.createdAt} />
+              </li>
+            ))}
+          </ul>
+        )}
+      </Loaded>
+    </Panel>
   )
-}
-
-interface FirstOnesProps {
-  readonly shown: number
-  readonly isMore: boolean
-}
-
-/** Under a list that goes on: nobody should take its beginning for all there is. */
-function FirstOnes({ shown, isMore }: FirstOnesProps) {
-  return isMore ? <p class="quiet">These are the first {shown.toLocaleString()}.</p> : null
 }

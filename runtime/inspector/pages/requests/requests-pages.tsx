@@ -43,7 +43,7 @@ export function RequestsPage() {
 }
 
 /** What waits for the word of the person who looks; nothing where nothing does. */
-export function ToReview() {
+function ToReview() {
   const waiting = useAll<RequestView>('/requests?state=pending-review')
   const mine = (waiting.data?.items ?? []).filter(({ unless }) => unless?.approve === undefined)
   if (mine.length === 0) return null

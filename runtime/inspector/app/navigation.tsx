@@ -1,0 +1,87 @@
+import { useEffect, useState } from 'preact/hooks'
+import { INSPECTOR_SECTIONS, type InspectorSection } from '../../control/inspector-sections.ts'
+import { NEED_TONES } from '../../control/overview-views.ts'
+import { useNeeds } from '../data/needs.ts'
+import { session, signOut } from '../data/session.ts'
+import { useStore } from '../data/store.ts'
+import { KeysHelp } from './keys.tsx'
+import { sectionOf } from './pages.tsx'
+import { useRoute } from './route.ts'
+import { Search } from './search.tsx'
+import { ThemeChoice } from './theme.tsx'
+
+const AREAS = [...new Set(INSPECTOR_SECTIONS.map(({ area }) => area))]
+
+/** A column beside the page. In a narrow window it is one line, and its menu unfolds the rest. */
+export function Navigation() {
+  const route = useRoute()
+  const who = useStore(session)
+  const [isUnfolded, setUnfolded] = useState(false)
+  const current = sectionOf(route.path)
+  useEffect(() => setUnfolded(false), [route])
+  useEffect(() => {
+    document.querySelector('.frame [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
+  }, [current, isUnfolded])
+  return (
+    <nav class={isUnfolded ? 'frame unfolded' : 'frame'} aria-label="Main">
+      <strong class="brand">Konorkestra</strong>
+      <Search />
+      <button type="button" class="menu" aria-expanded={isUnfolded} onClick={() => setUnfolded(!isUnfolded)}>
+        Menu
+      </button>
+      <div class="sections">
+        {AREAS.map(area => (
+          <div key={area}>
+            {area !== '' && <span aria-hidden="true">{area}</span>}
+            <ul aria-label={area || undefined}>
+              {INSPECTOR_SECTIONS.filter(one => one.area === area).map(one => (
+                <SectionLink key={one.path} section={one} isCurrent={one === current} />
+              ))}
+            </ul>
+          </div>
+        ))}
+      </div>
+      <footer>
+        <span>
+          {who?.name} {who?.role === 'viewer' && '(may read)'}
+        </span>
+        <button type="button" onClick={signOut}>
+          Sign out
+        </button>
+        <ThemeChoice />
+        <KeysHelp />
+      </footer>
+    </nav>
+  )
+}
+
+function SectionLink({
+  section,
+  isCurrent,
+}: {
+  readonly section: InspectorSection
+  readonly isCurrent: boolean
+}) {
+  return (
+    <li>
+      <a href={section.path} aria-current={isCurrent ? 'page' : undefined}>
+        {section.title}
+      </a>
+      {section.path === '/' && <NeedsCount />}
+    </li>
+  )
+}
+
+/** Beside the link and not in it: the names of the links are fixed. */
+function NeedsCount() {
+  const items = useNeeds().data?.items ?? []
+  const tones = items.map(({ kind }) => NEED_TONES[kind])
+  const gravest = (['bad', 'waits', 'warn'] as const).find(tone => tones.includes(tone))
+  if (gravest === undefined) return null
+  return (
+    <span class="count" data-tone={gravest}>
+      {items.length}
+      <span class="unseen"> for you to look at</span>
+    </span>
+  )
+}
