@@ -65,7 +65,11 @@ testInBrowser(
     await person.goTo(`/jobs/${paused.job}`)
     await page.getByRole('region', { name: 'Deployments' }).getByRole('link', { name: DB }).waitFor()
     await person.goTo('/')
-    await page.getByRole('region', { name: 'Deployments' }).getByRole('link', { name: DB }).click()
+    // The question on the overview shows the plan as well.
+    await button('Promote').click()
+    await page.getByRole('dialog').getByText('This plan ends 1 resource').waitFor()
+    await button('Cancel').click()
+    await page.getByRole('region', { name: 'What needs you' }).getByRole('link', { name: DB }).click()
     await person.sees('This plan ends 1 resource')
     t.deepEqual(await person.barriers(), [])
     const [asked, said] = await Promise.all([

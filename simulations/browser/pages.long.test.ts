@@ -112,21 +112,6 @@ const startsFromTheVersionThatIsChosen: Story = async (t, { ben, person, page })
 const showsWhatMatters: Story = async (t, { person, page }) => {
   const answer = (path: string, json: object) =>
     page.route(`**/api/v1/${path}`, route => route.fulfill({ json }))
-  const nodes = Array.from({ length: 7 }, (_, at) => {
-    const since = new Date(Date.UTC(2001, at)).toISOString()
-    return { name: `away-${at}`, liveness: 'offline', lifecycle: 'operating', since, labels: {}, groups: [] }
-  })
-  await page.route('**/api/v1/nodes?*', route => {
-    const isFirst = !route.request().url().includes('cursor')
-    return route.fulfill({
-      json: { items: isFirst ? nodes.slice(0, 4) : nodes.slice(4), next: isFirst ? 'x' : null },
-    })
-  })
-  await person.goTo('/')
-  await person.sees('and 2 more')
-  const away = page.getByRole('region', { name: 'Fleet' }).getByRole('listitem')
-  t.regex(await away.first().innerText(), /^away-6/)
-
   const refused = { group: 'web', revision: 4, undone: 3, outcome: 'rolled-back' }
   const job = { id: 'j1', kind: 'apply', state: 'failed', by: 'ana', plan: { digest: null, steps: [] } }
   await answer('jobs/j1', { ...job, createdAt: '2001-01-01T00:00:00Z', groups: [refused] })

@@ -54,7 +54,7 @@ const takesUpTheSessionOfTheBrowser: Story = async (_, { ben, person, page }) =>
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
   await person.sees('admin has signed in here meanwhile, in place of ana')
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
-  await person.sees('Frozen: no rollout reaches a further node')
+  await person.sees('The cluster is frozen')
 
   // It ends while somebody types: nothing of that is lost, and signing in at one tab lets the other go on.
   await ben('POST', 'thaw')

@@ -3,6 +3,7 @@ import { BY_SOMEBODY } from '../../analytics/watch-rollouts.ts'
 import type { CaseView, NeedKind } from '../../control/overview-views.ts'
 import type { StateReads } from '../../control/reads.ts'
 import type { GroupNodeView, GroupView } from '../../control/views.ts'
+import { spreadOf } from '../../kinds/group/spread.ts'
 
 /** Something that needs somebody. Cases of one kind and cause are one item. */
 export interface Case {
@@ -34,7 +35,9 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     // A freeze is one cause, whatever it holds up.
     if (state === 'paused' || (needsPerson && group.frozen === undefined)) {
       const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
-      const reason = [why ?? 'it goes on when somebody says so', refusing].filter(Boolean).join('; ')
+      const reason = [reachText(group), why ?? 'it goes on when somebody says so', refusing]
+        .filter(Boolean)
+        .join('; ')
       const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
       return one('rollout-waits', { reason, verbs, revision, job, at })
     }
@@ -57,6 +60,15 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   if (committed === null || group.counts.has >= group.counts.live) return undefined
   const drift = named(reads, name, driftOf(committed.revision))
   return drift === undefined ? undefined : one('group-drifted', { reason: drift })
+}
+
+/** What somebody wants to know before they let it go on. */
+function reachText(group: GroupView): string {
+  const { done, of, words } = spreadOf(group)
+  const wave = group.rollout?.wave
+  const who = `${done} of ${of} ${of === 1 ? 'node' : 'nodes'} ${done === 1 ? 'has' : 'have'}`
+  const reach = `${who} ${words === 'applied' ? 'applied it' : 'it'}`
+  return wave === undefined ? reach : `wave ${wave.index} of ${wave.of}, ${reach}`
 }
 
 type Finding = (node: GroupNodeView) => string | undefined

@@ -7,7 +7,8 @@ import { SEALED_KEY } from '../../sealing/sealed-value.ts'
 import { DECODED_BYTES_MAX, type DecodedBlobs } from './decoded-blobs.ts'
 
 /** What one search reads at most. Its bytes fit among the decoded blobs, so the next key press reads none anew. */
-export const SEARCH_BOUNDS = { sets: 20_000, sizeBytes: DECODED_BYTES_MAX / 4 }
+const SETS_MAX = 20_000
+const SIZE_BYTES_MAX = DECODED_BYTES_MAX / 4
 /** Of a value so much is told, around what was found in it. */
 const EXCERPT_LENGTH_MAX = 80
 
@@ -26,19 +27,19 @@ export async function findKeys(
   view: StateView,
   blobs: Pick<DecodedBlobs, 'get'>,
   { words, limit, keep }: KeySearch,
-  bounds = SEARCH_BOUNDS,
 ): Promise<FoundKeys> {
   const sets = view
     .list('configset')
     .map(record => contextOf(record))
     .filter(({ head, path }) => !head.deleted && keep(path))
+  const whole: FoundView[] = []
   const byName: FoundView[] = []
   const byValue: FoundView[] = []
   let count = 0
   let searched = 0
   let sizeBytes = 0
-  for (const { path, head } of sets.slice(0, bounds.sets)) {
-    if (sizeBytes + head.sizeBytes > bounds.sizeBytes) continue
+  for (const { path, head } of sets.slice(0, SETS_MAX)) {
+    if (sizeBytes + head.sizeBytes > SIZE_BYTES_MAX) continue
     sizeBytes += head.sizeBytes
     searched++
     const beyondPath = words.filter(word => !path.toLowerCase().includes(word))
@@ -48,11 +49,15 @@ export async function findKeys(
       const isNamed = inValue.length === 0 && words.some(word => name.includes(word))
       if (!isNamed && !holds(key, value, inValue)) continue
       count++
-      const found = isNamed ? byName : byValue
+      const found = words.includes(name) ? whole : isNamed ? byName : byValue
       if (found.length < limit) found.push({ kind: 'key', name: key, path, ...told(key, value, inValue[0]) })
     }
   }
-  return { items: [...byName, ...byValue].slice(0, limit), count, unsearched: sets.length - searched }
+  return {
+    items: [...whole, ...byName, ...byValue].slice(0, limit),
+    count,
+    unsearched: sets.length - searched,
+  }
 }
 
 function holds(key: string, value: CborValue, words: readonly string[]): boolean {

@@ -15,7 +15,7 @@ const KINDS: Readonly<Record<FoundKind, readonly [word: string, href: (found: Fo
   group: ['group', ({ name }) => `/groups/${encodeURIComponent(name)}`],
   node: ['node', ({ name }) => `/nodes/${encodeURIComponent(name)}`],
   configset: ['ConfigSet', ({ name }) => pathHref(name)],
-  key: ['key', ({ path = '' }) => pathHref(path)],
+  key: ['key', ({ path = '', name }) => `${pathHref(path)}?key=${encodeURIComponent(name)}`],
   deployment: ['deployment', ({ name }) => deploymentHref(name)],
   offer: ['offer', ({ name }) => offerHref(name)],
   policy: ['policy', ({ name }) => `/policies/${encodeURIComponent(name)}`],
@@ -113,7 +113,12 @@ interface Row extends Omit<FoundView, 'kind'> {
 
 function rowsOf({ text, found }: Answer): readonly Row[] {
   if (found instanceof Problem) return []
-  const rows = found.items.map(one => ({ ...one, word: KINDS[one.kind][0], href: KINDS[one.kind][1](one) }))
+  const rows = found.items.map(one => {
+    const [word, hrefOf] = KINDS[one.kind]
+    // Nobody knows a job or a request by its id: what it is about comes first.
+    const isId = one.kind === 'job' || one.kind === 'request'
+    return { ...one, word, href: hrefOf(one), ...(isId && { name: one.detail ?? '', detail: one.name }) }
+  })
   // Central has no search of actors: what looks like the address of one leads there.
   const isAddress = rows.length === 0 && /^[a-z-]+\/\S+$/.test(text)
   return isAddress

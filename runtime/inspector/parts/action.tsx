@@ -114,7 +114,7 @@ function Confirmation({
       {problem !== undefined && <ProblemNotice problem={problem} />}
       <footer>
         <button type="button" autofocus onClick={close}>
-          Cancel
+          {verb === 'cancel' ? 'Go back' : 'Cancel'}
         </button>
         <button
           type="button"

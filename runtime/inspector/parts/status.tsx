@@ -94,6 +94,7 @@ export function Shape({ tone }: { readonly tone: Tone }) {
 }
 
 const JOB = /(?<=\bjob )([0-9a-z]{26})\b/
+const COMMAND = /\b(konor rollout [a-z]+ \/?[a-z0-9](?:[\w./-]*\w)?|konor thaw)/
 const GOES_ON = /\bkonor rollout (promote|resume) (\/?[a-z0-9](?:[\w./-]*\w)?)/
 
 interface ReasonProps {
@@ -113,8 +114,14 @@ export function Reason({ text = '', hasButtons = false }: ReasonProps) {
     !hasButtons && of !== undefined && path !== `/groups/${of}` && path !== `/deployments${of}`
   return (
     <span class="reason">
-      {text.split(JOB).map((part, at) => (at % 2 === 1 ? <a href={`/jobs/${part}`}>{part}</a> : part))}
+      {text
+        .split(JOB)
+        .map((part, at) => (at % 2 === 1 ? <a href={`/jobs/${part}`}>{part}</a> : withCommands(part)))}
       {isOffered && <Steer verb={verb as SteerVerb} of={of} />}
     </span>
   )
+}
+
+function withCommands(text: string) {
+  return text.split(COMMAND).map((part, at) => (at % 2 === 1 ? <code>{part}</code> : part))
 }

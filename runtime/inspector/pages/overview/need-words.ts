@@ -62,7 +62,7 @@ export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
     many: 'deployments have drifted',
     list: '/deployments?state=drifted',
   },
-  'source-behind': { one: 'is a source that is behind', many: 'sources are behind', list: '/sources' },
+  'source-behind': { one: 'is behind', many: 'sources are behind', list: '/sources' },
   alert: { one: 'has an alert', many: 'alerts are raised' },
   'group-held': {
     one: 'does not run what is declared',
@@ -80,7 +80,8 @@ export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
 export function subjectOf(kind: NeedKind, { name, reason }: CaseView): { text: string; href?: string } {
   if (kind.startsWith('request-')) return { text: `“${reason}”`, href: `/requests/${name}` }
   if (kind.startsWith('deployment-')) return { text: name, href: deploymentHref(name) }
-  if (kind === 'source-behind') return { text: name, href: `/sources/${encodeURIComponent(name)}` }
+  if (kind === 'source-behind')
+    return { text: `Source ${name}`, href: `/sources/${encodeURIComponent(name)}` }
   if (kind === 'frozen') return { text: 'The cluster' }
   if (!kind.endsWith('alert')) return { text: name, href: `/groups/${encodeURIComponent(name)}` }
   const [what = '', own = ''] = name.split('/')

@@ -171,9 +171,7 @@ function LatestJobs() {
             {items.map(job => (
               <li key={job.id}>
                 <span>
-                  <a href={`/jobs/${job.id}`}>
-                    {job.kind} {namesText(targetsOf(job), 2)}
-                  </a>{' '}
+                  <a href={`/jobs/${job.id}`}>{`${job.kind} ${namesText(targetsOf(job), 2)}`.trim()}</a>{' '}
                   <span class="quiet">by {job.by}</span> {job.message !== undefined && `“${job.message}”`}
                 </span>
                 <Status is={job.needsPerson ? 'waits for a person' : job.state} detail={job.reason} />

@@ -1,0 +1,98 @@
+import type { NeedsView } from '../../runtime/control/overview-views.ts'
+import { governed } from '../../runtime/governance/central.test.kit.ts'
+import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { testWith } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+
+const GROUPS = [
+  { name: 'web', uses: 'gradual', with: { waves: [1, '100%'], bake: '1s', promote: 'manual' } },
+  { name: 'pay', uses: 'strong' },
+] as const
+
+const testInBrowser = await testWith('chromium')
+
+testInBrowser('the overview names each cause once, and its buttons end it', async (t, chromium) => {
+  t.timeout(5 * 60_000)
+  const cluster = await CrashCluster.start(t, { groups: GROUPS, nodes: 2, processesPerNode: 1 })
+  const { control } = cluster
+  const person = await Person.arrives(await openBrowser(t, chromium), cluster)
+  const { page } = person
+  const needs = page.getByRole('region', { name: 'What needs you' })
+  await person.sees('Nothing waits for you')
+  await person.sees('2 groups are steady. 2 nodes are alive.')
+
+  // A refusal and a waiting wave raise alerts as well, which are no further items.
+  await control.put('pay/behave', 'reject n2-a')
+  const waiting = control.put('web/limit', 250)
+  await pollUntil('both alerts are raised', async () => {
+    const { items } = await control.get<{ items: unknown[] }>('/api/v1/alerts?state=raised')
+    return items.length === 2
+  })
+  const { items } = await control.get<NeedsView>('/api/v1/needs')
+  t.deepEqual(
+    items.map(({ kind }) => kind),
+    ['rollout-waits', 'went-back'],
+  )
+  await person.sees('2 things need you')
+  await needs.getByText(/n2: .*n2-a was told to reject/).waitFor()
+  await needs.getByRole('link', { name: 'n2', exact: true }).waitFor()
+  await needs.getByText('limit new: 250').waitFor()
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme })
+    t.deepEqual(await person.barriers(), [])
+  }
+
+  // A list is narrowed by its address, and a sentence there has the button too.
+  await person.goTo('/jobs')
+  await page.getByRole('link', { name: 'waits for a person 1' }).click()
+  await page.waitForURL(/\?state=waits\+for\+a\+person$/)
+  const [asked] = await Promise.all([page.waitForRequest('**/rollout/promote'), person.does('Promote')])
+  t.is(asked.headers()['if-match'], `"${items[0]?.cases[0]?.revision}"`)
+  t.is((await waiting)?.state, 'succeeded')
+  await person.sees('Nothing here is “waits for a person”.')
+
+  // The search, without a mouse.
+  await page.keyboard.press('/')
+  await page.keyboard.type('no-such-thing')
+  await person.sees('Nothing found for “no-such-thing”')
+  await page.keyboard.press('Escape')
+  await page.keyboard.type('limit 250')
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: '/web' }).waitFor()
+
+  // A window of 1440 by 900 at 200 %, and a telephone.
+  for (const size of [
+    { width: 720, height: 450 },
+    { width: 375, height: 667 },
+  ]) {
+    await page.setViewportSize(size)
+    await person.goTo('/')
+    const head = await page.getByRole('navigation', { name: 'Main' }).boundingBox()
+    t.true((head?.height ?? Infinity) < size.height / 6)
+    t.is(await page.evaluate('document.documentElement.scrollWidth'), size.width)
+  }
+  await page.getByRole('button', { name: 'Menu' }).click()
+  await page.getByRole('button', { name: 'Sign out' }).waitFor()
+  t.deepEqual(person.complaints, [])
+})
+
+testInBrowser('an empty cluster leads to the beginning, and one change is one item', async (t, chromium) => {
+  t.timeout(5 * 60_000)
+  const browser = await openBrowser(t, chromium)
+  const { first, url } = await governed(t)
+  const { body } = await first('POST', 'keys', { name: 'ana' })
+  const newcomer = await Person.arrives(browser, { control: { url, apiKey: () => body.key } })
+  await newcomer.page.getByRole('main').getByRole('link', { name: 'Begin here' }).click()
+  await newcomer.page.waitForURL('**/begin')
+
+  const groups = Array.from({ length: 6 }, (_, at) => ({ ...GROUPS[0], name: `g${at}` }))
+  const cluster = await CrashCluster.start(t, { groups, nodes: 2, processesPerNode: 0 })
+  const sets = groups.map(({ name }) => manifest('ConfigSet', { path: `/${name}` }, { entries: { a: 1 } }))
+  await cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body: sets.join('') })
+  const person = await Person.arrives(browser, cluster)
+  await person.sees('6 rollouts wait for a person')
+  await person.sees('1 thing needs you')
+  await person.page.getByRole('link', { name: '6 rollouts wait for a person' }).click()
+  await person.page.getByRole('link', { name: 'g5' }).waitFor()
+})
