@@ -28,7 +28,7 @@ export interface Looked {
   }
 }
 
-/** All that stands still or went wrong until somebody acts, the gravest first. Its size does not grow with the fleet. */
+/** All that stands still or went wrong until somebody acts, the gravest first; its size is bounded. */
 export async function needsOf({ reads, requests, now }: Looked): Promise<NeedsView> {
   const groups = reads.groups(ALL).items
   const { cases: deployments, uncompared } = await deploymentCases(reads)

@@ -127,7 +127,7 @@ function Fleet({ counts, away }: OverviewView['nodes']) {
     <Panel title="Fleet" weight="minor" aside={<a href="/nodes">all nodes</a>}>
       {there.length === 0 ? (
         <p>
-          No node has joined yet. <a href="/begin">Add a machine</a>
+          No node has joined yet. <a href="/begin/machine">Add a machine</a>
         </p>
       ) : (
         <>
