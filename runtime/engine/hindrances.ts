@@ -31,7 +31,7 @@ export function stepHindrances(view: StateView, principal: string, id: string): 
   }
 }
 
-/** Why somebody may not steer a group, drain a node, make keys or ask for a change of a ConfigSet; undefined when they may. */
+/** Why somebody may not steer a group, drain a node, make keys or ask to change a ConfigSet; undefined if they may. */
 export function hindranceAt(view: StateView, principal: string, about: string): string | undefined {
   const name = restOf(about as Address)
   const asked = ASKED[kindOf(about as Address)]?.(name)

@@ -118,6 +118,22 @@ const makesAndRevokesKeys: Story = async (t, { ben, person, page }) => {
   await page.getByRole('status').getByText('given with its first key only').waitFor()
 }
 
+const asksWhereOthersMustAgree: Story = async (_, { ben, person, page }) => {
+  await ben('POST', 'apply', manifests('Namespace /agreed { owner: devs, approvals: 1 }'))
+  await person.goTo('/begin/config')
+  await page.getByLabel('Path').fill('/agreed/web')
+  await page.getByLabel('key 1', { exact: true }).fill('limit')
+  await press(page, 'Review')
+  await press(page, 'Request it')
+  await page.waitForURL('**/requests/*')
+  await person.sees('pending-review')
+}
+
 testInBrowser('from an empty central to a machine with its values, and keys for others', (t, chromium) =>
-  tellStories(t, chromium, [declaresFromNothing, addsAMachine, makesAndRevokesKeys]),
+  tellStories(t, chromium, [
+    declaresFromNothing,
+    addsAMachine,
+    makesAndRevokesKeys,
+    asksWhereOthersMustAgree,
+  ]),
 )

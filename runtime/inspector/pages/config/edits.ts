@@ -17,7 +17,7 @@ export interface Draft {
   readonly dropped: readonly string[]
 }
 
-/** A draft as a browser may store it: without the keys where the old or the new value is a secret, or looks like one. */
+/** A draft as a browser may store it: without the keys whose old or new value may be a secret. */
 export function withoutSecrets({ edits, begun, dropped }: Draft, isSecret: (key: string) => boolean): Draft {
   const secret = Object.entries(edits)
     .filter(
