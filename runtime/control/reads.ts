@@ -6,6 +6,7 @@ import type { Reader } from '../governance/vocabulary.ts'
 import type { ApiKeyView } from './access-views.ts'
 import type { ActorAtView, ActorView } from './actor-views.ts'
 import type { Admitted, Caller, Holder } from './caller.ts'
+import type { CourseQuery, CourseView, NodeMapQuery, NodeMapView } from './course-views.ts'
 import type {
   DeploymentFilter,
   DeploymentsView,
@@ -70,6 +71,7 @@ export interface StateReads extends DeploymentReads, PlatformReads {
   effective(name: string, revision?: number): Promise<EffectiveView>
   node(name: string): NodeView
   nodes(page: PageRequest): Page<NodeView>
+  nodeMap(query: NodeMapQuery): NodeMapView
   policy(name: string): PolicyView
   policies(page: PageRequest): Page<PolicyView>
   /** A plain document by its kind (`team`) and its name or path. */
@@ -143,6 +145,8 @@ export interface JournalReads {
   moment(wallMs: number | undefined): Promise<MomentView>
   /** One record with its messages: it is folded once more, on the state before it. */
   record(seq: number, signal?: AbortSignal): Promise<RecordDetailView>
+  /** How the rollout of a revision went: its records are folded once more, some more of them with each call. */
+  course(group: string, revision: number, query: CourseQuery, signal?: AbortSignal): Promise<CourseView>
   /** The index of the newest folded record, as `TIMELINE-SEQ`. */
   index(): string
   /** Resolves when this replica has folded `index`; rejects with `KONOR_ENGINE_TIMEOUT` after `timeoutMs`. */

@@ -6,6 +6,7 @@ import { analyticsRoutes } from './analytics.ts'
 import { appRoutes } from './apps.ts'
 import { centralRoutes, clusterRoutes, gossipRoutes } from './cluster.ts'
 import { configRoutes, historyRoutes } from './config.ts'
+import { courseRoutes } from './courses.ts'
 import { keyRoutes, tokenRoutes } from './credentials.ts'
 import { catalogRoutes, deploymentRoutes, jobLogRoutes } from './deployments.ts'
 import { dependencyRoutes, quotaRoutes } from './platform.ts'
@@ -46,6 +47,7 @@ export const routes: readonly DeclareRoutes[] = [
   kindRoutes,
   groupRoutes,
   rolloutRoutes,
+  courseRoutes,
   tokenRoutes,
   keyRoutes,
   requestRoutes,

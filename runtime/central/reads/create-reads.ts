@@ -14,6 +14,7 @@ import type { Kind } from '../../kinds/kind.ts'
 import { KINDS } from '../../kinds/kinds.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { createActorReads } from './actor-reads.ts'
+import { Courses } from './courses.ts'
 import { DecodedBlobs } from './decoded-blobs.ts'
 import { streamEvents } from './event-stream.ts'
 import { FoldedFeed } from './folded-feed.ts'
@@ -58,6 +59,7 @@ export function createReads(options: ReadsOptions): ControlReads {
   const wallMs = (): number => clock.wallMs()
   const present = createStateReads({ standing: leader, blobs, now, wallMs, kinds, version })
   const past = new PastStates(journal, clock, options.kernel)
+  const courses = new Courses({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })
   const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now(), version) }
   return {
     ...present,
@@ -78,6 +80,7 @@ export function createReads(options: ReadsOptions): ControlReads {
     records: (around, limit) => readRecords(leader, journal, around, limit),
     moment: atMs => readMoment(leader, journal, atMs ?? clock.wallMs(), clock.wallMs()),
     record: (seq, signal) => readRecord(journal, past, seq, signal),
+    course: (group, revision, query, signal) => courses.of(group, revision, query, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, room, id, timeoutMs),
     tokens: page =>
       pageOf(

@@ -6,6 +6,7 @@ import type { PositionedState } from '../../engine/leader.ts'
 import type { GroupNodeView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import type { StandingFacts } from '../../kinds/group/standing.ts'
 import { groupView, revisionView } from './group-view.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { isStale, processViews, programsAt, stagedOf } from './node-view.ts'
@@ -60,7 +61,7 @@ export function groupRecord({ view }: PositionedState, name: string): ActorRecor
 }
 
 /** The nodes that the rollout under way has reached, where it does not go to all at once. */
-function cohortOf(view: StateView, { name, candidate }: GroupContext): Cohort | undefined {
+export function cohortOf(view: StateView, { name, candidate }: GroupContext): Cohort | undefined {
   const record = candidate === null ? undefined : view.get(rolloutAddress(name, candidate.revision))
   return record === undefined ? undefined : contextOf(record).cohort
 }
@@ -72,24 +73,38 @@ function groupNodeView(
   cohort: Cohort | undefined,
 ): GroupNodeView {
   const sub = contextOf(record)
-  const node = view.get(nodeAddress(sub.node))
-  const { progress, fallback } = sub
+  const { fallback } = sub
   return {
     node: sub.node,
-    liveness: node === undefined ? 'left' : livenessOf(node),
+    ...standingFacts(view, record, cohort),
     staged: stagedOf(sub),
-    active: sub.active,
     digest: sub.digest,
     activation: sub.activation,
     stale: isStale(view, sub),
+    ...(cohort?.controls.includes(sub.node) === true ? { control: true } : {}),
+    ...(fallback === null ? {} : { fallback: { ...fallback } }),
+    processes: processViews(sub),
+    since: isoTime(sub.sinceMs),
+  }
+}
+
+/** The part of a node's view that says where it stands: cheap enough to ask of every node. */
+export function standingFacts(
+  view: StateView,
+  record: ActorRecord<'sub'>,
+  cohort: Cohort | undefined,
+): StandingFacts {
+  const sub = contextOf(record)
+  const node = view.get(nodeAddress(sub.node))
+  const { progress } = sub
+  return {
+    liveness: node === undefined ? 'left' : livenessOf(node),
+    active: sub.active,
     ...(isIn(record, 'absent') ? { absent: true } : {}),
     ...(isIn(record, 'draining') ? { draining: true } : {}),
     ...(isOffered(cohort, sub.node) ? {} : { offered: false }),
-    ...(cohort?.controls.includes(sub.node) === true ? { control: true } : {}),
     ...(progress === null ? {} : { progress: { ...progress } }),
-    ...(fallback === null ? {} : { fallback: { ...fallback } }),
-    processes: processViews(sub),
+    processes: sub.known ?? [],
     programs: programsAt(sub),
-    since: isoTime(sub.sinceMs),
   }
 }

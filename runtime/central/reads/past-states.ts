@@ -183,7 +183,7 @@ export class ReplayRoom {
     this.#underWay++
     try {
       await refuseBeyondHead(this.#journal, seq)
-      const pace = this.#slices(signal)
+      const pace = slicedPace(this.#clock, signal)
       const replay =
         from?.fork(pace) ?? (await openReplay(this.#journal, seq, { recordsMax: REPLAY_RECORDS_MAX, pace }))
       for await (const step of replay.steps(seq)) if (step.record.seq < seq) onStep?.(replay)
@@ -192,18 +192,18 @@ export class ReplayRoom {
       this.#underWay--
     }
   }
+}
 
-  #slices(signal: AbortSignal | undefined): Pace {
-    const clock = this.#clock
-    let since = clock.monotonicMs()
-    const rest = async (): Promise<void> => {
-      await new Promise<void>(resolve => void clock.startTimer(SLICE_MS, resolve))
-      since = clock.monotonicMs()
-    }
-    return () => {
-      if (signal?.aborted === true)
-        throw new KonorError('KONOR_REPLAY_STOPPED', 'the replay was stopped before its end')
-      return clock.monotonicMs() - since < SLICE_MS ? undefined : rest()
-    }
+/** Folds for `SLICE_MS`, then rests as long; ends the replay when the signal aborts. */
+export function slicedPace(clock: Clock, signal?: AbortSignal): Pace {
+  let since = clock.monotonicMs()
+  const rest = async (): Promise<void> => {
+    await new Promise<void>(resolve => void clock.startTimer(SLICE_MS, resolve))
+    since = clock.monotonicMs()
+  }
+  return () => {
+    if (signal?.aborted === true)
+      throw new KonorError('KONOR_REPLAY_STOPPED', 'the replay was stopped before its end')
+    return clock.monotonicMs() - since < SLICE_MS ? undefined : rest()
   }
 }

@@ -105,7 +105,7 @@ function servedOf({ activated, activatedOffline, applied, appliedOffline }: Coun
 }
 
 /** `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
-function reachText(to: Reach): string {
+export function reachText(to: Reach): string {
   if (typeof to === 'number') return to === 1 ? '1 node' : `${to} nodes`
   if (typeof to === 'string') return to
   if (!('where' in to)) return `${reachText(to.count)} for each ${to.perLabel}`

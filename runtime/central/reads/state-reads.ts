@@ -26,6 +26,7 @@ import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
 import { notFound } from './look-up.ts'
+import { nodeMap } from './node-map.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
@@ -65,8 +66,9 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
 function nodeReads(
   standing: PositionedState,
   version: string | undefined,
-): Pick<StateReads, 'node' | 'nodes'> {
+): Pick<StateReads, 'node' | 'nodes' | 'nodeMap'> {
   return {
+    nodeMap: query => nodeMap(standing, query),
     node(name) {
       const record = standing.view.get(nodeAddress(name))
       if (record === undefined) throw notFound('node', name)

@@ -1,0 +1,91 @@
+import type { FastifyInstance } from 'fastify'
+import type { NodeMapQuery } from '../../control/course-views.ts'
+import { STANDINGS } from '../../kinds/group/standing.ts'
+import { array, boolean, integer, mapOf, object, oneOf, text, time } from '../../manifest/json-schema.ts'
+import type { ApiContext } from '../api-context.ts'
+import { atQuery, historyAtQuery, readsAt, untilGone } from '../consistency.ts'
+import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
+
+const standing = {
+  ...oneOf(...STANDINGS),
+  description: '`has it`: the agent serves the revision; `applied`: a program said so',
+}
+const way = object({ node: text(), steps: array(object({ at: time, is: standing }, { reason: text() })) })
+const wave = object(
+  {
+    target: text(),
+    nodes: { ...integer, description: 'nodes that no earlier wave had reached' },
+    counts: array(object({ at: time, nodes: mapOf(integer) })),
+    ways: { ...array(way), description: 'all nodes of a small wave; of a large one the first in trouble' },
+    troubled: integer,
+  },
+  { offeredAt: { ...time, description: 'left out while the wave is only planned' } },
+)
+const course = object(
+  {
+    group: text(),
+    revision: integer,
+    waves: array(wave),
+    phases: array(object({ at: time, state: text() }, { waitsFor: oneOf('person', 'bake'), until: time })),
+    checks: array(object({ at: time, verdict: text(), findings: array(text()) })),
+    decisions: array(
+      object(
+        { at: time, seq: integer, action: text() },
+        { by: text('a principal, or `policy/NAME`'), detail: text() },
+      ),
+    ),
+  },
+  {
+    unknown: text('why nothing, or nothing further, is known'),
+    isPartial: { ...boolean, description: 'the journal is not read to the end yet: ask again' },
+    upTo: time,
+    endedAt: time,
+    leftOut: integer,
+    way,
+  },
+)
+const nodeMap = object(
+  {
+    by: text(),
+    choices: array(text()),
+    counts: mapOf(integer),
+    parts: array(object({ title: text(), standings: array(object({ is: standing, nodes: array(text()) })) })),
+  },
+  { revision: integer, leftOut: integer },
+)
+
+interface CourseRequest {
+  readonly Params: { readonly name: string; readonly revision: number }
+  readonly Querystring: { readonly node?: string; readonly at?: number }
+}
+
+/** How a rollout went, and where all nodes stand. Neither holds a value of the configuration. */
+export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
+  const courseSchema = routeSchema({
+    tag: 'rollouts',
+    summary: 'How the rollout of a revision went: waves, nodes, checks and decisions, with their times',
+    query: query({ node: text('a node whose way is told as `way`'), ...historyAtQuery }),
+    params: { ...nameParam, revision: integer },
+    answers: { 200: course },
+  })
+  app.get<CourseRequest>(
+    '/api/v1/groups/:name/revisions/:revision/course',
+    { schema: courseSchema },
+    ({ params: { name, revision }, query: { node, at } }, reply) =>
+      context.control.course(name, revision, { node, atSeq: at }, untilGone(context, reply)),
+  )
+
+  const mapSchema = routeSchema({
+    tag: 'nodes',
+    summary: 'The names of all nodes by a label, and by where each stands with the revision of its group',
+    query: query({
+      group: text('only the nodes of this group'),
+      by: { ...text('a label, or `group`, `version`, `revision`, `nothing`'), maxLength: 256 },
+      ...atQuery,
+    }),
+    answers: { 200: nodeMap },
+  })
+  app.get<{ Querystring: NodeMapQuery }>('/api/v1/node-map', { schema: mapSchema }, async (request, reply) =>
+    (await readsAt(context, request, reply)).nodeMap(request.query),
+  )
+}
