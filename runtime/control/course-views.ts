@@ -31,9 +31,14 @@ export interface CourseWave {
   readonly troubled: number
 }
 
-/** A state that the policy stayed in, until the next one begins. */
-export interface CoursePhase {
+interface Recorded {
   readonly at: string
+  /** The record, for `?at=`. */
+  readonly seq: number
+}
+
+/** A state that the policy stayed in, until the next one begins. */
+export interface CoursePhase extends Recorded {
   readonly state: string
   /** `person`: nothing goes on until somebody acts. `bake`: the nodes live with it for a set time. */
   readonly waitsFor?: 'person' | 'bake'
@@ -41,16 +46,12 @@ export interface CoursePhase {
   readonly until?: string
 }
 
-export interface CourseCheck {
-  readonly at: string
+export interface CourseCheck extends Recorded {
   readonly verdict: string
   readonly findings: readonly string[]
 }
 
-export interface CourseDecision {
-  readonly at: string
-  /** The record, for `?at=`. */
-  readonly seq: number
+export interface CourseDecision extends Recorded {
   /** `start`, `offer`, `commit`, `roll-back`, or what a person asked for: `promote`, `pause`, `abort`, `freeze` … */
   readonly action: string
   /** A principal, or `policy/NAME`; left out where the journal names nobody. */

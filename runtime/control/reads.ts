@@ -67,7 +67,8 @@ export interface StateReads extends DeploymentReads, PlatformReads {
   groups(page: PageRequest): Page<GroupView>
   groupRevisions(name: string, page: PageRequest): Page<RevisionView>
   groupDiff(name: string, from: number, to: number): Promise<DiffView>
-  groupNodes(name: string, page: PageRequest): Page<GroupNodeView>
+  /** `awaited`: only those in trouble or on their way. */
+  groupNodes(name: string, page: PageRequest, filter?: { readonly awaited?: boolean }): Page<GroupNodeView>
   effective(name: string, revision?: number): Promise<EffectiveView>
   node(name: string): NodeView
   nodes(page: PageRequest): Page<NodeView>

@@ -70,10 +70,10 @@ const seesSlowNodesArrive: Story = async (_, { ben, person, page }) => {
   Object.assign(group, { state: 'rolling' })
   node.progress = { revision: 1, phase: 'staging' }
   await ben('PUT', 'config/other/a', { value: 1 })
-  await person.sees('staging')
+  await page.getByRole('cell', { name: 'offered' }).waitFor()
   node.progress.phase = 'activated'
   await page.clock.fastForward(5_000)
-  await person.sees('activated')
+  await page.getByRole('cell', { name: 'has it' }).waitFor()
 }
 
 /** Where one group went back, a change starts from the version that is chosen. */

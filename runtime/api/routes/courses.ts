@@ -26,8 +26,10 @@ const course = object(
     group: text(),
     revision: integer,
     waves: array(wave),
-    phases: array(object({ at: time, state: text() }, { waitsFor: oneOf('person', 'bake'), until: time })),
-    checks: array(object({ at: time, verdict: text(), findings: array(text()) })),
+    phases: array(
+      object({ at: time, seq: integer, state: text() }, { waitsFor: oneOf('person', 'bake'), until: time }),
+    ),
+    checks: array(object({ at: time, seq: integer, verdict: text(), findings: array(text()) })),
     decisions: array(
       object(
         { at: time, seq: integer, action: text() },

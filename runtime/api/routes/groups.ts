@@ -5,7 +5,7 @@ import { demandedVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../rep
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import { jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
-import { closed, integer, nullable, object, ref } from '../../manifest/json-schema.ts'
+import { boolean, closed, integer, nullable, object, ref } from '../../manifest/json-schema.ts'
 import type { RolloutAction } from '../../control/writes.ts'
 import { answerJob } from '../answer-job.ts'
 import { callerOf } from '../authenticate.ts'
@@ -57,18 +57,21 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const nodes = routeSchema({
     tag,
     summary: 'How far each node of the group is',
-    query: pageQuery(atQuery),
+    query: pageQuery({
+      awaited: { ...boolean, description: 'only nodes in trouble or on their way' },
+      ...atQuery,
+    }),
     params,
     answers: { 200: pageOf('GroupNode') },
   })
-  app.get<ByName & { Querystring: PageQuery }>(
+  app.get<ByName & { Querystring: PageQuery & { readonly awaited?: boolean } }>(
     '/api/v1/groups/:name/nodes',
     { schema: nodes },
     async (request, reply) => {
       const { name } = request.params
       const list = `groups/${name}/nodes`
       const reads = await readsAt(context, request, reply)
-      return sealPage(list, reads.groupNodes(name, pageRequest(list, request.query)))
+      return sealPage(list, reads.groupNodes(name, pageRequest(list, request.query), request.query))
     },
   )
 

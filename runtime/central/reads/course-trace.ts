@@ -54,8 +54,8 @@ type Asked = Pick<CourseDecision, 'action' | 'by' | 'detail'>
 /** What the records of the journal tell of one rollout. It watches the fold, so it holds for every policy. */
 export class CourseTrace {
   readonly waves: TracedWave[] = []
-  readonly phases: (CoursePhase & { readonly seq: number })[] = []
-  readonly checks: (CourseCheck & { readonly seq: number })[] = []
+  readonly phases: CoursePhase[] = []
+  readonly checks: CourseCheck[] = []
   readonly decisions: CourseDecision[] = []
   leftOut = 0
   /** The last record that was noted, and the one in which the rollout ended. */
@@ -163,7 +163,10 @@ export class CourseTrace {
     const prefix = `${policyRunAddress(this.group, this.revision)}#check.`
     for (const { route, body } of decodeInputs(payload)) {
       if (route !== 'effect') continue
-      const { key, event } = body as unknown as { key: string; event: Omit<CourseCheck, 'at'> }
+      const { key, event } = body as unknown as {
+        key: string
+        event: Pick<CourseCheck, 'verdict' | 'findings'>
+      }
       if (!key.startsWith(prefix)) continue
       this.#keep(this.checks, { seq, at: isoTime(wallMs), verdict: event.verdict, findings: event.findings })
     }

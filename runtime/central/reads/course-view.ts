@@ -3,8 +3,9 @@ import { isTrouble, type Standing } from '../../kinds/group/standing.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import type { CourseTrace, TracedStep, TracedWave } from './course-trace.ts'
 
-/** Nodes of one wave whose ways are told one by one. */
-export const WAYS_MAX = 8
+/** A wave of so many nodes is told node by node; of a larger one, so many nodes in trouble are. */
+const WAYS_MAX = 12
+const TROUBLED_MAX = 6
 /** Moments at which the nodes of one wave are counted. */
 const COUNTS_MAX = 80
 
@@ -25,8 +26,8 @@ export function courseView(trace: CourseTrace, { node, atSeq = Infinity }: Cours
       ...waves.map(wave => waveView(wave, until)),
       ...planned.map(target => ({ target, nodes: 0, counts: [], ways: [], troubled: 0 })),
     ],
-    phases: until(trace.phases).map(({ seq: _, ...phase }) => phase),
-    checks: until(trace.checks).map(({ seq: _, ...check }) => check),
+    phases: until(trace.phases),
+    checks: until(trace.checks),
     decisions: until(trace.decisions),
     ...(leftOut === 0 ? {} : { leftOut }),
     ...(node === undefined || steps.length === 0 ? {} : { way: wayOf([node, steps]) }),
@@ -42,19 +43,25 @@ function waveView(wave: TracedWave, until: (steps: readonly TracedStep[]) => Tra
   const troubled = ways.filter(([, steps]) => steps.some(({ is }) => isTrouble(is)))
   // A node that is still in trouble comes before one that got over it.
   const weightOf = ([, steps]: Way): number => Number(!isTrouble(steps.at(-1)?.is ?? 'offered'))
-  const single = ways.length <= WAYS_MAX ? ways : troubled.toSorted((a, b) => weightOf(a) - weightOf(b))
+  const single =
+    ways.length <= WAYS_MAX
+      ? ways
+      : troubled.toSorted((a, b) => weightOf(a) - weightOf(b)).slice(0, TROUBLED_MAX)
   return {
     target: wave.target,
     offeredAt: isoTime(wave.wallMs),
     nodes: ways.length,
     counts: countsOf(ways),
-    ways: single.slice(0, WAYS_MAX).map(wayOf),
+    ways: single.map(wayOf),
     troubled: troubled.length,
   }
 }
 
 function wayOf([node, steps]: Way): NodeWay {
-  return { node, steps: steps.map(({ seq: _, wallMs, ...step }) => ({ at: isoTime(wallMs), ...step })) }
+  return {
+    node,
+    steps: steps.map(({ wallMs, is, reason }) => ({ at: isoTime(wallMs), is, ...(reason && { reason }) })),
+  }
 }
 
 type Counts = Partial<Record<Standing, number>>

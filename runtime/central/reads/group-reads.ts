@@ -6,7 +6,7 @@ import type { PositionedState } from '../../engine/leader.ts'
 import type { GroupNodeView } from '../../control/views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import type { StandingFacts } from '../../kinds/group/standing.ts'
+import { isAwaited, type StandingFacts } from '../../kinds/group/standing.ts'
 import { groupView, revisionView } from './group-view.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { isStale, processViews, programsAt, stagedOf } from './node-view.ts'
@@ -39,11 +39,15 @@ export function createGroupReads(leader: PositionedState, now: () => TimeReferen
         },
         page,
       ),
-    groupNodes(name, page) {
-      const cohort = cohortOf(leader.view, contextOf(groupRecord(leader, name)))
+    groupNodes(name, page, { awaited = false } = {}) {
+      const group = groupRecord(leader, name)
+      const cohort = cohortOf(leader.view, contextOf(group))
+      const isListed = (record: ActorRecord<'sub'>): boolean =>
+        !isDone(record) &&
+        (!awaited || isAwaited(standingFacts(leader.view, record, cohort), revisionOf(group)))
       return pageOf(
         {
-          items: leader.view.listBelow(`sub/${name}/`).filter(record => !isDone(record)),
+          items: leader.view.listBelow(`sub/${name}/`).filter(isListed),
           keyOf: record => contextOf(record).node,
           view: record => groupNodeView(leader.view, record, cohort),
         },
@@ -58,6 +62,12 @@ export function groupRecord({ view }: PositionedState, name: string): ActorRecor
   const record = view.get(groupAddress(name))
   if (record === undefined || isDone(record)) throw notFound('group', name)
   return record
+}
+
+/** The revision that nodes are measured by: the one that is rolled out, or else the committed one. */
+export function revisionOf(record: ActorRecord<'group'>): number | undefined {
+  const { candidate, committed } = contextOf(record)
+  return (candidate ?? committed)?.revision
 }
 
 /** The nodes that the rollout under way has reached, where it does not go to all at once. */

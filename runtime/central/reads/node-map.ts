@@ -5,13 +5,13 @@ import type { PositionedState } from '../../engine/leader.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { isTrouble, type Standing, standingOf, urgencyOf } from '../../kinds/group/standing.ts'
-import { cohortOf, groupRecord, standingFacts } from './group-reads.ts'
+import { cohortOf, groupRecord, revisionOf, standingFacts } from './group-reads.ts'
 import { livenessOf } from './look-up.ts'
 
 /** Names in one map. */
 const NAMES_MAX = 50_000
 /** Parts of one map, of which the last takes all further values; and labels that are offered to part it by. */
-export const MAP_PARTS_MAX = 48
+const MAP_PARTS_MAX = 48
 const CHOICES_MAX = 100
 
 /** One node in one group, or in none. */
@@ -62,11 +62,6 @@ export function nodeMap(standing: PositionedState, { group, by: asked }: NodeMap
     parts: partsOf(cells.slice(0, NAMES_MAX), titleOf),
     ...(cells.length > NAMES_MAX ? { leftOut: cells.length - NAMES_MAX } : {}),
   }
-}
-
-function revisionOf(record: ActorRecord<'group'>): number | undefined {
-  const { candidate, committed } = contextOf(record)
-  return (candidate ?? committed)?.revision
 }
 
 function placedIn(view: StateView, record: ActorRecord<'group'>): readonly Placed[] {

@@ -60,3 +60,9 @@ export function standingOf(node: StandingFacts, revision: number | undefined): S
   if (phase === undefined && active !== revision) return 'offered'
   return programs === 'none' ? 'has it' : (ill ?? 'applied')
 }
+
+/** Whether a node is in trouble or on its way. Where no program reads the group, a node that has it has arrived. */
+export function isAwaited(node: StandingFacts, revision: number | undefined): boolean {
+  const is = standingOf(node, revision)
+  return isTrouble(is) || is === 'offered' || is === 'stored' || (is === 'has it' && node.programs !== 'none')
+}

@@ -1,19 +1,24 @@
 import type { EffectiveView, GroupNodeView, GroupView } from '../../../control/views.ts'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { useAll } from '../../app/list.ts'
+import { useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { troubleOf } from '../../../kinds/group/spread.ts'
+import { isAwaited, standingOf, urgencyOf } from '../../../kinds/group/standing.ts'
 import { Value } from '../../parts/covered.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { Status, toneOf } from '../../parts/status.tsx'
+import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, byName, keyHref, pathHref, valueText } from '../../parts/words.ts'
-import { NodeCells } from '../nodes/node-cells.tsx'
+import { NodeMap } from '../nodes/node-map.tsx'
+import { NodeButton, NodeWhy } from '../nodes/node-why.tsx'
+import { LOOKS, StandingTag } from '../nodes/standings.tsx'
+import { Course } from './course.tsx'
 import { isOpen, isRolling } from './is-open.ts'
 import { Revisions } from './revisions.tsx'
-import { RolloutActions } from './rollout-actions.tsx'
-import { RolloutCard } from './rollout-card.tsx'
+import { stateWord } from './rollout-card.tsx'
+import { RolloutNow } from './rollout-now.tsx'
 import { Truths } from './truths.tsx'
 
 export function GroupPage({ name }: { readonly name: string }) {
@@ -21,8 +26,8 @@ export function GroupPage({ name }: { readonly name: string }) {
   const group = useResource<GroupView>(path, { isMoving: isRolling, isOpen })
   return (
     <>
-      <Heading title={name} kind="group" aside={<a href={addressHref(`group/${name}`)}>its actor</a>}>
-        {group.data !== undefined && <Status is={group.data.state} />}
+      <Heading title={name} kind="group" aside={<a href={addressHref(`group/${name}`)}>State and history</a>}>
+        {group.data !== undefined && <Status is={stateWord(group.data)} />}
       </Heading>
       <Loaded of={group}>
         {found => (
@@ -31,8 +36,9 @@ export function GroupPage({ name }: { readonly name: string }) {
             {found.rollout === undefined && found.frozen !== undefined && (
               <p class="note warn">{found.frozen}</p>
             )}
-            <RolloutCard group={found} />
-            <RolloutActions group={found} />
+            <RolloutNow group={found} />
+            <ChosenCourse group={found} />
+            <GroupNodes path={path} group={found} />
             <Truths group={found} />
             <p>
               Layers{' '}
@@ -44,9 +50,9 @@ export function GroupPage({ name }: { readonly name: string }) {
               ))}
               ; rolled out by <a href={`/policies/${found.policy}`}>{found.policy}</a>.
             </p>
-            <GroupNodes path={path} group={found} />
             <Revisions path={path} group={found} />
             <Effective path={path} />
+            <NodeWhy group={name} />
           </>
         )}
       </Loaded>
@@ -54,13 +60,25 @@ export function GroupPage({ name }: { readonly name: string }) {
   )
 }
 
+/** The rollout that the address names; else the one under way, the one that went back, or the last. */
+function ChosenCourse({ group: { name, candidate, wentBack, committed } }: { readonly group: GroupView }) {
+  const route = useRoute()
+  const newest = candidate?.revision ?? wentBack?.revision ?? committed?.revision
+  const revision = Number(route.query.get('rollout')) || newest
+  if (revision === undefined) return null
+  const back = revision !== newest && (
+    <a href={withQuery(route, { rollout: null })}>Back to revision {newest}</a>
+  )
+  return <Course group={name} revision={revision} aside={back} />
+}
+
 function GroupNodes({ path, group }: { readonly path: string; readonly group: GroupView }) {
   const revision = group.rollout?.revision ?? group.committed?.revision
-  const nodes = useAll<GroupNodeView>(`${path}/nodes`, {
-    // The nodes may know of a rollout before the group does, which is asked for by itself.
-    isMoving: ({ items }) =>
-      isRolling(group) || (group.state === 'steady' && items.some(({ offered }) => offered === false)),
-    isOpen: ({ items }) => items.some(one => !QUIET.has(phaseOf(one, revision))),
+  const isMoving = isRolling(group) && group.rollout?.needsPerson !== true
+  const nodes = useAll<GroupNodeView>(`${path}/nodes?awaited=true`, {
+    isMoving: () => isMoving,
+    // A program that ends, or comes back, is no event.
+    isOpen: () => true,
   })
   return (
     <Panel
@@ -71,33 +89,27 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
         </a>
       }
     >
+      <NodeMap group={group.name} isRolling={isMoving} />
       <Loaded of={nodes}>
         {({ items, next }) => (
           <>
-            <NodeCells
-              nodes={items.map(one => ({
-                name: one.node,
-                is: phaseOf(one, revision),
-                detail: one.progress?.reason,
-              }))}
-            />
             <LongTable
               caption="Nodes in trouble or on their way"
-              empty={next === null ? 'Every node that counts runs what is committed.' : 'None of these.'}
+              empty={next === null ? 'No node is in trouble or on its way.' : 'None so far.'}
               keyOf={({ node }) => node}
               rows={items
-                .filter(one => !QUIET.has(phaseOf(one, revision)))
-                .toSorted((a, b) => urgencyOf(phaseOf(a, revision)) - urgencyOf(phaseOf(b, revision)))}
-              wordsOf={one => `${one.node} ${phaseOf(one, revision)} ${whyOf(one)}`}
+                .filter(one => isAwaited(one, revision))
+                .toSorted((a, b) => urgencyOf(standingOf(a, revision)) - urgencyOf(standingOf(b, revision)))}
+              wordsOf={one => `${one.node} ${LOOKS[standingOf(one, revision)].words} ${whyOf(one)}`}
               isAll={next === null}
               prefix="node-"
               columns={[
                 {
                   title: 'Node',
-                  cell: ({ node }) => <a href={`/nodes/${encodeURIComponent(node)}`}>{node}</a>,
+                  cell: ({ node }) => <NodeButton node={node}>{node}</NodeButton>,
                 },
-                { title: 'Is', cell: one => <Status is={phaseOf(one, revision)} /> },
-                { title: 'Runs', cell: ({ active }) => active ?? 'nothing', isNumber: true },
+                { title: 'State', cell: one => <StandingTag is={standingOf(one, revision)} /> },
+                { title: 'Agent has', cell: ({ active }) => active ?? 'nothing', isNumber: true },
                 { title: 'Programs', cell: ({ processes }) => programNames(processes) },
                 { title: 'Why', cell: whyOf },
                 { title: 'Since', cell: ({ since }) => <Time at={since} /> },
@@ -114,32 +126,8 @@ function programNames(processes: GroupNodeView['processes']): string {
   return [...new Set(processes.map(({ process }) => process))].join(', ') || 'none'
 }
 
-/** What holds up the others stands first. */
-function urgencyOf(phase: string): number {
-  return ['bad', 'warn', 'busy', 'quiet'].indexOf(toneOf(phase))
-}
-
 function whyOf({ progress, fallback, processes }: GroupNodeView): string {
   return progress?.reason ?? troubleOf(processes) ?? fallback?.reason ?? ''
-}
-
-/** Nobody waits for these: a map of all nodes has them, and counts them. */
-const QUIET = new Set(['applied', 'has it', 'absent', 'draining'])
-
-function phaseOf(
-  { liveness, progress, active, offered, absent, draining, processes, programs }: GroupNodeView,
-  revision: number | undefined,
-): string {
-  if (absent === true) return 'absent'
-  if (draining === true) return 'draining'
-  if (liveness === 'offline' || liveness === 'left') return liveness
-  const phase = progress?.revision === revision ? (progress?.phase ?? 'waiting') : undefined
-  if (phase === undefined && offered === false) return 'later'
-  if (phase !== undefined && phase !== 'applied') return phase
-  if (phase === undefined && active !== revision) return 'waiting'
-  // Its agent has it. What its programs do is theirs to say.
-  if (programs === 'none') return 'has it'
-  return processes.find(({ state }) => state !== 'running')?.state ?? 'applied'
 }
 
 function Effective({ path }: { readonly path: string }) {

@@ -38,7 +38,7 @@ export function GroupsPage() {
                 cell: ({ name }) => <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>,
               },
               {
-                title: 'Is',
+                title: 'State',
                 cell: ({ state, reason, held }) => (
                   <span>
                     <Status is={state} detail={reason} /> {held.length > 0 && <Status is="held" />}

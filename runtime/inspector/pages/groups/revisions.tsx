@@ -13,6 +13,7 @@ import { Undo } from './undo.tsx'
 /** What the group had, when and why not any more, and any two of them beside one another; the address remembers which. */
 export function Revisions({ path, group }: { readonly path: string; readonly group: GroupView }) {
   const revisions = useList<RevisionView>(`${path}/revisions`)
+  const route = useRoute()
   const whyOf = useReasons(group.name)
   return (
     <Panel title="Revisions">
@@ -29,8 +30,19 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
               isAll={next === null}
               prefix="revision-"
               columns={[
-                { title: 'Revision', cell: ({ revision }) => revision, isNumber: true },
-                { title: 'Became', cell: ({ outcome = 'pending' }) => <Status is={outcome} /> },
+                {
+                  title: 'Revision',
+                  cell: ({ revision }) => (
+                    <a
+                      href={withQuery(route, { rollout: String(revision) })}
+                      aria-label={`rollout of revision ${revision}`}
+                    >
+                      {revision}
+                    </a>
+                  ),
+                  isNumber: true,
+                },
+                { title: 'Outcome', cell: ({ outcome = 'pending' }) => <Status is={outcome} /> },
                 { title: 'Why', cell: whyOf },
                 {
                   title: 'Kind',

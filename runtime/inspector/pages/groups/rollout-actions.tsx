@@ -20,12 +20,14 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
   return (
     <div class="actions">
       {state === 'paused' ? (
-        <Action
-          {...common('resume')}
-          unless={denied}
-          effect={`Further nodes get revision ${revision}; ${plural(has, 'node')} may have it now.`}
-          act={steer('resume')}
-        />
+        <span class="goes-on">
+          <Action
+            {...common('resume')}
+            unless={denied}
+            effect={`Further nodes get revision ${revision}; ${plural(has, 'node')} may have it now.`}
+            act={steer('resume')}
+          />
+        </span>
       ) : (
         <Action
           {...common('pause')}
@@ -34,12 +36,14 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
           act={steer('pause')}
         />
       )}
-      <Action
-        {...common('promote')}
-        unless={none}
-        effect={`Revision ${revision} goes on where its policy waits for a person.`}
-        act={steer('promote')}
-      />
+      <span class={state === 'paused' || group.frozen !== undefined ? undefined : 'goes-on'}>
+        <Action
+          {...common('promote')}
+          unless={none}
+          effect={`Revision ${revision} goes on where its policy waits for a person.`}
+          act={steer('promote')}
+        />
+      </span>
       <Action
         {...common('abort')}
         isGrave

@@ -1,6 +1,6 @@
 import type { GroupView } from '../../../control/views.ts'
 import { countedNodes, spreadOf } from '../../../kinds/group/spread.ts'
-import { Status } from '../../parts/status.tsx'
+import { Reason, Status } from '../../parts/status.tsx'
 import { useNow } from '../../parts/time.tsx'
 import { clockTime, plural, span } from '../../parts/words.ts'
 
@@ -8,48 +8,61 @@ import { clockTime, plural, span } from '../../parts/words.ts'
 export function RolloutCard({
   group,
   isLinked = false,
+  isBare = false,
 }: {
   readonly group: GroupView
   readonly isLinked?: boolean
+  /** Without its head and its bar: it stands below a heading that says more. */
+  readonly isBare?: boolean
 }) {
-  const { name, state, rollout, candidate, counts } = group
+  const { name, rollout, candidate, counts } = group
   if (rollout === undefined) return null
   const { wave, policy, waitsFor, until, reason, revision } = rollout
   const { done, words } = spreadOf(group)
   const applied = (words === 'applied' ? wave?.applied : wave?.has) ?? done
   const counted = countedNodes(counts)
   const reached = wave?.nodes ?? counted
+  const failed = wave?.failed ?? rollout.counts['rejected'] ?? 0
   return (
     <article class="card">
-      <header>
-        {isLinked ? (
-          <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>
-        ) : (
-          <strong>Revision {revision}</strong>
-        )}
-        <Status is={state} />
-      </header>
-      <Progress
-        applied={applied}
-        reached={reached}
-        all={counted}
-        failed={wave?.failed ?? rollout.counts['rejected'] ?? 0}
-      />
+      {!isBare && (
+        <>
+          <header>
+            {isLinked ? (
+              <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>
+            ) : (
+              <strong>Revision {revision}</strong>
+            )}
+            <Status is={stateWord(group)} />
+          </header>
+          <Progress applied={applied} reached={reached} all={counted} failed={failed} />
+        </>
+      )}
       <p>
         {wave !== undefined && (
           <>
             Wave {wave.index} of {wave.of}, {wave.target}.{' '}
           </>
         )}
-        {applied} of {plural(reached, 'node')} {applied === 1 ? 'has' : 'have'}
+        {applied.toLocaleString()} of {plural(reached, 'node')} {applied === 1 ? 'has' : 'have'}
         {words === 'applied' ? ' applied' : ''} revision {revision}
         {words === 'applied' ? '' : ' (no program reads it: agents say so)'}
         {candidate === undefined ? '' : `, by ${policy}`}.
+        {failed > 0 && <strong class="bad"> {failed.toLocaleString()}&nbsp;failed.</strong>}
       </p>
-      {(reason ?? waitsFor) !== undefined && <p class="why">{reason ?? waitsFor}</p>}
+      {(reason ?? waitsFor) !== undefined && (
+        <p class="why">
+          <Reason text={reason ?? waitsFor} />
+        </p>
+      )}
       {until !== undefined && <Until at={until} />}
     </article>
   )
+}
+
+/** A rollout that waits for a person is not called rolling. */
+export function stateWord({ state, rollout }: GroupView): string {
+  return rollout?.needsPerson && state === 'rolling' ? 'waits for a person' : state
 }
 
 interface ProgressProps {

@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks'
 import type { DeploymentOutcome } from '../../../control/deployment-views.ts'
-import type { DiffView, PlanView } from '../../../control/reads.ts'
-import type { GroupOutcome, GroupView, JobView, RevisionView, StepView } from '../../../control/views.ts'
+import type { PlanView } from '../../../control/reads.ts'
+import type { GroupOutcome, GroupView, JobView, StepView } from '../../../control/views.ts'
 import type { Plan } from '../../../planner/plan.ts'
-import { useAll, useList } from '../../app/list.ts'
+import { useAll } from '../../app/list.ts'
 import { go } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
@@ -15,7 +15,9 @@ import { Reason, Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, deploymentHref, namesText } from '../../parts/words.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
-import { EntryChanges } from '../../parts/diff.tsx'
+import { RevisionChanges } from '../groups/revision-changes.tsx'
+import { NodeWhy } from '../nodes/node-why.tsx'
+import { JobCourse } from './job-course.tsx'
 import { JobLog } from './job-log.tsx'
 import { PlanGraph } from './plan-graph.tsx'
 
@@ -38,7 +40,7 @@ export function JobsPage() {
               { title: 'Job', cell: ({ id }) => <a href={`/jobs/${id}`}>{id}</a> },
               { title: 'Kind', cell: ({ kind }) => kind },
               {
-                title: 'Is',
+                title: 'State',
                 cell: ({ state, reason }) => (
                   <span>
                     <Status is={state} /> <Reason text={reason} />
@@ -76,7 +78,7 @@ export function JobPage({ id }: { readonly id: string }) {
   const job = useResource<JobView>(path, { isMoving: ({ state }) => !ENDED.has(state) })
   return (
     <>
-      <Heading title={id} kind="job" aside={<a href={addressHref(`job/${id}`)}>its actor</a>}>
+      <Heading title={id} kind="job" aside={<a href={addressHref(`job/${id}`)}>State and history</a>}>
         {job.data !== undefined && <Status is={job.data.state} />}
       </Heading>
       <Loaded of={job}>
@@ -97,6 +99,8 @@ export function JobPage({ id }: { readonly id: string }) {
             )}
             {!ENDED.has(found.state) && <Rollouts job={found} />}
             <JobActions job={found} path={path} />
+            <JobCourse job={found} />
+            <NodeWhy />
             {found.deployments !== undefined && <Deployments outcomes={found.deployments} />}
             {(found.groups.length > 0 || found.deployments === undefined) && (
               <Panel title="Groups">
@@ -221,7 +225,7 @@ function Steps({ steps }: { readonly steps: readonly StepView[] }) {
         rows={steps}
         columns={[
           { title: 'Step', cell: ({ kind, target }) => `${kind} ${target}` },
-          { title: 'Is', cell: ({ state }) => <Status is={state} /> },
+          { title: 'State', cell: ({ state }) => <Status is={state} /> },
           { title: 'Attempts', cell: ({ attempts }) => attempts, isNumber: true },
           { title: 'Next try', cell: ({ nextAt }) => nextAt !== undefined && <Time at={nextAt} /> },
           { title: 'Why', cell: ({ error }) => error?.message },
@@ -275,21 +279,7 @@ function GroupChanges({ of: { group, revision, undone }, isFirst }: GroupChanges
   return (
     <details open={isOpen} onToggle={event => setOpen(event.currentTarget.open)}>
       <summary>{group}</summary>
-      {isOpen && <Difference path={`/groups/${encodeURIComponent(group)}`} to={undone ?? revision ?? 0} />}
+      {isOpen && <RevisionChanges group={group} revision={undone ?? revision ?? 0} />}
     </details>
-  )
-}
-
-/** Beside what the group had before: the newest revision below it that was committed. */
-function Difference({ path, to }: { readonly path: string; readonly to: number }) {
-  const revisions = useList<RevisionView>(`${path}/revisions`)
-  const before = revisions.data?.items.find(one => one.revision < to && one.outcome === 'committed')
-  // Without one it was the first, or the one before it is forgotten: then central says so.
-  const from = before?.revision ?? (to === 1 ? 0 : to - 1)
-  const diff = useResource<DiffView>(revisions.data && `${path}/diff?from=${from}&to=${to}`)
-  return (
-    <Loaded of={diff}>
-      {({ groups }) => <EntryChanges changes={groups.flatMap(({ changes }) => changes)} />}
-    </Loaded>
   )
 }

@@ -17,7 +17,7 @@ export function NodePage({ name }: { readonly name: string }) {
   const node = useResource<NodeView>(path, { isOpen: isOnItsWay })
   return (
     <>
-      <Heading title={name} kind="node" aside={<a href={addressHref(`node/${name}`)}>its actor</a>}>
+      <Heading title={name} kind="node" aside={<a href={addressHref(`node/${name}`)}>State and history</a>}>
         {node.data !== undefined && <Status is={node.data.liveness} />}
       </Heading>
       <Loaded of={node}>
@@ -46,10 +46,10 @@ export function NodePage({ name }: { readonly name: string }) {
                     title: 'Group',
                     cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
                   },
-                  { title: 'Runs', cell: ({ active }) => active ?? 'nothing', isNumber: true },
-                  { title: 'Staged', cell: ({ staged }) => staged ?? 'nothing', isNumber: true },
+                  { title: 'Agent has', cell: ({ active }) => active ?? 'nothing', isNumber: true },
+                  { title: 'Stored', cell: ({ staged }) => staged ?? 'nothing', isNumber: true },
                   {
-                    title: 'Is',
+                    title: 'State',
                     cell: ({ stale }) => (stale ? <Status is="stale" /> : 'up to date'),
                   },
                 ]}
@@ -77,12 +77,12 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
         rows={processes}
         columns={[
           { title: 'Program', cell: ({ process }) => process },
-          { title: 'Is', cell: ({ state }) => <Status is={state} /> },
+          { title: 'State', cell: ({ state }) => <Status is={state} /> },
           {
             title: 'Group',
             cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
           },
-          { title: 'Runs', cell: ({ revision }) => revision ?? 'nothing said', isNumber: true },
+          { title: 'Applied', cell: ({ revision }) => revision ?? 'nothing said', isNumber: true },
           { title: 'Since', cell: ({ since }) => <Time at={since} /> },
           { title: 'Said last', cell: ({ said = '' }) => <span class="said">{said}</span> },
         ]}

@@ -1,0 +1,45 @@
+import type { GroupView, JobView } from '../../../control/views.ts'
+import { go, useRoute, withQuery } from '../../app/route.ts'
+import { useResource } from '../../data/resource.ts'
+import { Course } from '../groups/course.tsx'
+
+/** The rollout of a job in one of its groups: the one that the address names, or else the first that went back. */
+export function JobCourse({ job: { id, groups } }: { readonly job: JobView }) {
+  const route = useRoute()
+  const moved = groups.filter(
+    ({ outcome, revision }) => outcome === 'pending' || (outcome !== 'unchanged' && revision !== null),
+  )
+  const shown =
+    moved.find(({ group }) => group === route.query.get('group')) ??
+    moved.find(({ outcome }) => outcome === 'rolled-back') ??
+    moved[0]
+  const known = shown?.undone ?? shown?.revision ?? undefined
+  // A job learns its revision from the group when the rollout ends.
+  const { data } = useResource<GroupView>(
+    shown && known === undefined ? `/groups/${encodeURIComponent(shown.group)}` : undefined,
+  )
+  const revision = known ?? (data?.rollout?.job === id ? data.rollout.revision : undefined)
+  if (shown === undefined) return null
+  return (
+    <>
+      {moved.length > 1 && (
+        <p class="fields">
+          <label>
+            Rollout in{' '}
+            <select
+              value={shown.group}
+              onChange={event =>
+                go(withQuery(route, { group: event.currentTarget.value }), { replace: true })
+              }
+            >
+              {moved.map(({ group }) => (
+                <option key={group}>{group}</option>
+              ))}
+            </select>
+          </label>
+        </p>
+      )}
+      {revision !== undefined && <Course group={shown.group} revision={revision} />}
+    </>
+  )
+}

@@ -1,0 +1,197 @@
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import type { NodeWay } from '../../../control/course-views.ts'
+import type { GroupView, NodeView } from '../../../control/views.ts'
+import { currentRoute, go, useRoute, withQuery } from '../../app/route.ts'
+import { useResource } from '../../data/resource.ts'
+import { Loaded } from '../../parts/panel.tsx'
+import { Status } from '../../parts/status.tsx'
+import { Time } from '../../parts/time.tsx'
+import { clockTime, plural } from '../../parts/words.ts'
+import { useCourse } from '../groups/use-course.ts'
+import { RevisionChanges } from '../groups/revision-changes.tsx'
+import { LOOKS, StandingTag } from './standings.tsx'
+
+/** Groups of one node that are told of; its own page has all. */
+const GROUPS_MAX = 3
+
+interface Shown {
+  readonly node: string
+  /** Left out: the group of the page, or those of the node. */
+  readonly group?: string
+  /** Left out: the one that the group rolls out or has committed. */
+  readonly revision?: number
+}
+
+/** Opens `NodeWhy`. The address says it, so that it can be sent to a colleague. */
+export function showNode({ node, group, revision }: Shown): void {
+  const changes = { node, in: group ?? null, of: revision?.toString() ?? null }
+  go(withQuery(currentRoute(), changes), { replace: true })
+}
+
+export function NodeButton({ children, ...shown }: Shown & { readonly children: ComponentChildren }) {
+  return (
+    <button type="button" class="bare node-name" onClick={() => showNode(shown)}>
+      {children}
+    </button>
+  )
+}
+
+/** Why a node stands as it does, beside the page: its programs, what they said last, its way, and what changed. */
+export function NodeWhy({ group }: { readonly group?: string }) {
+  const { query } = useRoute()
+  const name = query.get('node')
+  if (name === null) return null
+  return (
+    <Why
+      key={name}
+      name={name}
+      group={query.get('in') ?? group}
+      revision={Number(query.get('of')) || undefined}
+    />
+  )
+}
+
+interface WhyProps {
+  readonly name: string
+  readonly group: string | undefined
+  readonly revision: number | undefined
+}
+
+function Why({ name, group, revision }: WhyProps) {
+  const path = `/nodes/${encodeURIComponent(name)}`
+  const node = useResource<NodeView>(path, { isOpen: () => true })
+  const heading = useRef<HTMLHeadingElement>(null)
+  const opener = useRef(document.activeElement as HTMLElement | null)
+  useEffect(() => heading.current?.focus({ preventScroll: true }), [])
+  const close = (): void => {
+    go(withQuery(currentRoute(), { node: null, in: null, of: null }), { replace: true })
+    opener.current?.focus({ preventScroll: true })
+  }
+  return (
+    <section
+      class="node-why"
+      aria-label={`Node ${name}`}
+      onKeyDown={({ key }) => key === 'Escape' && close()}
+    >
+      <header>
+        <h2 ref={heading} tabIndex={-1}>
+          <a href={path}>{name}</a>
+        </h2>
+        {node.data !== undefined && <Status is={node.data.liveness} />}
+        <button type="button" onClick={close}>
+          Close
+        </button>
+      </header>
+      <Loaded of={node}>
+        {found => {
+          const isIll = (one: string): boolean =>
+            found.processes.some(({ group: own, state }) => own === one && state !== 'running')
+          const groups = group === undefined ? found.groups.map(one => one.group) : [group]
+          const told = groups.toSorted((a, b) => Number(isIll(b)) - Number(isIll(a))).slice(0, GROUPS_MAX)
+          return (
+            <>
+              <p>
+                {Object.entries(found.labels).map(([label, value]) => (
+                  <span class="tag" key={label}>
+                    {label}={value}
+                  </span>
+                ))}
+              </p>
+              {found.liveness !== 'alive' && (
+                <p class="note warn">
+                  It is {found.liveness} since <Time at={found.since} />. Below is what it said before.
+                </p>
+              )}
+              {told.map(one => (
+                <InGroup key={one} node={found} group={one} revision={revision} />
+              ))}
+              {groups.length === 0 && <p class="quiet">It belongs to no group.</p>}
+              {groups.length > told.length && (
+                <a href={path}>{plural(groups.length - told.length, 'more group')}</a>
+              )}
+            </>
+          )
+        }}
+      </Loaded>
+    </section>
+  )
+}
+
+interface InGroupProps {
+  readonly node: NodeView
+  readonly group: string
+  readonly revision: number | undefined
+}
+
+function InGroup({ node, group, revision: chosen }: InGroupProps) {
+  const path = `/groups/${encodeURIComponent(group)}`
+  const { data } = useResource<GroupView>(chosen === undefined ? path : undefined)
+  const revision = chosen ?? (data?.candidate ?? data?.committed)?.revision
+  const course = useCourse(group, revision, node.name)
+  const active = node.groups.find(one => one.group === group)?.active ?? null
+  const programs = node.processes.filter(one => one.group === group)
+  return (
+    <>
+      <h3>
+        In <a href={path}>{group}</a> now
+      </h3>
+      <p>The agent has {active === null ? 'no revision' : `revision ${active}`}.</p>
+      {programs.length === 0 && <p class="quiet">It names no program that reads the group.</p>}
+      {programs.map(({ process, instance, state, revision: runs, said }) => (
+        <div key={`${process} ${instance}`}>
+          <p class="standings">
+            <strong>{process}</strong> <Status is={state} tone={state === 'running' ? 'good' : undefined} />{' '}
+            <span class="quiet">{runs === null ? 'has applied nothing' : `applied revision ${runs}`}</span>
+          </p>
+          {said !== undefined && <pre class="last-lines">{said}</pre>}
+        </div>
+      ))}
+      {revision !== undefined && (
+        <>
+          <h3>What revision {revision} changes</h3>
+          <RevisionChanges group={group} revision={revision} />
+          <h3>Its way with revision {revision}</h3>
+          <Loaded of={course}>
+            {({ way, unknown, isPartial }) => {
+              if (way !== undefined)
+                return <Steps way={way} told={programs.flatMap(({ said }) => said ?? [])} />
+              if (isPartial) return <p class="quiet">Central is reading the journal …</p>
+              return (
+                <p class="quiet">{unknown ? `Not known: ${unknown}.` : 'The rollout has not reached it.'}</p>
+              )
+            }}
+          </Loaded>
+        </>
+      )}
+    </>
+  )
+}
+
+/** @param told what stands above already. */
+function Steps({ way: { steps }, told }: { readonly way: NodeWay; readonly told: readonly string[] }) {
+  const last = steps.at(-1)?.is
+  const isThrough = last === 'applied' || last === 'has it'
+  const isStoredUnknown = isThrough && !steps.some(({ is }) => is === 'stored')
+  return (
+    <>
+      <ol class="way-steps">
+        {steps.map(({ at, is, reason }) => (
+          <li key={`${at} ${is}`}>
+            <time dateTime={at}>{clockTime(at)}</time>
+            <span>
+              <StandingTag is={is} />{' '}
+              {is === last && is !== 'applied' && <span class="quiet">({LOOKS[is].means})</span>}
+            </span>
+            {reason !== undefined && !told.some(said => reason.endsWith(said)) && (
+              <pre class="last-lines">{reason}</pre>
+            )}
+          </li>
+        ))}
+      </ol>
+      {isStoredUnknown && (
+        <p class="quiet">When it stored it is not known: no report of that was recorded.</p>
+      )}
+    </>
+  )
+}
