@@ -119,7 +119,7 @@ const makesAndRevokesKeys: Story = async (t, { ben, person, page }) => {
 }
 
 const asksWhereOthersMustAgree: Story = async (_, { ben, person, page }) => {
-  await ben('POST', 'apply', manifests('Namespace /agreed { owner: devs, approvals: 1 }'))
+  await ben('POST', 'apply', manifests('Namespace /agreed { roles: { editor: [devs] }, approvals: 1 }'))
   await person.goTo('/begin/config')
   await page.getByLabel('Path').fill('/agreed/web')
   await page.getByLabel('key 1', { exact: true }).fill('limit')

@@ -47,10 +47,10 @@ export function RanThen({ name, time, moment: { seq, at, until } }: RanThenProps
             {committed !== null && (
               <>
                 <p>
-                  {counts.has} of {plural(counts.nodes, 'node')} had it.{' '}
+                  {counts.has.toLocaleString()} of {plural(counts.nodes, 'node')} had it.{' '}
                   {counts.programs === 0
                     ? 'No program was known to read it.'
-                    : `Programs had applied it on ${counts.applied}.`}
+                    : `Programs had applied it on ${counts.applied.toLocaleString()}.`}
                 </p>
                 <p>
                   That revision was made on {fullText(committed.at)}
@@ -79,7 +79,7 @@ export function RanThen({ name, time, moment: { seq, at, until } }: RanThenProps
             />
             <p class="quiet">The link shows the same for as long as the journal keeps that record.</p>
           </section>
-          <Nodes path={path} pathAt={pathAt} />
+          <Nodes path={path} pathAt={pathAt} committed={committed?.revision} />
           {committed !== null && (
             <Values path={`${path}/effective?revision=${committed.revision}`} pathAt={pathAt} />
           )}
@@ -112,7 +112,12 @@ function Candidate({
   )
 }
 
-function Nodes({ path, pathAt }: PartProps) {
+/** Among thousands, the nodes that ran something else are what a proof must not hide: they stand first. */
+function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: number | undefined }) {
+  const isUsual = ({ liveness, active, processes }: GroupNodeView): boolean =>
+    liveness === 'alive' &&
+    active === committed &&
+    processes.every(({ revision, state }) => revision === committed && state === 'running')
   const nodes = useAll<GroupNodeView>(pathAt(`${path}/nodes`), THEN)
   return (
     <Panel title="Nodes then">
@@ -126,7 +131,7 @@ function Nodes({ path, pathAt }: PartProps) {
             isAll={next === null}
             prefix="node-"
             pageRows={20}
-            rows={items}
+            rows={[...items.filter(one => !isUsual(one)), ...items.filter(isUsual)]}
             columns={[
               {
                 title: 'Node',
