@@ -23,7 +23,8 @@ export function chartSvg({ width, height, states, transitions }: ChartDrawing): 
     '<defs><marker id="arrow" viewBox="0 0 8 8" refX="7" refY="4" markerUnits="userSpaceOnUse" markerWidth="9" markerHeight="9" orient="auto"><path d="M0 0 8 4 0 8Z"/></marker></defs>',
     `<rect class="plate" width="${wide}" height="${high}"/>`,
     ...states.map(stateOf),
-    ...transitions.map(transitionOf),
+    ...transitions.map(arrowOf),
+    ...transitions.map(labelOf),
     '</svg>',
   ].join('\n')}\n`
 }
@@ -34,9 +35,12 @@ function stateOf({ mark, borders, title, notes, isUsual }: DrawnState): string {
   return `<g class="${mark ?? 'state'}${isUsual ? ' usual' : ''}">${rects}${texts}</g>`
 }
 
-function transitionOf({ path, plates, lines, isUsual }: DrawnTransition): string {
-  const arrow = `<path class="transition${isUsual ? ' usual' : ''}" d="${path}" marker-end="url(#arrow)"/>`
-  return `${arrow}${plates.map(plate => rectOf(plate, ' class="plate"')).join('')}${wordsOf(lines)}`
+function arrowOf({ path, isUsual }: DrawnTransition): string {
+  return `<path class="transition${isUsual ? ' usual' : ''}" d="${path}" marker-end="url(#arrow)"/>`
+}
+
+function labelOf({ plates, lines }: DrawnTransition): string {
+  return `${plates.map(plate => rectOf(plate, ' class="plate"')).join('')}${wordsOf(lines)}`
 }
 
 function rectOf({ x, y, width, height, rx }: DrawnBorder, attributes = ''): string {

@@ -30,7 +30,7 @@ export interface Way {
 export const RANKS = { plain: 0, byPerson: 1, trouble: 2, ruledOut: 3 } as const
 /** Charts do not mark what goes wrong, but their events, guards, actions and states name it. */
 const TROUBLE =
-  /abort|cancel|conflict|degrad|delet|discard|expir|fail|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
+  /abort|cancel|conflict|degrad|delet|discard|drain|expir|fail|frozen|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|restor|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
 
 /** Every way of a chart, in the order of its states. Transitions that leave no state are none. */
 export function waysOf(state: StateConfig, options?: Options, path = ''): readonly Way[] {

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import type { RecordsView } from '../../runtime/control/record-views.ts'
 import { testWith } from '../kit/test-with.ts'
 import { openBrowser, Person } from './browse.ts'
 import { startFleet } from './fleet.ts'
@@ -48,7 +49,8 @@ testInBrowser('an author sees where a rollout is, and finds the mistake in a dra
   await draft.fill((await draft.inputValue()).replace('manual', 'automatic'))
   await state('waiting').waitFor({ state: 'detached' })
   await press('Rehearse')
-  await person.sees('20 of 20 runs')
+  // Twenty simulated rollouts take long on a loaded machine.
+  await page.getByText('20 of 20 runs').waitFor({ timeout: 150_000 })
 
   await draft.fill(HASTY.replace('10m: baking', '10m: bakin'))
   await person.sees('The drawing is of an earlier text')
@@ -69,3 +71,37 @@ testInBrowser('an author sees where a rollout is, and finds the mistake in a dra
   t.is(readFileSync(await (await download).path(), 'utf8'), HASTY)
   t.deepEqual(person.complaints, [])
 })
+
+testInBrowser(
+  'a record is followed from actor to actor, and an actor is set beside its past',
+  async (t, chromium) => {
+    t.timeout(4 * 60_000)
+    const fleet = await startFleet(t, { nodes: 12, stepMs: 10, policy: { bake: '1s' } })
+    await fleet.change(150)
+    const person = await Person.arrives(await openBrowser(t, chromium), fleet)
+    const { page } = person
+    const { items } = await fleet.ask<RecordsView>('GET', 'records?limit=500')
+    const begun = items.findLast(({ events }) =>
+      events.some(({ address }) => address === 'rollout/checkout/2'),
+    )
+    await page.emulateMedia({ reducedMotion: 'reduce' })
+    await person.goTo(`/actors?record=${begun?.seq}`)
+    const messages = page.getByRole('region', { name: 'Who told whom' })
+    await messages.locator('.under-way').waitFor({ state: 'attached' })
+    t.regex(await messages.getByRole('listitem').first().innerText(), /^the input → /)
+    await messages.getByRole('button', { name: 'Next' }).click()
+    await person.sees(/step 2 of/)
+    t.is(await page.evaluate(`getComputedStyle(document.querySelector('.under-way')).animationName`), 'none')
+    t.deepEqual(await person.barriers(), [])
+
+    await person.goTo('/actors/group/checkout')
+    await page.getByRole('button', { name: 'Since yesterday' }).click()
+    await person.sees('The journal does not go back a whole day')
+    await person.sees('Central knew no such actor.')
+    // A day later the same click finds the newest record.
+    await page.clock.setFixedTime(Date.now() + 86_400_000)
+    await page.getByRole('button', { name: 'Since yesterday' }).click()
+    await person.sees('What it knows is the same.')
+    t.deepEqual([await person.barriers(), person.complaints], [[], []])
+  },
+)

@@ -6,7 +6,7 @@ import { Heading } from '../parts/panel.tsx'
 
 const platform = createStore<typeof PlatformPages | 'failed' | undefined>(undefined)
 
-/** A page of the catalog, the deployments or the sources. Their code is fetched when the first of them is opened. */
+/** A page that `pages/platform-pages.ts` names. Their code is fetched when the first of them is opened. */
 export function Later({ page }: { readonly page: (pages: typeof PlatformPages) => ComponentChild }) {
   const pages = useStore(platform)
   useEffect(() => {

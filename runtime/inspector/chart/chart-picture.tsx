@@ -22,7 +22,7 @@ interface ChartPictureProps {
 }
 
 /** Room beside the drawing, for ways that are drawn only on demand. */
-const MARGIN = 24
+const MARGIN = 40
 const BOW = 56
 
 export function ChartPicture({ drawing, lit, taken, shown, out, onPoint, onChoose }: ChartPictureProps) {
@@ -44,6 +44,7 @@ export function ChartPicture({ drawing, lit, taken, shown, out, onPoint, onChoos
           key={state.id}
           state={state}
           isLit={lit.includes(state.id)}
+          isOuter={lit.some(one => one.startsWith(`${state.id}.`))}
           isNear={state.id === shown || out.some(({ to }) => to === state.id)}
           onPoint={onPoint}
           onChoose={onChoose}
@@ -92,16 +93,20 @@ export function Arrowheads() {
 interface StateProps extends Pick<ChartPictureProps, 'onPoint' | 'onChoose'> {
   readonly state: DrawnState
   readonly isLit: boolean
+  /** A state within it is lit. */
+  readonly isOuter: boolean
   readonly isNear: boolean
 }
 
-function State({ state, isLit, isNear, onPoint, onChoose }: StateProps) {
+function State({ state, isLit, isOuter, isNear, onPoint, onChoose }: StateProps) {
   const { id, title, notes, borders, mark, isUsual } = state
   const rects = borders.map(border => <rect key={border.rx} {...border} />)
   if (mark === 'beginning') return <g class="beginning">{rects}</g>
   return (
     <g
-      class={['state', mark, isUsual && 'usual', isLit && 'lit', isNear && 'near'].filter(Boolean).join(' ')}
+      class={['state', mark, isUsual && 'usual', isLit && (isOuter ? 'near' : 'lit'), isNear && 'near']
+        .filter(Boolean)
+        .join(' ')}
       // Attributes of SVG mind their case.
       {...{ tabindex: 0 }}
       role="img"
@@ -149,7 +154,7 @@ interface Raised {
   readonly middle: Point | undefined
 }
 
-/** The arrow that the layout gave a way, or else a bow from the right side of its state. */
+/** The arrow that the layout gave a way, or else a bow. */
 function arrowOf(way: Way, { states, transitions }: ChartDrawing): Raised | undefined {
   const laid = transitions.find(({ id }) => id === way.id)
   if (laid !== undefined) return { way, path: laid.path, middle: laid.isUsual ? undefined : middleOf(laid) }
@@ -157,15 +162,17 @@ function arrowOf(way: Way, { states, transitions }: ChartDrawing): Raised | unde
     path => states.find(({ id }) => id === path)?.borders[0],
   )
   if (from === undefined || to === undefined) return undefined
-  const start = { x: from.x + from.width, y: from.y + 24 }
-  // A state in another column is met from above or below, so that the bow does not cross it.
-  const isAcross = to.x + to.width / 2 > start.x + MARGIN
-  const isAbove = to.y < start.y
+  // Side states lie to the right, and are met from above or below. Every other bow has the left side to itself.
+  const isAcross = to.x > from.x + from.width / 2
+  const isAbove = to.y < from.y
+  const start = { x: isAcross ? from.x + from.width : from.x, y: from.y + 24 }
   const end = isAcross
     ? { x: to.x + to.width / 2, y: isAbove ? to.y + to.height : to.y }
-    : { x: to.x + to.width, y: to.y + (from === to ? 8 : 17) }
-  const first = start.x + BOW
-  const second = isAcross ? { x: end.x, y: end.y + (isAbove ? BOW : -BOW) } : { x: end.x + BOW, y: end.y }
+    : { x: to.x, y: to.y + (from === to ? 8 : 17) }
+  const first = isAcross ? start.x + BOW : Math.max(-MARGIN, start.x - BOW)
+  const second = isAcross
+    ? { x: end.x, y: end.y + (isAbove ? BOW : -BOW) }
+    : { x: Math.max(-MARGIN, end.x - BOW), y: end.y }
   // Words stay near the state that is pointed at: the other end may be out of sight.
   const share = Math.min(0.5, Math.sqrt(30 / Math.max(1, Math.abs(end.y - start.y))))
   const along = (a: number, b: number, c: number, d: number): number =>
@@ -192,10 +199,10 @@ function platesOf(raised: readonly Raised[], widthMax: number) {
     const texts = wrapped(`${way.when[0] || 'otherwise'}${way.when.length > 1 ? '…' : ''}`)
     if (middle === undefined) continue
     const [width, height] = [
-      Math.max(...texts.map(text => text.length)) * LETTER + 10,
+      Math.max(...texts.map(text => text.length)) * LETTER + 18,
       texts.length * LINE + 4,
     ]
-    const x = Math.max(-MARGIN, Math.min(widthMax + MARGIN - width, middle.x - width / 4))
+    const x = Math.max(-MARGIN, Math.min(widthMax + MARGIN - width, middle.x - width / 2))
     const above = placed.filter(({ plate }) => plate.x < x + width && x < plate.x + plate.width)
     const y = Math.max(middle.y - height / 2, ...above.map(({ plate }) => plate.y + plate.height + 3))
     const lines = texts.map((text, at) => ({ text, x: x + width / 2, y: y + (at + 1) * LINE - 2 }))

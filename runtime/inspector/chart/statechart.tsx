@@ -49,7 +49,7 @@ export function Statechart({
   const out = ways.filter(({ from }) => from === path)
   const frame = useRef<HTMLDivElement>(null)
   const followed = follows ? lit.at(-1) : undefined
-  useEffect(() => keepInView(frame.current, lit.length > 0), [drawn, followed])
+  useEffect(() => keepInView(frame.current), [drawn, followed])
   return (
     <div class="chart-desk">
       <div class="chart-side">{children}</div>
@@ -84,16 +84,16 @@ export function Statechart({
   )
 }
 
-/** Scrolls the frame, never the page: to the lit state, or so that the usual way runs down its middle. */
-function keepInView(frame: HTMLElement | null, isLit: boolean): void {
-  const state = isLit
-    ? [...(frame?.querySelectorAll('.lit.state') ?? [])].at(-1)
-    : frame?.querySelector('.usual.state')
+/** Scrolls the frame, never the page, when the lit state is out of sight; without one, when the usual way is. */
+export function keepInView(frame: HTMLElement | null): void {
+  const state = frame?.querySelector('.lit.state') ?? frame?.querySelector('.usual.state')
   if (!frame || !state) return
   const [outer, inner] = [frame.getBoundingClientRect(), state.getBoundingClientRect()]
+  const isBeside = inner.left < outer.left || inner.right > outer.right
+  const isBeyond = inner.top < outer.top || inner.bottom > outer.bottom
   frame.scrollBy({
-    left: inner.x + inner.width / 2 - (outer.x + outer.width / 2),
-    top: isLit ? inner.y + inner.height / 2 - (outer.y + outer.height / 2) : 0,
+    left: isBeside ? inner.x + inner.width / 2 - (outer.x + outer.width / 2) : 0,
+    top: isBeyond ? inner.y + inner.height / 2 - (outer.y + outer.height / 2) : 0,
   })
 }
 

@@ -1,18 +1,18 @@
 import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
 import type { ActorAtView } from '../../../control/actor-views.ts'
-import type { EntryDiff, EventView, Page } from '../../../control/views.ts'
+import type { EventView, Page } from '../../../control/views.ts'
 import { activePaths } from '../../../drawing/chart-graph.ts'
 import { useList } from '../../app/list.ts'
 import { Statechart } from '../../chart/statechart.tsx'
 import { useMoment } from '../../data/moment.ts'
 import { readBack } from '../../data/read-back.ts'
 import { type Resource, useResource } from '../../data/resource.ts'
-import { EntryChanges } from '../../parts/diff.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { seqOf } from '../../parts/words.ts'
 import { Messages } from './messages.tsx'
 import { Timeline } from './timeline.tsx'
+import { TwoMoments } from './two-moments.tsx'
 
 /** Events that a timeline begins with. */
 const EVENTS_MAX = 100
@@ -20,6 +20,7 @@ const EVENTS_MAX = 100
 /** An actor with its chart, what it knows, and what it did: all on one cursor over the journal. */
 export function ActorPage({ address }: { readonly address: string }) {
   const path = `/actors/${address.split('/').map(encodeURIComponent).join('/')}`
+  const { seq } = useMoment()
   const actor = useResource<ActorAtView>(path)
   const events = useEvents(`${path}/events`, actor.data?.changedSeq)
   return (
@@ -33,14 +34,17 @@ export function ActorPage({ address }: { readonly address: string }) {
               In <strong>{found.state}</strong>
               {found.ended ? ', ended' : ''}; last changed by record {found.changedSeq}.
             </p>
+            <TwoMoments path={path} actor={found} events={events.data ?? []} />
+            <Messages key={seq} seq={found.changedSeq} own={address} />
             <Panel title="Chart">
-              <Statechart chart={found.chart as unknown as StateConfig} lit={activePaths(found.value)} />
-            </Panel>
-            <Deadlines actor={found} />
-            <Differences path={path} actor={found} />
-            <Messages seq={found.changedSeq} />
-            <Panel title="What it knows">
-              <JsonView value={found.context} depth={1} />
+              <Statechart
+                chart={found.chart as unknown as StateConfig}
+                lit={activePaths(found.value)}
+                follows
+              >
+                <h3>What it knows</h3>
+                <JsonView value={found.context} depth={1} />
+              </Statechart>
             </Panel>
           </>
         )}
@@ -64,63 +68,4 @@ function useEvents(path: string, changedSeq: number | undefined): Resource<reado
     read: readBack(EVENTS_MAX),
   })
   return { ...late, data: late.data && [...items, ...(then.data?.items ?? [])] }
-}
-
-function Deadlines({ actor: { timers } }: { readonly actor: ActorAtView }) {
-  if (timers.length === 0) return null
-  return (
-    <Panel title="Deadlines">
-      <ul class="plain">
-        {timers.map(({ id, event }) => (
-          <li key={id}>
-            <code>{id}</code> brings <code>{event}</code>
-          </li>
-        ))}
-      </ul>
-    </Panel>
-  )
-}
-
-/** What its last change did: the context before that record beside the one after it. */
-function Differences({ path, actor }: { readonly path: string; readonly actor: ActorAtView }) {
-  const moment = useMoment()
-  const seq = actor.changedSeq
-  const before = useResource<ActorAtView>(seq > 1 ? `${path}?at=${seq - 1}` : undefined, {
-    isAtItsOwnTime: true,
-  })
-  // A new actor has nothing before it: central says that it was not there.
-  const isNew = before.problem?.status === 404 || seq <= 1
-  const known = isNew ? {} : { state: before.data?.state, ...(before.data?.context as object) }
-  const changes = contextChanges(known, { state: actor.state, ...(actor.context as object) })
-  return (
-    <Panel
-      title={`What record ${seq} changed`}
-      aside={moment.seq === undefined ? undefined : <span class="quiet">then</span>}
-    >
-      {before.data === undefined && !isNew ? (
-        <p class="quiet">asking central …</p>
-      ) : (
-        <EntryChanges changes={changes} />
-      )}
-    </Panel>
-  )
-}
-
-type Context = Readonly<Record<string, unknown>>
-
-/** What an actor knows now that it did not know before, by the members of its context. */
-function contextChanges(before: Context, after: Context): readonly EntryDiff[] {
-  return [...new Set([...Object.keys(before), ...Object.keys(after)])].flatMap(key => {
-    const [was, is] = [before[key], after[key]]
-    if (JSON.stringify(was) === JSON.stringify(is)) return []
-    const op = was === undefined ? 'added' : is === undefined ? 'removed' : 'changed'
-    return [
-      {
-        key,
-        op,
-        ...(was !== undefined && { before: was }),
-        ...(is !== undefined && { after: is }),
-      } as EntryDiff,
-    ]
-  })
 }

@@ -1,10 +1,14 @@
 import { explainKind } from '../../../../actors/vocabulary/address.ts'
 import type { ActorView } from '../../../control/actor-views.ts'
+import type { RecordsView, RecordView } from '../../../control/record-views.ts'
 import { useAll } from '../../app/list.ts'
 import { go, useRoute, withQuery } from '../../app/route.ts'
+import { momentOf, useMoment } from '../../data/moment.ts'
+import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { addressHref } from '../../parts/words.ts'
+import { addressHref, clockTime } from '../../parts/words.ts'
+import { Messages } from './messages.tsx'
 
 const KINDS = [
   'group',
@@ -24,6 +28,9 @@ const KINDS = [
   'cluster',
 ]
 
+/** Records that are offered to be played. */
+const RECORDS_MAX = 100
+
 export function ActorsPage() {
   const route = useRoute()
   const kind = route.query.get('kind') ?? 'group'
@@ -31,6 +38,8 @@ export function ActorsPage() {
   return (
     <>
       <Heading title="Actors" />
+      <LateRecords />
+      <h2>By kind</h2>
       <p class="fields">
         <label>
           Kind{' '}
@@ -38,7 +47,7 @@ export function ActorsPage() {
             value={kind}
             onChange={event => go(withQuery(route, { kind: event.currentTarget.value }), { replace: true })}
           >
-            {KINDS.map(one => (
+            {[...new Set([...KINDS, kind])].map(one => (
               <option key={one} value={one}>
                 {explainKind(one)}
               </option>
@@ -66,4 +75,41 @@ export function ActorsPage() {
       </Loaded>
     </>
   )
+}
+
+/** The record `?record=` is played; without that, the last one with an event, since most others are reports of nodes. */
+function LateRecords() {
+  const route = useRoute()
+  const { seq } = useMoment()
+  const chosen = momentOf(route.query.get('record')).seq
+  const around = seq === undefined ? '' : `&around=${seq}`
+  const { data } = useResource<RecordsView>(`/records?limit=${RECORDS_MAX}${around}`, {
+    isAtItsOwnTime: true,
+  })
+  const records = (data?.items ?? []).filter(one => one.seq <= (seq ?? Infinity)).toReversed()
+  const shown = chosen ?? seq ?? (records.find(({ events }) => events.length > 0) ?? records[0])?.seq
+  // A reader with rights for a part of the cluster gets no records, and still has the list.
+  if (shown === undefined) return null
+  const choice = (
+    <label class="record-choice">
+      Record{' '}
+      <select
+        value={shown}
+        onChange={event => go(withQuery(route, { record: event.currentTarget.value }), { replace: true })}
+      >
+        {!records.some(one => one.seq === shown) && <option>{shown}</option>}
+        {records.map(one => (
+          <option key={one.seq} value={one.seq}>
+            {lineOf(one)}
+          </option>
+        ))}
+      </select>
+    </label>
+  )
+  return <Messages key={shown} seq={shown} aside={choice} />
+}
+
+function lineOf({ seq, at, action, by, events }: RecordView): string {
+  const what = action === undefined ? (events[0]?.type ?? '') : `${action} by ${by}`
+  return `${seq} · ${clockTime(at)} ${what}`
 }

@@ -1,107 +1,86 @@
+import type { ComponentChildren } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
 import type { RecordDetailView } from '../../../control/record-views.ts'
+import { StepList, Stepper } from '../../chart/stepper.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
+import { Time } from '../../parts/time.tsx'
 import { plural } from '../../parts/words.ts'
+import { foldMessages, type Party, type Telling } from './fold-messages.ts'
+import { MessageGraph, ROUTER } from './message-graph.tsx'
 
-type Message = RecordDetailView['messages'][number]
+interface MessagesProps {
+  readonly seq: number
+  /** The actor that the page is about. */
+  readonly own?: string
+  readonly aside?: ComponentChildren
+}
 
-const LANE = 190
-const ROW = 30
-const TOP = 46
-/** More lanes or rows than these help nobody: the rest is counted. */
-const LANES_MAX = 8
-const ROWS_MAX = 60
-
-/** The messages between actors while a record was folded, from top to bottom. */
-export function Messages({ seq }: { readonly seq: number }) {
-  const record = useResource<RecordDetailView>(`/records/${seq}`, { isAtItsOwnTime: true })
+/** Who told whom while a record was folded, one message after the other. */
+export function Messages({ seq, own, aside }: MessagesProps) {
+  // A busy actor must not take away the record that somebody is stepping through.
+  const [held, setHeld] = useState<{ readonly seq: number; readonly at: number }>()
+  const shown = held?.seq ?? seq
+  const record = useResource<RecordDetailView>(`/records/${shown}`, { isAtItsOwnTime: true })
+  const newer = shown !== seq && (
+    <button type="button" onClick={() => setHeld(undefined)}>
+      Show record {seq}
+    </button>
+  )
   return (
-    <Panel title={`Messages of record ${seq}`}>
+    <Panel title="Who told whom" aside={newer || aside}>
       <Loaded of={record}>
-        {({ messages, inputs }) => (
-          <>
-            <p class="quiet">
-              Caused by {inputs.map(({ route, by }) => `${route} from ${by}`).join(', ')}:{' '}
-              {plural(messages.length, 'message')}.
-            </p>
-            {messages.length > 0 && <Sequence messages={messages} />}
-          </>
+        {found => (
+          <Played record={found} own={own} at={held?.at ?? 0} onStep={at => setHeld({ seq: shown, at })} />
         )}
       </Loaded>
     </Panel>
   )
 }
 
-function Sequence({ messages }: { readonly messages: readonly Message[] }) {
-  const lanes = [...new Set(messages.flatMap(({ from, to }) => [from, to]))].slice(0, LANES_MAX)
-  const shown = messages
-    .filter(({ from, to }) => lanes.includes(from) && lanes.includes(to))
-    .slice(0, ROWS_MAX)
-  const [width, height] = [lanes.length * LANE, TOP + (shown.length + 1) * ROW]
-  const hidden = messages.length - shown.length
+interface PlayedProps {
+  readonly record: RecordDetailView
+  readonly own: string | undefined
+  readonly at: number
+  readonly onStep: (at: number) => void
+}
+
+function Played({ record, own, at, onStep }: PlayedProps) {
+  const { seq, messages, moreMessages, inputs } = record
+  const { parties, tellings } = useMemo(() => foldMessages(messages, own), [messages, own])
+  const causes = [...new Set(inputs.map(({ route, by }) => `${route} from ${by}`))]
+  const head = (
+    <p>
+      <strong>Record {seq}</strong>, <Time at={record.at} />
+      <br />
+      <span class="quiet">
+        Caused by {causes[0] ?? 'nothing that it names'}
+        {inputs.length > 1 && ` and ${plural(inputs.length - 1, 'other input')}`}.{' '}
+        {messages.length === 0 && 'No actor told another anything.'}
+        {moreMessages !== undefined &&
+          `Only the first ${messages.length} of its ${messages.length + moreMessages} messages are shown.`}
+      </span>
+    </p>
+  )
+  if (tellings.length === 0) return head
   return (
-    <div class="scrolling" tabIndex={0} role="group" aria-label="Messages between actors">
-      <svg
-        class="sequence"
-        width={width}
-        height={height}
-        role="img"
-        aria-label={shown.map(textOf).join('; ')}
-      >
-        <defs>
-          <marker
-            id="said"
-            viewBox="0 0 8 8"
-            refX="7"
-            refY="4"
-            markerWidth="7"
-            markerHeight="7"
-            orient="auto"
-          >
-            <path d="M0 0 8 4 0 8Z" />
-          </marker>
-        </defs>
-        {lanes.map((lane, index) => (
-          <g key={lane} transform={`translate(${(index + 0.5) * LANE} 0)`}>
-            <text class="lane" y={18}>
-              {shortened(lane)}
-            </text>
-            <line y1={28} y2={height} />
-          </g>
-        ))}
-        {shown.map((message, index) => (
-          <Said key={index} message={message} lanes={lanes} y={TOP + (index + 0.6) * ROW} />
-        ))}
-      </svg>
-      {hidden > 0 && <p class="quiet">and {plural(hidden, 'more message')}</p>}
+    <div class="chart-desk">
+      <div class="chart-stage">
+        <MessageGraph parties={parties} tellings={tellings} at={at} seq={seq} own={own} />
+      </div>
+      <div class="chart-side">
+        {head}
+        <Stepper noun="step" count={tellings.length} at={at} onStep={onStep} />
+        <StepList label="messages" lines={tellings.map(lineOf)} at={at} onStep={onStep} />
+      </div>
     </div>
   )
 }
 
-interface SaidProps {
-  readonly message: Message
-  readonly lanes: readonly string[]
-  readonly y: number
+function lineOf({ from, to, event, count }: Telling): string {
+  return `${nameOf(from)} → ${nameOf(to)}: ${event}${count > 1 ? `, ${count} times` : ''}`
 }
 
-function Said({ message: { from, to, event }, lanes, y }: SaidProps) {
-  const [start, end] = [from, to].map(lane => (lanes.indexOf(lane) + 0.5) * LANE) as [number, number]
-  const path =
-    start === end ? `M${start} ${y - 6}h26v10h-24` : `M${start} ${y}H${end + (end > start ? -4 : 4)}`
-  return (
-    <g>
-      <path d={path} marker-end="url(#said)" />
-      <text x={start === end ? start + 60 : (start + end) / 2} y={y - 5}>
-        {event}
-      </text>
-    </g>
-  )
-}
-
-function textOf({ from, to, event }: Message): string {
-  return `${from} says ${event} to ${to}`
-}
-
-function shortened(address: string): string {
-  return address.length > 26 ? `${address.slice(0, 25)}…` : address
+function nameOf({ id, kind, addresses }: Party): string {
+  return id === ROUTER ? 'the input' : addresses.length > 1 ? `${addresses.length} × ${kind}` : id
 }

@@ -1,0 +1,179 @@
+import { useState } from 'preact/hooks'
+import type { ActorAtView } from '../../../control/actor-views.ts'
+import type { MomentView, RecordsView } from '../../../control/record-views.ts'
+import type { EntryDiff, EventView } from '../../../control/views.ts'
+import { go, useRoute, withQuery } from '../../app/route.ts'
+import { getJson, type Problem, problemOf } from '../../data/api.ts'
+import { momentOf, useMoment } from '../../data/moment.ts'
+import { useResource } from '../../data/resource.ts'
+import { EntryChanges } from '../../parts/diff.tsx'
+import { Loaded, Panel, ProblemNotice } from '../../parts/panel.tsx'
+import { Time } from '../../parts/time.tsx'
+import { clockTime, seqOf } from '../../parts/words.ts'
+
+interface TwoMomentsProps {
+  readonly path: string
+  readonly actor: ActorAtView
+  /** What it did of late: the moments to choose from. */
+  readonly events: readonly EventView[]
+}
+
+const DAY_MS = 86_400_000
+
+/** The actor of the page beside itself after the record `?since=`; without that, before its last change. */
+export function TwoMoments({ path, actor, events }: TwoMomentsProps) {
+  const route = useRoute()
+  const { seq } = useMoment()
+  const chosen = momentOf(route.query.get('since')).seq
+  const since = chosen ?? actor.changedSeq - 1
+  const before = useResource<ActorAtView>(since > 0 ? `${path}?at=${since}` : undefined, {
+    isAtItsOwnTime: true,
+  })
+  const [thenAt, pageAt] = [useTimeOf(since), useTimeOf(seq ?? 0)]
+  const [short, setShort] = useState<number>()
+  const [problem, setProblem] = useState<Problem>()
+  const choose = (record: string): void => go(withQuery(route, { since: record }), { replace: true })
+  const sinceYesterday = async (): Promise<void> => {
+    setProblem(undefined)
+    try {
+      const found = await recordAt((pageAt === undefined ? Date.now() : Date.parse(pageAt)) - DAY_MS)
+      setShort(found.isOldest ? found.seq : undefined)
+      choose(String(found.seq))
+    } catch (thrown) {
+      setProblem(problemOf(thrown))
+    }
+  }
+  const wasAbsent = since === 0 || before.problem?.status === 404
+  const compared = (was: ActorAtView | undefined) => (
+    <>
+      <div class="two-moments">
+        <Moment
+          title={since === 0 ? 'Before the first record' : `After record ${since}`}
+          at={thenAt}
+          actor={was}
+        />
+        <Moment title={seq === undefined ? 'Now' : `After record ${seq}`} at={pageAt} actor={actor} />
+      </div>
+      <Changes changes={changesOf(was, actor)} />
+    </>
+  )
+  return (
+    <Panel title="What changed">
+      <p class="fields">
+        <button type="button" onClick={sinceYesterday}>
+          {seq === undefined ? 'Since yesterday' : 'Since a day before'}
+        </button>
+        <Choice chosen={chosen} events={events} onChoose={choose} />
+      </p>
+      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {chosen !== undefined && short === chosen && (
+        <p class="note" role="status">
+          The journal does not go back a whole day: this compares with its oldest record.
+        </p>
+      )}
+      {wasAbsent ? compared(undefined) : <Loaded of={before}>{compared}</Loaded>}
+    </Panel>
+  )
+}
+
+/** When a record was written; undefined for 0, and until central has said it. */
+function useTimeOf(seq: number): string | undefined {
+  const { data } = useResource<RecordsView>(seq > 0 ? `/records?around=${seq}&limit=1` : undefined, {
+    isAtItsOwnTime: true,
+  })
+  return data?.items.find(one => one.seq === seq)?.at
+}
+
+/** The record that was the newest at a time, or the oldest one where the journal begins later. */
+async function recordAt(wallMs: number): Promise<{ readonly seq: number; readonly isOldest: boolean }> {
+  try {
+    const { seq } = await getJson<MomentView>(`/moment?time=${new Date(wallMs).toISOString()}`)
+    return { seq, isOldest: false }
+  } catch (thrown) {
+    if (problemOf(thrown).code !== 'KONOR_ENGINE_NOT_FOUND') throw thrown
+    return { seq: (await getJson<RecordsView>('/records?limit=1')).first, isOldest: true }
+  }
+}
+
+interface ChoiceProps {
+  readonly chosen: number | undefined
+  readonly events: readonly EventView[]
+  readonly onChoose: (record: string) => void
+}
+
+function Choice({ chosen, events, onChoose }: ChoiceProps) {
+  const records = new Map(events.map(({ id, at, type }) => [seqOf(id), `${clockTime(at)} ${type}`]))
+  return (
+    <label class="record-choice">
+      or since{' '}
+      <select value={chosen ?? ''} onChange={event => onChoose(event.currentTarget.value)}>
+        <option value="">before its last change</option>
+        {chosen !== undefined && !records.has(chosen) && <option value={chosen}>record {chosen}</option>}
+        {[...records].map(([seq, text]) => (
+          <option key={seq} value={seq}>
+            {text} (record {seq})
+          </option>
+        ))}
+      </select>
+    </label>
+  )
+}
+
+interface MomentProps {
+  readonly title: string
+  readonly at: string | undefined
+  readonly actor: ActorAtView | undefined
+}
+
+function Moment({ title, at, actor }: MomentProps) {
+  return (
+    <div>
+      <h3>{title}</h3>
+      {at !== undefined && <Time at={at} />}
+      {actor === undefined ? (
+        <p class="quiet">Central knew no such actor.</p>
+      ) : (
+        <>
+          <p>
+            In <strong>{actor.state}</strong>
+            {actor.ended && ', ended'}
+          </p>
+          {actor.timers.map(({ id, event }) => (
+            <p key={id} class="quiet">
+              Deadline <code>{id}</code>
+              {event !== id && ` brings ${event}`}
+            </p>
+          ))}
+        </>
+      )}
+    </div>
+  )
+}
+
+function Changes({ changes }: { readonly changes: readonly EntryDiff[] }) {
+  return changes.length === 0 ? (
+    <p class="quiet">What it knows is the same.</p>
+  ) : (
+    <EntryChanges changes={changes} />
+  )
+}
+
+type Context = Readonly<Record<string, unknown>>
+
+/** How what an actor knows differs between two moments, by the members of its context. */
+function changesOf(then: ActorAtView | undefined, now: ActorAtView): readonly EntryDiff[] {
+  const [before, after] = [{ ...(then?.context as Context) }, { ...(now.context as Context) }]
+  return [...new Set([...Object.keys(before), ...Object.keys(after)])].sort().flatMap(key => {
+    const [was, is] = [before[key], after[key]]
+    if (JSON.stringify(was) === JSON.stringify(is)) return []
+    const op = was === undefined ? 'added' : is === undefined ? 'removed' : 'changed'
+    return [
+      {
+        key,
+        op,
+        ...(was !== undefined && { before: was }),
+        ...(is !== undefined && { after: is }),
+      } as EntryDiff,
+    ]
+  })
+}
