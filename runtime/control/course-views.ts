@@ -71,6 +71,8 @@ export interface CourseView {
   readonly upTo?: string
   /** When the policy had decided all, or the revision was taken back. */
   readonly endedAt?: string
+  /** The nodes that had it then went on to the revision after it. */
+  readonly isUndone?: true
   readonly waves: readonly CourseWave[]
   readonly phases: readonly CoursePhase[]
   readonly checks: readonly CourseCheck[]

@@ -10,6 +10,7 @@ import { inspectorBench } from './benches/inspector.ts'
 import { kernelBench } from './benches/kernel.ts'
 import { languagesBench } from './benches/languages.ts'
 import { logBench } from './benches/log.ts'
+import { mapBench } from './benches/map.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { simulatorBench } from './benches/simulator.ts'
@@ -36,6 +37,7 @@ export const allBenches: readonly Bench[] = [
   simulatorBench,
   rehearsalBench,
   inspectorBench,
+  mapBench,
   deploymentsBench,
   languagesBench,
   wayBench,

@@ -42,6 +42,7 @@ const course = object(
     isPartial: { ...boolean, description: 'the journal is not read to the end yet: ask again' },
     upTo: time,
     endedAt: time,
+    isUndone: boolean,
     leftOut: integer,
     way,
   },

@@ -60,7 +60,7 @@ export class CourseTrace {
   leftOut = 0
   /** The last record that was noted, and the one in which the rollout ended. */
   last: Moment | undefined
-  ended: Moment | undefined
+  ended: (Moment & { readonly isUndone: boolean }) | undefined
   /** No later record adds anything. */
   isOver = false
   readonly group: string
@@ -94,7 +94,7 @@ export class CourseTrace {
       this.#noteChecks(record)
       this.#noteDecisions(record, view, actor, this.waves.slice(wavesBefore))
       this.#notePhase(record, view, rollout)
-      if (isDone(actor) || isIn(actor, 'tracked')) this.ended = now
+      if (isDone(actor) || isIn(actor, 'tracked')) this.ended = { ...now, isUndone: isIn(actor, 'undone') }
     }
     this.#rollout = rollout
     this.last = now

@@ -22,6 +22,7 @@ export function courseView(trace: CourseTrace, { node, atSeq = Infinity }: Cours
     group,
     revision,
     ...(ended === undefined ? {} : { endedAt: isoTime(ended.wallMs) }),
+    ...(ended?.isUndone === true ? { isUndone: true } : {}),
     waves: [
       ...waves.map(wave => waveView(wave, until)),
       ...planned.map(target => ({ target, nodes: 0, counts: [], ways: [], troubled: 0 })),

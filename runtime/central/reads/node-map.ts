@@ -14,6 +14,9 @@ const NAMES_MAX = 50_000
 const MAP_PARTS_MAX = 48
 const CHOICES_MAX = 100
 
+/** So few are not parted by zone unless that is asked for. */
+const FEW_NODES = 12
+
 /** One node in one group, or in none. */
 interface Placed {
   readonly node: NodeContext
@@ -37,7 +40,9 @@ export function nodeMap(standing: PositionedState, { group, by: asked }: NodeMap
     .map(record => ({ node: contextOf(record), group: undefined, is: livenessOf(record) }))
   const nodes: readonly Placed[] = [...worst.values(), ...alone]
   const labels = new Set(nodes.flatMap(({ node }) => Object.keys(node.labels)))
-  const by = asked ?? (labels.has('zone') ? 'zone' : group === undefined ? 'group' : 'nothing')
+  const by =
+    asked ??
+    (labels.has('zone') && nodes.length > FEW_NODES ? 'zone' : group === undefined ? 'group' : 'nothing')
   const titleOf = ({ node, group: own }: Placed): string => {
     if (by === 'group') return own ?? 'in no group'
     // A label of the fleet's own is meant, where it has one of these names.

@@ -41,7 +41,11 @@ export function DeploymentPage({ path }: { readonly path: string }) {
     )
   return (
     <>
-      <Heading title={path} kind="deployment" aside={<a href={addressHref(`stack${path}`)}>its actor</a>}>
+      <Heading
+        title={path}
+        kind="deployment"
+        aside={<a href={addressHref(`stack${path}`)}>State and history</a>}
+      >
         {data !== undefined && <DeploymentStatus of={data} />}
       </Heading>
       <Loaded of={deployment}>

@@ -25,19 +25,21 @@ interface Scale {
 }
 
 function scaleOf(course: CourseView, widthPx: number): Scale {
-  const { waves, phases, decisions, upTo, endedAt } = course
+  const { waves, phases, decisions, upTo, endedAt, isUndone } = course
   const pinned = [
     ...[...phases, ...decisions].map(({ at }) => at),
     ...waves.flatMap(({ offeredAt, counts }) => [offeredAt, counts.at(-1)?.at]),
     ...(endedAt === undefined ? [upTo, phases.at(-1)?.until] : [endedAt]),
   ]
+  // What was committed stays on the nodes; what was taken back does not.
+  const lastAt = endedAt === undefined ? upTo : isUndone && endedAt
   const axis = timeAxis(pinned.flatMap(at => (at === undefined ? [] : Date.parse(at))))
   const x = (at: string): number => axis.place(Date.parse(at)) * AXIS_PERCENT
   return {
     course,
     widthPx,
     moments: axis.moments.map(ms => new Date(ms).toISOString()),
-    end: endedAt === undefined && upTo !== undefined ? x(upTo) : 100,
+    end: lastAt === undefined ? 100 : x(lastAt),
     x,
     fits: (text, percent) => (text.length + 1) * LETTER_PX <= (percent * widthPx) / 100,
   }
@@ -49,7 +51,7 @@ const between = (from: number, to: number) => ({ left: `${from}%`, width: `${Mat
 export function CoursePicture({ course }: { readonly course: CourseView }) {
   const [ref, widthPx] = useWidth<HTMLDivElement>()
   const scale = scaleOf(course, widthPx)
-  const { waves, phases, checks, decisions, endedAt, isPartial } = course
+  const { waves, phases, checks, decisions, endedAt, isPartial, isUndone } = course
   const ticks = ticksOf(scale)
   const people = decisions.map(decisionLine).filter(({ isPerson, tone }) => isPerson || tone !== 'busy')
   return (
@@ -65,9 +67,15 @@ export function CoursePicture({ course }: { readonly course: CourseView }) {
             {text}
           </span>
         ))}
-        {endedAt === undefined && (
+        {(endedAt === undefined || isUndone) && (
           <span class="tick now" style={{ left: `${scale.end}%` }}>
-            {isPartial ? 'read' : 'now'}
+            {isUndone
+              ? scale.fits('taken back', 100 - scale.end)
+                ? 'taken back'
+                : 'end'
+              : isPartial
+                ? 'read'
+                : 'now'}
           </span>
         )}
       </div>
@@ -229,7 +237,7 @@ function Band({ wave: { counts, nodes }, scale: { x, end } }: Omit<WaveProps, 't
       // One node in trouble among thousands is still a line that can be seen.
       const height = Math.max((100 * count) / nodes, isTrouble(is) ? 6 : 0)
       const top = Math.max(0, 100 - (100 * below) / nodes - height)
-      return `M${x(at)} ${top}H${next === undefined ? end : x(next.at)}v${height}H${x(at)}z`
+      return `M${x(at)} ${top}H${next === undefined ? Math.max(end, x(at) + 1) : x(next.at)}v${height}H${x(at)}z`
     })
     return <path key={is} class={`paint-${LOOKS[is].paint}`} d={boxes.join('')} />
   })
@@ -256,7 +264,7 @@ function Way({ way: { node, steps }, scale }: { readonly way: NodeWay; readonly 
     <Row kind="way" label={label}>
       {steps.map(({ at, is, reason }, index) => {
         const next = steps[index + 1]
-        const to = next === undefined ? end : x(next.at)
+        const to = next === undefined ? (course.isUndone && isTrouble(is) ? 100 : end) : x(next.at)
         const { words, paint } = LOOKS[is]
         const text = reason === undefined ? words : `${words}: ${reason}`
         return (

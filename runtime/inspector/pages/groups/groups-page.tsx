@@ -6,6 +6,7 @@ import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { isOpen, isRolling } from './is-open.ts'
+import { stateWord } from './rollout-card.tsx'
 
 export function GroupsPage() {
   const groups = useAll<GroupView>('/groups', {
@@ -39,9 +40,10 @@ export function GroupsPage() {
               },
               {
                 title: 'State',
-                cell: ({ state, reason, held }) => (
+                cell: group => (
                   <span>
-                    <Status is={state} detail={reason} /> {held.length > 0 && <Status is="held" />}
+                    <Status is={stateWord(group)} detail={group.reason} />{' '}
+                    {group.held.length > 0 && <Status is="held" />}
                   </span>
                 ),
               },

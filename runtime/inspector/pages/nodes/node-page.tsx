@@ -10,7 +10,7 @@ import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, plural } from '../../parts/words.ts'
 import { HealthCharts } from './health-charts.tsx'
-import { isOnItsWay } from './node-cells.tsx'
+import { isOnItsWay } from './on-its-way.ts'
 
 export function NodePage({ name }: { readonly name: string }) {
   const path = `/nodes/${encodeURIComponent(name)}`

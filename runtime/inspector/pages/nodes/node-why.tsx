@@ -131,8 +131,16 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
   const course = useCourse(group, revision, node.name)
   const active = node.groups.find(one => one.group === group)?.active ?? null
   const programs = node.processes.filter(one => one.group === group)
+  const last = course.data?.way?.steps.at(-1)
+  const told = programs.flatMap(({ said }) => said ?? [])
+  const refusal = last?.is === 'refused' ? last : undefined
   return (
     <>
+      {refusal !== undefined && (
+        <p class="note bad">
+          It refused revision {revision} of {group} at {clockTime(refusal.at)}.
+        </p>
+      )}
       <h3>
         In <a href={path}>{group}</a> now
       </h3>
@@ -154,8 +162,7 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
           <h3>Its way with revision {revision}</h3>
           <Loaded of={course}>
             {({ way, unknown, isPartial }) => {
-              if (way !== undefined)
-                return <Steps way={way} told={programs.flatMap(({ said }) => said ?? [])} />
+              if (way !== undefined) return <Steps way={way} told={told} />
               if (isPartial) return <p class="quiet">Central is reading the journal …</p>
               return (
                 <p class="quiet">{unknown ? `Not known: ${unknown}.` : 'The rollout has not reached it.'}</p>
@@ -181,7 +188,9 @@ function Steps({ way: { steps }, told }: { readonly way: NodeWay; readonly told:
             <time dateTime={at}>{clockTime(at)}</time>
             <span>
               <StandingTag is={is} />{' '}
-              {is === last && is !== 'applied' && <span class="quiet">({LOOKS[is].means})</span>}
+              {is === last && is !== 'applied' && is !== 'refused' && (
+                <span class="quiet">({LOOKS[is].means})</span>
+              )}
             </span>
             {reason !== undefined && !told.some(said => reason.endsWith(said)) && (
               <pre class="last-lines">{reason}</pre>

@@ -7,7 +7,7 @@ import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { namesText } from '../../parts/words.ts'
-import { isOnItsWay } from './node-cells.tsx'
+import { isOnItsWay } from './on-its-way.ts'
 import { NodeMap } from './node-map.tsx'
 import { NodeWhy } from './node-why.tsx'
 

@@ -1,0 +1,66 @@
+import { chromium, type Page } from 'playwright-core'
+import type { CourseView } from '../../../runtime/control/course-views.ts'
+import { startFleet } from '../../browser/fleet.ts'
+import { quantile } from '../../kit/statistics.ts'
+import { needSystemProgram } from '../../kit/system-program.ts'
+import type { Bench } from '../bench.ts'
+import { signedIn } from './inspector.ts'
+
+const NODES = 10_000
+const ROUNDS = 7
+
+export const mapBench: Bench = {
+  name: 'map',
+  about: `how soon the inspector shows ${NODES} nodes as a map, and central tells how their rollout went`,
+  isOnlyByName: true,
+  async run(context) {
+    const { path } = await needSystemProgram('chromium')
+    if (path === undefined) return []
+    const fleet = await startFleet(context, { nodes: NODES, refuses: turn => turn % 97 === 7 })
+    await fleet.change(250)
+    await fleet.promote()
+    await fleet.promote()
+    const startMs = performance.now()
+    let course: CourseView
+    do course = await fleet.ask<CourseView>('GET', 'groups/checkout/revisions/2/course')
+    while (course.isPartial)
+    const courseMs = performance.now() - startMs
+    const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })
+    context.teardown(() => browser.close())
+    const page = await signedIn(browser, fleet.control.url, fleet.control.apiKey())
+    const maps: number[] = []
+    for (let round = 0; round < ROUNDS; round++) {
+      maps.push(await untilMap(page))
+      await page.getByRole('navigation').getByRole('link', { name: 'Policies' }).click()
+      await page.getByRole('heading', { name: 'Policies', level: 1 }).waitFor()
+    }
+    context.say(`the map after ${maps.map(ms => ms.toFixed(0)).join(', ')} ms`)
+    const note = `${NODES} nodes, half of which the rollout has reached`
+    return [
+      {
+        name: 'a click on Nodes until the map is painted, median',
+        unit: 'ms',
+        ours: { value: quantile(maps, 0.5) },
+        note,
+      },
+      {
+        name: 'the course of the rollout, the first time that it is asked for',
+        unit: 'ms',
+        ours: { value: courseMs },
+        note,
+      },
+    ]
+  },
+}
+
+/** From the click to the frame after the first one that has cells. */
+function untilMap(page: Page): Promise<number> {
+  return page.evaluate<number>(`new Promise(resolve => {
+    const began = performance.now()
+    document.querySelector('nav a[href$="/nodes"]').click()
+    const look = () => document.querySelector('.map-cells path')
+      ? setTimeout(() => resolve(performance.now() - began))
+      : requestAnimationFrame(look)
+    requestAnimationFrame(look)
+  })`)
+}

@@ -1,0 +1,64 @@
+import { testWith } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+import { REFUSAL, startFleet } from './fleet.ts'
+
+const testInBrowser = await testWith('chromium')
+
+testInBrowser('a rollout is a picture in time, and a red cell says why', async (t, chromium) => {
+  t.timeout(5 * 60_000)
+  const fleet = await startFleet(t, {
+    nodes: 600,
+    stepMs: 20,
+    refuses: turn => turn === 7,
+    policy: { bake: '1s' },
+  })
+  const { rollout } = await fleet.change(250)
+  const person = await Person.arrives(await openBrowser(t, chromium), fleet)
+  const { page } = person
+
+  // The page asks, and the picture follows what is decided.
+  await person.goTo('/groups/checkout')
+  await page.getByRole('heading', { name: 'Revision 2 waits for you' }).waitFor()
+  const wave = page.getByRole('group', { name: 'Wave 2: 10%' })
+  await wave.getByText('planned').waitFor()
+  await person.does('Promote')
+  await wave.getByText('58 applied').waitFor()
+  await wave.getByText('1 refused').waitFor()
+  const [refusing = ''] = fleet.refusing
+  t.is(await wave.getByRole('button').count(), 1, 'of a large wave only the node in trouble stays single')
+  await page.getByRole('listitem').filter({ hasText: 'ana let it go on' }).waitFor()
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme })
+    t.deepEqual(await person.barriers(), [])
+  }
+
+  // Trouble is the first cell of its part.
+  await person.goTo('/nodes')
+  await page.getByLabel('Grouped by').selectOption('tier')
+  t.regex(page.url(), /by=tier/)
+  const part = page.getByRole('group', { name: /^(core|edge)$/ }).filter({ hasText: refusing })
+  await part.locator('.map-cells svg').click({ position: { x: 4, y: 4 } })
+  const why = page.getByRole('region', { name: `Node ${refusing}` })
+  await why.getByText('It refused revision 2').waitFor()
+  await why.filter({ hasText: /rate-limit\s*100\s*250/ }).waitFor()
+  t.regex(await why.innerText(), new RegExp(`billing.*${REFUSAL}`, 's'))
+  t.deepEqual(await person.barriers(), [])
+  await page.keyboard.press('Escape')
+  await why.waitFor({ state: 'detached' })
+
+  // The same without a mouse; the focus comes back to where it was.
+  const name = part.getByRole('button', { name: refusing })
+  await name.press('Enter')
+  await why.getByText(REFUSAL).waitFor()
+  await page.keyboard.press('Escape')
+  await name.and(page.locator(':focus')).waitFor()
+
+  // After the undo, the job still shows how it went.
+  await person.goTo('/groups/checkout')
+  await person.does('Undo')
+  await person.goTo(`/jobs/${rollout?.job}`)
+  await page.getByRole('listitem').filter({ hasText: 'ana undid it' }).waitFor()
+  await wave.getByRole('button', { name: refusing }).click()
+  await why.getByText('It refused revision 2').waitFor()
+  t.deepEqual(person.complaints, [])
+})
