@@ -1,4 +1,4 @@
-import type { Standing } from '../kinds/group/standing.ts'
+import type { Standing } from './standing.ts'
 
 /** How the rollout of one revision went, and where the nodes stand. Times are those of the journal's records. */
 

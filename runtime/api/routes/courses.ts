@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { NodeMapQuery } from '../../control/course-views.ts'
-import { STANDINGS } from '../../kinds/group/standing.ts'
+import { STANDINGS } from '../../control/standing.ts'
 import { array, boolean, integer, mapOf, object, oneOf, text, time } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { atQuery, historyAtQuery, readsAt, untilGone } from '../consistency.ts'

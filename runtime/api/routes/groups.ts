@@ -16,6 +16,7 @@ interface ByName {
 
 const tag = 'groups'
 const params = nameParam
+const awaited = { ...boolean, description: 'only nodes in trouble or on their way' }
 
 /** What belongs to a group; the group itself is served as every kind is. */
 export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -57,10 +58,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const nodes = routeSchema({
     tag,
     summary: 'How far each node of the group is',
-    query: pageQuery({
-      awaited: { ...boolean, description: 'only nodes in trouble or on their way' },
-      ...atQuery,
-    }),
+    query: pageQuery({ awaited, ...atQuery }),
     params,
     answers: { 200: pageOf('GroupNode') },
   })

@@ -1,5 +1,5 @@
 import type { CourseQuery, CourseView, CourseWave, NodeWay } from '../../control/course-views.ts'
-import { isTrouble, type Standing } from '../../kinds/group/standing.ts'
+import { isTrouble, type Standing } from '../../control/standing.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import type { CourseTrace, TracedStep, TracedWave } from './course-trace.ts'
 

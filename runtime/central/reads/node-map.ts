@@ -4,7 +4,7 @@ import type { NodeMapPart, NodeMapQuery, NodeMapView } from '../../control/cours
 import type { PositionedState } from '../../engine/leader.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { isTrouble, type Standing, standingOf, urgencyOf } from '../../kinds/group/standing.ts'
+import { isTrouble, type Standing, standingOf, urgencyOf } from '../../control/standing.ts'
 import { cohortOf, groupRecord, revisionOf, standingFacts } from './group-reads.ts'
 import { livenessOf } from './look-up.ts'
 

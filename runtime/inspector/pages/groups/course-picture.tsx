@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { CourseView, CourseWave, NodeWay } from '../../../control/course-views.ts'
-import { isTrouble, type Standing, STANDINGS } from '../../../kinds/group/standing.ts'
+import { isTrouble, type Standing, STANDINGS } from '../../../control/standing.ts'
 import { Shape } from '../../parts/status.tsx'
 import { clockTime, plural } from '../../parts/words.ts'
 import { NodeButton } from '../nodes/node-why.tsx'

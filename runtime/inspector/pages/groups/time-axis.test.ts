@@ -4,14 +4,15 @@ import { timeAxis } from './time-axis.ts'
 
 test('what happened later never stands further left, and all stands on the axis', t => {
   const moment = fc.integer({ min: 0, max: 1e9 })
-  fc.assert(
-    fc.property(fc.array(moment, { minLength: 1 }), moment, moment, (pinned, one, other) => {
-      const axis = timeAxis(pinned)
-      const [early, late] = [axis.place(Math.min(one, other)), axis.place(Math.max(one, other))]
-      return early >= 0 && early <= late && late <= 1
-    }),
+  t.notThrows(() =>
+    fc.assert(
+      fc.property(fc.array(moment, { minLength: 1 }), moment, moment, (pinned, one, other) => {
+        const axis = timeAxis(pinned)
+        const [early, late] = [axis.place(Math.min(one, other)), axis.place(Math.max(one, other))]
+        return early >= 0 && early <= late && late <= 1
+      }),
+    ),
   )
-  t.pass()
 })
 
 test('half a second is still seen beside a night', t => {

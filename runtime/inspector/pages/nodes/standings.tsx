@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { StandingCounts } from '../../../control/course-views.ts'
-import { type Standing, STANDINGS } from '../../../kinds/group/standing.ts'
+import { type Standing, STANDINGS } from '../../../control/standing.ts'
 import '../../styles/rollout.css'
 
 type Form = 'diamond' | 'triangle' | 'frame' | 'half' | 'square' | 'circle' | 'dot'

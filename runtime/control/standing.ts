@@ -1,4 +1,4 @@
-import type { GroupNodeView } from '../../control/views.ts'
+import type { GroupNodeView } from './views.ts'
 
 /**
  * Where a node stands with one revision; what needs somebody comes first. `has it` is the word of the agent, which
