@@ -31,6 +31,8 @@ export interface CaseView {
   readonly name: string
   /** Why, as central says it elsewhere too; of a request, its title. */
   readonly reason: string
+  /** Of a rollout that nodes refuse and that waits for a person all the same: how far it is, and what it waits for. */
+  readonly waits?: string
   /** The nodes that refused or drifted, as far as `reason` names them. */
   readonly nodes?: readonly string[]
   /** The verbs of `konor rollout` that its state allows, the likely one last. */
@@ -84,6 +86,14 @@ export interface OverviewView {
     /** The first of those that are suspect or offline, the latest first. */
     readonly away: readonly { readonly name: string; readonly liveness: Liveness; readonly since: string }[]
   }
+}
+
+/** What is counted and searched of every node: whole views of 10,000 would hold central up. */
+export interface NodeBrief {
+  readonly name: string
+  readonly liveness: Liveness
+  readonly sinceMs: number
+  readonly labels: Readonly<Record<string, string>>
 }
 
 export const FOUND_KINDS = [

@@ -17,7 +17,7 @@ import type {
   OfferView,
 } from './deployment-views.ts'
 import type { MomentView, RecordDetailView, RecordsView } from './record-views.ts'
-import type { FoundKeys } from './overview-views.ts'
+import type { FoundKeys, NodeBrief } from './overview-views.ts'
 import type { DependenciesView, QuotaView } from './platform-views.ts'
 import type { RequestView, StepHindrances, WhoView } from './request-views.ts'
 import type {
@@ -69,10 +69,13 @@ export interface StateReads extends DeploymentReads, PlatformReads {
   groupDiff(name: string, from: number, to: number): Promise<DiffView>
   /** `awaited`: only those in trouble or on their way. */
   groupNodes(name: string, page: PageRequest, filter?: { readonly awaited?: boolean }): Page<GroupNodeView>
+  /** The nodes that refuse a revision, fell back, or are there and lack the committed one while nothing rolls out. */
+  oddNodes(name: string): readonly GroupNodeView[]
   effective(name: string, revision?: number): Promise<EffectiveView>
   node(name: string): NodeView
   nodes(page: PageRequest): Page<NodeView>
   nodeMap(query: NodeMapQuery): NodeMapView
+  nodeBriefs(): readonly NodeBrief[]
   policy(name: string): PolicyView
   policies(page: PageRequest): Page<PolicyView>
   /** A plain document by its kind (`team`) and its name or path. */

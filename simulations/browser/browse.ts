@@ -47,8 +47,11 @@ export class Person {
   async does(verb: string): Promise<string> {
     await this.page.getByRole('button', { name: verb, exact: true }).click()
     const dialog = this.page.getByRole('dialog')
+    // Some questions ask central first what would come of it.
+    const agree = dialog.getByRole('button', { name: new RegExp(`^${verb} `), disabled: false })
+    await agree.waitFor()
     const said = await dialog.innerText()
-    await dialog.getByRole('button', { name: new RegExp(`^${verb} `) }).click()
+    await agree.click()
     await dialog.waitFor({ state: 'detached' })
     return said
   }

@@ -94,5 +94,5 @@ testInBrowser('an empty cluster leads to the beginning, and one change is one it
   await person.sees('6 rollouts wait for a person')
   await person.sees('1 thing needs you')
   await person.page.getByRole('link', { name: '6 rollouts wait for a person' }).click()
-  await person.page.getByRole('link', { name: 'g5' }).waitFor()
+  await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()
 })

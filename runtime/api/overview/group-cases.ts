@@ -32,17 +32,18 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     const { revision, job, startedAt: at, needsPerson, waitsFor } = rollout
     const refusing =
       (rollout.counts['rejected'] ?? 0) > 0 ? named(reads, name, refusalOf(revision)) : undefined
+    const about = { revision, job, at }
     // A freeze is one cause, whatever it holds up.
-    if (state === 'paused' || (needsPerson && group.frozen === undefined)) {
-      const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
-      const reason = [reachText(group), why ?? 'it goes on when somebody says so', refusing]
-        .filter(Boolean)
-        .join('; ')
-      const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
-      return one('rollout-waits', { reason, verbs, revision, job, at })
-    }
-    if (refusing === undefined) return undefined
-    return one('rollout-refused', { reason: refusing, verbs: ['abort'], revision, job, at })
+    if (state !== 'paused' && (!needsPerson || group.frozen !== undefined))
+      return refusing === undefined
+        ? undefined
+        : one('rollout-refused', { ...about, reason: refusing, verbs: ['abort'] })
+    const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
+    const waits = `${reachText(group)}; ${why ?? 'it goes on when somebody says so'}`
+    const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
+    return refusing === undefined
+      ? one('rollout-waits', { ...about, reason: waits, verbs })
+      : one('rollout-refused', { ...about, reason: refusing, waits, verbs })
   }
   if (state !== 'steady') return undefined
   const held = group.held.filter(({ job }) => job === undefined)
@@ -66,7 +67,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
 function reachText(group: GroupView): string {
   const { done, of, words } = spreadOf(group)
   const wave = group.rollout?.wave
-  const who = `${done} of ${of} ${of === 1 ? 'node' : 'nodes'} ${done === 1 ? 'has' : 'have'}`
+  const who = `${done.toLocaleString('en')} of ${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'} ${done === 1 ? 'has' : 'have'}`
   const reach = `${who} ${words === 'applied' ? 'applied it' : 'it'}`
   return wave === undefined ? reach : `wave ${wave.index} of ${wave.of}, ${reach}`
 }
@@ -93,7 +94,7 @@ function driftOf(revision: number): Finding {
 
 /** The first nodes of which there is something to say, each as `NODE: WHAT`. */
 function named(reads: StateReads, group: string, finding: Finding): string | undefined {
-  const found = reads.groupNodes(group, ALL).items.flatMap(one => {
+  const found = reads.oddNodes(group).flatMap(one => {
     const what = finding(one)
     return what === undefined ? [] : [`${one.node}: ${what}`]
   })

@@ -1,5 +1,6 @@
 import type { OverviewView } from '../../control/overview-views.ts'
 import type { StateReads } from '../../control/reads.ts'
+import { isoTime } from '../../ports/iso-time.ts'
 import { ALL, groupCase } from './group-cases.ts'
 
 /** Rollouts, and deployments, that are told one by one. */
@@ -11,14 +12,14 @@ export async function overviewOf(reads: StateReads): Promise<OverviewView> {
   const all = reads.groups(ALL).items
   const groups = all.filter(group => groupCase(reads, group) === undefined)
   const moving = groups.filter(({ state }) => state !== 'steady')
-  const nodes = reads.nodes(ALL).items
+  const nodes = reads.nodeBriefs()
   const counts = { alive: 0, suspect: 0, offline: 0, left: 0 }
   for (const { liveness } of nodes) counts[liveness]++
   const away = nodes
     .filter(({ liveness }) => liveness === 'offline' || liveness === 'suspect')
-    .sort((one, other) => Date.parse(other.since) - Date.parse(one.since))
+    .sort((one, other) => other.sinceMs - one.sinceMs)
     .slice(0, AWAY_MAX)
-    .map(({ name, liveness, since }) => ({ name, liveness, since }))
+    .map(({ name, liveness, sinceMs }) => ({ name, liveness, since: isoTime(sinceMs) }))
   const { next: _, ...deployments } = await reads.deployments(
     { limit: MOVING_MAX },
     { state: ['changing', 'deleting'] },

@@ -66,7 +66,6 @@ function candidatesOf({ reads, keys, requests }: Searched) {
   const page = { limit: NAMES_MAX }
   const lists = {
     groups: reads.groups(page),
-    nodes: reads.nodes(page),
     ConfigSets: reads.paths('/', page),
     offers: reads.catalog(page),
     policies: reads.policies(page),
@@ -75,7 +74,7 @@ function candidatesOf({ reads, keys, requests }: Searched) {
   }
   const candidates: Partial<Record<FoundKind, readonly Candidate[]>> = {
     group: lists.groups.items.map(({ name, state, labels }) => ({ name, state, words: pairs(labels) })),
-    node: lists.nodes.items.map(({ name, liveness, labels }) => ({
+    node: reads.nodeBriefs().map(({ name, liveness, labels }) => ({
       name,
       state: liveness,
       detail: pairs(labels).join(' '),

@@ -32,6 +32,7 @@ const unseen = array(text('what the answer cannot tell of, as a sentence'))
 const oneCase = object(
   { name: text('a name, a path, an id; of an alert its subject'), reason: text() },
   {
+    waits: text('of a rollout that nodes refuse: what it waits for'),
     nodes: array(text('a node that the reason names')),
     verbs: array(oneOf('promote', 'resume', 'retry', 'abort')),
     revision: integer,

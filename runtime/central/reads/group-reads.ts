@@ -14,7 +14,7 @@ import { livenessOf, notFound } from './look-up.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import type { TimeReference } from './rollout-view.ts'
 
-export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes'>
+export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'oddNodes'>
 
 /** Reads of groups. `now` pairs journal time with the wall, for deadlines. */
 export function createGroupReads(leader: PositionedState, now: () => TimeReference): GroupReads {
@@ -39,6 +39,16 @@ export function createGroupReads(leader: PositionedState, now: () => TimeReferen
         },
         page,
       ),
+    oddNodes(name) {
+      const { candidate, committed } = contextOf(groupRecord(leader, name))
+      const isOdd = (record: ActorRecord<'sub'>): boolean => {
+        const { progress, fallback, offline, active } = contextOf(record)
+        const isBehind = candidate === null && !offline && active !== committed?.revision
+        return !isDone(record) && (progress?.phase === 'rejected' || fallback !== null || isBehind)
+      }
+      const odd = leader.view.listBelow(`sub/${name}/`).filter(isOdd)
+      return odd.map(record => groupNodeView(leader.view, record, undefined))
+    },
     groupNodes(name, page, { awaited = false } = {}) {
       const group = groupRecord(leader, name)
       const cohort = cohortOf(leader.view, contextOf(group))

@@ -25,7 +25,7 @@ import { createEffectiveReads } from './effective-reads.ts'
 import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
-import { notFound } from './look-up.ts'
+import { livenessOf, notFound } from './look-up.ts'
 import { nodeMap } from './node-map.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
@@ -66,7 +66,7 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
 function nodeReads(
   standing: PositionedState,
   version: string | undefined,
-): Pick<StateReads, 'node' | 'nodes' | 'nodeMap'> {
+): Pick<StateReads, 'node' | 'nodes' | 'nodeMap' | 'nodeBriefs'> {
   return {
     nodeMap: query => nodeMap(standing, query),
     node(name) {
@@ -74,6 +74,14 @@ function nodeReads(
       if (record === undefined) throw notFound('node', name)
       return nodeView(standing.view, record, version)
     },
+    nodeBriefs: () =>
+      standing.view
+        .list('node')
+        .filter(record => !isDone(record))
+        .map(record => {
+          const { name, sinceMs, labels } = contextOf(record)
+          return { name, liveness: livenessOf(record), sinceMs, labels }
+        }),
     nodes: page =>
       pageOf(
         {

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Problem, problemOf } from '../data/api.ts'
 import { useMoment } from '../data/moment.ts'
 import { session } from '../data/session.ts'
-import { useStore } from '../data/store.ts'
+import { createStore, type Store, useStore } from '../data/store.ts'
 import { ProblemNotice } from './panel.tsx'
 
 export interface ActionProps {
@@ -20,6 +20,8 @@ export interface ActionProps {
   /** Why it cannot be done now. */
   readonly unless?: string | undefined
   readonly isGrave?: boolean
+  /** Where the effect is read after the question opens: nobody can agree before it is shown. */
+  readonly isShown?: Store<boolean>
   readonly act: () => Promise<unknown>
 }
 
@@ -83,7 +85,10 @@ export function useHindrance(unless: string | undefined): string | undefined {
   return unless
 }
 
+const AT_ONCE = createStore(true)
+
 function Confirmation({
+  isShown = AT_ONCE,
   verb,
   object,
   effect,
@@ -94,6 +99,7 @@ function Confirmation({
 }: ActionProps & { readonly close: () => void }) {
   const [problem, setProblem] = useState<Problem>()
   const [isUnderWay, setUnderWay] = useState(false)
+  const isRead = useStore(isShown)
   const confirm = async (): Promise<void> => {
     setUnderWay(true)
     try {
@@ -119,7 +125,7 @@ function Confirmation({
         <button
           type="button"
           class={isGrave === true ? 'grave' : 'main'}
-          disabled={isUnderWay}
+          disabled={isUnderWay || !isRead}
           onClick={confirm}
         >
           {capital(verb)} {object}

@@ -6,6 +6,7 @@ import type { GroupView } from '../../control/views.ts'
 import { getJson, Problem, problemOf, send, type Write } from '../data/api.ts'
 import { useResource } from '../data/resource.ts'
 import { useHindranceAt } from '../data/session.ts'
+import { createStore } from '../data/store.ts'
 import { Action } from './action.tsx'
 import { Value } from './covered.tsx'
 import { ProblemNotice } from './panel.tsx'
@@ -33,19 +34,21 @@ interface Seen {
 export function Steer({ verb, of }: SteerProps) {
   const seen = useRef<Seen | undefined>(undefined)
   const path = of.startsWith('/') ? deploymentHref(of) : `/groups/${encodeURIComponent(of)}`
-  const act = async (): Promise<unknown> => {
-    if (seen.current === undefined) throw new Problem(409, { detail: 'what it would do is not shown yet' })
-    return send('POST', `${path}/rollout/${verb}`, seen.current.write)
+  const [isShown] = useState(() => createStore(false))
+  const saw = (found: Seen | undefined): void => {
+    seen.current = found
+    isShown.set(found !== undefined)
   }
+  const act = () => send('POST', `${path}/rollout/${verb}`, seen.current?.write)
   return (
     <span class={`steer ${verb}`}>
       <Action
-        {...{ verb, act }}
+        {...{ verb, act, isShown }}
         object={of}
         isGrave={verb === 'abort'}
         unless={useHindranceAt(of.startsWith('/') ? `deployment${of}` : `group/${of}`)}
         command={`konor rollout ${verb} ${of}`}
-        effect={<Effect {...{ verb, of, path }} saw={found => (seen.current = found)} />}
+        effect={<Effect {...{ verb, of, path, saw }} />}
       />
     </span>
   )
@@ -91,8 +94,10 @@ async function readGroup(verb: SteerVerb, path: string, signal: AbortSignal): Pr
     abort: `Revision ${revision} is given up: ${reached} that may have it go back to revision ${committed?.revision ?? 'none'}.`,
     retry: `What was taken back or refused is rolled out again, by ${policy}${versions && `: ${versions}`}.`,
   }[verb]
+  const refused = rollout?.counts['rejected'] ?? 0
   const effect = (
     <>
+      {refused > 0 && <p class="note bad">{plural(refused, 'node')} refused it.</p>}
       <p>
         {candidate === undefined && verb !== 'retry' ? 'Nothing is being rolled out any more.' : sentence}
       </p>

@@ -34,7 +34,7 @@ export function OverviewPage() {
           <>
             {isEmpty ? <Begin /> : <Moving {...found} />}
             <Well {...found} />
-            <div class="columns uneven">
+            <div class="columns below">
               {!isEmpty && <Fleet {...found.nodes} />}
               <LatestJobs />
             </div>
