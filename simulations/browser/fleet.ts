@@ -14,6 +14,7 @@ import { nodeRandom as random } from '../../runtime/ports/node/node-random.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import type { TeardownContext } from '../kit/teardown-context.ts'
 import { tempDir } from '../kit/temp-dir.ts'
+import { createWorkerRehearser } from '../verbs/rehearse/worker-rehearser.ts'
 import { FleetNodes, type NodeHabits, NODES_AT_ONCE_MAX } from './fleet-nodes.ts'
 
 export { REFUSAL } from './fleet-nodes.ts'
@@ -102,8 +103,9 @@ async function startCentral(t: TeardownContext) {
   const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults }
   const { control, leader } = await composeCentral({ ...world, ...links, ...own }, closers)
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
-  const parts = { control, sessions, metrics: createMetrics(world.version), tls: undefined }
-  const { url } = await openRest({ ...world, http: '127.0.0.1:0' }, parts, closers)
+  const parts = { control, sessions, metrics: createMetrics(world.version), tls: undefined, state: leader }
+  const rehearser = createWorkerRehearser(1)
+  const { url } = await openRest({ ...world, http: '127.0.0.1:0', rehearser }, parts, closers)
   return { url, apiKey, leader, control }
 }
 

@@ -196,7 +196,9 @@ function middleOf({ points }: DrawnTransition): Point | undefined {
 function platesOf(raised: readonly Raised[], widthMax: number) {
   const placed: { id: string; plate: DrawnBorder; lines: readonly DrawnText[] }[] = []
   for (const { way, middle } of raised.toSorted((a, b) => (a.middle?.y ?? 0) - (b.middle?.y ?? 0))) {
-    const texts = wrapped(`${way.when[0] || 'otherwise'}${way.when.length > 1 ? '…' : ''}`)
+    const texts = `${way.when[0] || 'otherwise'}${way.when.length > 1 ? '…' : ''}`
+      .split(/ (?=\[)/)
+      .flatMap(wrapped)
     if (middle === undefined) continue
     const [width, height] = [
       Math.max(...texts.map(text => text.length)) * LETTER + 18,
