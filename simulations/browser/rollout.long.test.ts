@@ -60,5 +60,11 @@ testInBrowser('a rollout is a picture in time, and a red cell says why', async (
   await page.getByRole('listitem').filter({ hasText: 'ana undid it' }).waitFor()
   await wave.getByRole('button', { name: refusing }).click()
   await why.getByText('It refused revision 2').waitFor()
+
+  // A sealed value that changed is named, and not shown.
+  await fleet.ask('PUT', 'config/shop/checkout/supplier', { value: 'okapi-and-sons', seal: true })
+  await person.goTo(`/nodes?node=${refusing}`)
+  await why.filter({ hasText: /supplier.*sealed/s }).waitFor()
+  t.notRegex(await page.content(), /okapi/)
   t.deepEqual(person.complaints, [])
 })

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import type { CourseView, CourseWave, NodeWay } from '../../../control/course-views.ts'
 import { isTrouble, type Standing, STANDINGS } from '../../../control/standing.ts'
+import { useMoment } from '../../data/moment.ts'
 import { Shape } from '../../parts/status.tsx'
 import { clockTime, plural } from '../../parts/words.ts'
 import { NodeButton } from '../nodes/node-why.tsx'
@@ -29,7 +30,12 @@ function scaleOf(course: CourseView, widthPx: number): Scale {
   const pinned = [
     ...[...phases, ...decisions].map(({ at }) => at),
     ...waves.flatMap(({ offeredAt, counts }) => [offeredAt, counts.at(-1)?.at]),
-    ...(endedAt === undefined ? [upTo, phases.at(-1)?.until] : [endedAt]),
+    // Within a bake time the axis is even: the present stands where it is due.
+    endedAt ??
+      [upTo, phases.at(-1)?.until]
+        .filter(at => at !== undefined)
+        .sort()
+        .at(-1),
   ]
   // What was committed stays on the nodes; what was taken back does not.
   const lastAt = endedAt === undefined ? upTo : isUndone && endedAt
@@ -53,6 +59,9 @@ export function CoursePicture({ course }: { readonly course: CourseView }) {
   const scale = scaleOf(course, widthPx)
   const { waves, phases, checks, decisions, endedAt, isPartial, isUndone } = course
   const ticks = ticksOf(scale)
+  const isPast = useMoment().seq !== undefined
+  const present = isPartial ? 'read' : isPast ? 'then' : 'now'
+  const undone = scale.fits('taken back', 100 - scale.end) ? 'taken back' : 'end'
   const people = decisions.map(decisionLine).filter(({ isPerson, tone }) => isPerson || tone !== 'busy')
   return (
     <div class="course">
@@ -69,13 +78,7 @@ export function CoursePicture({ course }: { readonly course: CourseView }) {
         ))}
         {(endedAt === undefined || isUndone) && (
           <span class="tick now" style={{ left: `${scale.end}%` }}>
-            {isUndone
-              ? scale.fits('taken back', 100 - scale.end)
-                ? 'taken back'
-                : 'end'
-              : isPartial
-                ? 'read'
-                : 'now'}
+            {isUndone ? undone : present}
           </span>
         )}
       </div>

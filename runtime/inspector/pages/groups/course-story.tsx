@@ -53,14 +53,9 @@ function linesOf({ decisions, checks, phases, endedAt }: CourseView): readonly L
   const waits = phases.flatMap(({ at, waitsFor }, index): Line[] => {
     if (waitsFor === undefined) return []
     const end = phases[index + 1]?.at ?? endedAt
-    const what = waitsFor === 'person' ? 'for a person' : 'out the bake time'
-    const took = end && lasting(Date.parse(end) - Date.parse(at))
-    const did =
-      took === undefined
-        ? `waits ${what}`
-        : waitsFor === 'bake'
-          ? `let it bake, ${took}`
-          : `waited ${what}, ${took}`
+    const [does, done] =
+      waitsFor === 'bake' ? ['lets it bake', 'let it bake'] : ['waits for a person', 'waited for a person']
+    const did = end === undefined ? does : `${done}, ${lasting(Date.parse(end) - Date.parse(at))}`
     return [{ at, tone: waitsFor === 'person' ? 'waits' : 'quiet', who: 'The policy', isPerson: false, did }]
   })
   // Of checks that come to the same, one after the other, the newest is told.

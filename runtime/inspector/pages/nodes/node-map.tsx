@@ -50,7 +50,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
                   ))}
                 </select>
               </label>
-              {revision !== undefined && <span class="quiet">Revision {revision}:</span>}
+              {revision !== undefined && <span class="quiet">with revision {revision}</span>}
               {parts.length > 1 && <Counts of={counts} />}
             </p>
             <div class="map-parts">
