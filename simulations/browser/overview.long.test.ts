@@ -93,6 +93,7 @@ testInBrowser('an empty cluster leads to the beginning, and one change is one it
   const person = await Person.arrives(browser, cluster)
   await person.sees('6 rollouts wait for a person')
   await person.sees('1 thing needs you')
+  t.deepEqual(await person.barriers(), [])
   await person.page.getByRole('link', { name: '6 rollouts wait for a person' }).click()
   await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()
 })

@@ -67,7 +67,8 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
 function reachText(group: GroupView): string {
   const { done, of, words } = spreadOf(group)
   const wave = group.rollout?.wave
-  const who = `${done.toLocaleString('en')} of ${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'} ${done === 1 ? 'has' : 'have'}`
+  const nodes = `${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'}`
+  const who = `${done.toLocaleString('en')} of ${nodes} ${done === 1 ? 'has' : 'have'}`
   const reach = `${who} ${words === 'applied' ? 'applied it' : 'it'}`
   return wave === undefined ? reach : `wave ${wave.index} of ${wave.of}, ${reach}`
 }
