@@ -8,18 +8,31 @@ import { VALUE_FORMATS } from './value-formats.ts'
 /** By the schema itself: a declared one is kept as it is until another takes its place. */
 const compiled = new WeakMap<Schema, ValidateFunction>()
 
+/** Holds schemas against the standard's own, which takes longer to compile than most of them. */
+let judge: Ajv2020 | undefined
+
 /** Holds values against a schema that somebody wrote. Throws where it is none. */
 export function validatorOf(schema: Schema): ValidateFunction {
   const known = compiled.get(schema)
   if (known !== undefined) return known
   if (schema['$async'] !== undefined) throw new TypeError('"$async" is not possible here')
+  const read = asAjvReads(schema)
+  judge ??= newAjv()
+  if (judge.validateSchema(read) !== true) throw new Error(`schema is invalid: ${judge.errorsText()}`)
   // One for each schema: they may have the same `$id`, and none refers to another.
+  const validate = newAjv().compile(read)
+  compiled.set(schema, validate)
+  return validate
+}
+
+function newAjv(): Ajv2020 {
   const ajv = new Ajv2020({
     allErrors: true,
     verbose: true,
     strict: false,
     ownProperties: true,
     logger: false,
+    validateSchema: false,
   })
   ;(addFormats as unknown as (ajv: Ajv2020) => void)(ajv)
   for (const [name, format] of Object.entries(VALUE_FORMATS)) ajv.addFormat(name, format)
@@ -37,9 +50,7 @@ export function validatorOf(schema: Schema): ValidateFunction {
     macro: (allowed: unknown) => ({ enum: allowedIn(allowed) }),
   })
   countElements(ajv)
-  const validate = ajv.compile(asAjvReads(schema))
-  compiled.set(schema, validate)
-  return validate
+  return ajv
 }
 
 /**
