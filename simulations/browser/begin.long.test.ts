@@ -1,12 +1,6 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import process from 'node:process'
-import type { ExecutionContext } from 'ava'
 import type { Page } from 'playwright-core'
 import { manifests } from '../../runtime/governance/central.test.kit.ts'
+import { paste } from '../kit/paste-line.ts'
 import { testWith } from '../kit/test-with.ts'
 import { Person } from './browse.ts'
 import { type Story, tellStories } from './tell-stories.test.kit.ts'
@@ -19,23 +13,6 @@ async function reviewAndApply(page: Page, heading: string): Promise<void> {
   await press(page, 'Review')
   await press(page, 'Apply')
   await page.getByRole('heading', { name: heading, exact: true, level: 1 }).waitFor()
-}
-
-/** Runs a line in a shell, as on a machine where `konor` is installed. */
-function paste(t: ExecutionContext, line: string): void {
-  const home = mkdtempSync(join(tmpdir(), 'konor-'))
-  const konor = `konor() { exec "${process.execPath}" build/runtime/cli/main.js "$@"; }`
-  const env = { KONOR_DATA: home, KONOR_SOCKET: join(home, 'sock'), KONOR_GOSSIP: '127.0.0.1:0', HOME: home }
-  const agent = spawn('bash', ['-c', `${konor}; ${line}`], {
-    env: { ...process.env, ...env },
-    stdio: 'ignore',
-  })
-  const ended = once(agent, 'exit')
-  t.teardown(async () => {
-    agent.kill('SIGKILL')
-    await ended
-    rmSync(home, { recursive: true, force: true })
-  })
 }
 
 const declaresFromNothing: Story = async (t, { ben, person, page }) => {

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import type { ExecutionContext } from 'ava'
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
 import type { CrashCluster } from '../crash/crash-cluster.ts'
+import type { TeardownContext } from '../kit/teardown-context.ts'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
@@ -78,7 +78,7 @@ export class Person {
 }
 
 /** Opens a browser that ends with the test. As root chromium has no sandbox of its own. */
-export async function openBrowser(t: ExecutionContext, executablePath: string): Promise<Browser> {
+export async function openBrowser(t: TeardownContext, executablePath: string): Promise<Browser> {
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] })
   t.teardown(() => browser.close())
   return browser

@@ -1,0 +1,125 @@
+import type { Locator, Page } from 'playwright-core'
+import type { GroupView } from '../../runtime/control/views.ts'
+import { paste } from '../kit/paste-line.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { testWith } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+import { type Fleet, REFUSAL, startFleet } from './fleet.ts'
+
+const testInBrowser = await testWith('chromium')
+
+interface Scene {
+  readonly page: Page
+  readonly fleet: Fleet
+  /** Clicks, and counts it. */
+  click(role: 'link' | 'button', name: string | RegExp, within?: Locator): Promise<void>
+  paste(line: string): void
+}
+
+/** Each begins at the overview. The guide has these numbers. */
+const TASKS: readonly (readonly [
+  title: string,
+  clicksMax: number,
+  task: (scene: Scene) => Promise<unknown>,
+])[] = [
+  [
+    'let a wave go on',
+    2,
+    async ({ page, click }) => {
+      await click('button', 'Promote')
+      await click('button', /^Promote /, page.getByRole('dialog'))
+      await page.getByRole('dialog').waitFor({ state: 'detached' })
+    },
+  ],
+  [
+    'find the node that refused, and why',
+    0,
+    async ({ page, fleet }) => {
+      const node = await pollUntil('a node refuses', () => fleet.refusing[0])
+      await page
+        .getByRole('region', { name: 'What needs you' })
+        .getByText(new RegExp(`${node}.*${REFUSAL}`))
+        .waitFor()
+    },
+  ],
+  [
+    'who changed this value',
+    2,
+    async ({ page, click }) => {
+      await click('link', 'checkout')
+      await click('link', 'who changed rate-limit')
+      await page
+        .getByRole('region', { name: 'Who changed rate-limit' })
+        .getByText(/key\/ana/)
+        .first()
+        .waitFor()
+    },
+  ],
+  [
+    'undo',
+    3,
+    async ({ page, click, fleet }) => {
+      await click('link', 'checkout')
+      await click('button', 'Undo')
+      await click('button', /^Undo /, page.getByRole('dialog'))
+      await pollUntil(
+        'it has gone back',
+        async () => (await fleet.ask<GroupView>('GET', 'groups/checkout')).rollout === undefined,
+      )
+    },
+  ],
+  [
+    'add a machine',
+    4,
+    async ({ page, click, paste: run }) => {
+      await click('link', 'Nodes', page.getByRole('navigation', { name: 'Main' }))
+      await click('link', 'Add a machine')
+      await click('button', 'Make the line')
+      await click('button', 'show the line')
+      run(await page.locator('.secret-text code').innerText())
+      await page.getByText(/has joined and has revision/).waitFor({ timeout: 90_000 })
+    },
+  ],
+]
+
+testInBrowser('six tasks of somebody on call take few clicks', async (t, chromium) => {
+  t.timeout(10 * 60_000)
+  const fleet = await startFleet(t, {
+    nodes: 200,
+    stepMs: 20,
+    refuses: turn => turn === 7,
+    policy: { bake: '1s' },
+  })
+  const person = await Person.arrives(await openBrowser(t, chromium), fleet)
+  const { page } = person
+  // The journal of a test has no yesterday: the moment before the change stands for it.
+  const noon = Math.ceil(Date.now() / 1_000) * 1_000
+  await pollUntil('that moment is over', () => Date.now() > noon + 1_000)
+  await fleet.change(250)
+  const proves = async ({ click }: Scene): Promise<void> => {
+    await click('link', 'Groups', page.getByRole('navigation', { name: 'Main' }))
+    await click('link', 'checkout')
+    await click('link', 'What ran when?')
+    const local = new Date(noon - new Date(noon).getTimezoneOffset() * 60_000)
+    await page.getByLabel(/^Time in /).fill(local.toISOString().slice(0, 19).replace(/:00$/, ''))
+    await click('button', 'Show')
+    await page.getByRole('row', { name: /rate-limit\s+100/ }).waitFor()
+    await person.sees('Programs had applied it on 200.')
+  }
+  for (const [title, clicksMax, task] of [...TASKS, ['prove what ran at noon', 4, proves] as const]) {
+    let clicks = 0
+    await person.goTo('/')
+    await task({
+      page,
+      fleet,
+      paste: line => paste(t, line),
+      async click(role, name, within = page.getByRole('main')) {
+        clicks++
+        await within.getByRole(role, { name, exact: true }).first().click()
+      },
+    })
+    t.log(`${title}: ${clicks} clicks`)
+    t.true(clicks <= clicksMax, title)
+  }
+  t.deepEqual(person.complaints, [])
+})
