@@ -16,7 +16,7 @@ const columns: readonly Column<AppView>[] = [
   { title: 'Application', cell: app => <a href={appHref(app)}>{app.name}</a> },
   { title: 'Server', cell: ({ node }) => <a href={`/nodes/${encodeURIComponent(node)}`}>{node}</a> },
   { title: 'Server is', cell: ({ liveness }) => <Status is={liveness} /> },
-  { title: 'Is', cell: ({ state, reason }) => <Status is={state} detail={reason} /> },
+  { title: 'State', cell: ({ state, reason }) => <Status is={state} detail={reason} /> },
   { title: 'Runs', cell: ({ applied }) => commitText(applied) },
   { title: 'Wanted', cell: ({ wanted }) => commitText(wanted) },
   { title: 'Why', cell: ({ reason }) => reason },

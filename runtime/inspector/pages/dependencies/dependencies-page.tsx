@@ -100,7 +100,7 @@ function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>
   return [
     { title: 'Step', cell: ({ step }) => step, isNumber: true },
     { title: 'Deployment', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
-    { title: 'Is', cell: node => <DeploymentStatus of={node} /> },
+    { title: 'State', cell: node => <DeploymentStatus of={node} /> },
     { title: 'Offer', cell: ({ uses }) => uses },
     {
       title: 'Needs',

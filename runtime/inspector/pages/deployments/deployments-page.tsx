@@ -39,7 +39,7 @@ export function OfferVersion({ of: { uses, version, latest } }: { readonly of: D
 
 const columns: readonly Column<DeploymentView>[] = [
   { title: 'Deployment', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
-  { title: 'Is', cell: one => <DeploymentStatus of={one} /> },
+  { title: 'State', cell: one => <DeploymentStatus of={one} /> },
   { title: 'Offer', cell: one => <OfferVersion of={one} /> },
   { title: 'Groups', cell: one => namesText(one.for, 2) },
   { title: 'Why', cell: one => <Reason text={sentenceOf(one)} /> },

@@ -67,7 +67,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
 function Retried({ group: { held, policy } }: { readonly group: GroupView }) {
   return (
     <>
-      <p>What was taken back or refused is rolled out again, by {policy}.</p>
+      <p>What was taken back or refused is rolled out again, under the policy {policy}.</p>
       <ul>
         {held.map(({ path, head }) => (
           <li key={path}>

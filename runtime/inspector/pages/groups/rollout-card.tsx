@@ -47,7 +47,7 @@ export function RolloutCard({
         {applied.toLocaleString()} of {plural(reached, 'node')} {applied === 1 ? 'has' : 'have'}
         {words === 'applied' ? ' applied' : ''} revision {revision}
         {words === 'applied' ? '' : ' (no program reads it: agents say so)'}
-        {candidate === undefined ? '' : `, by ${policy}`}.
+        {candidate === undefined ? '' : `, under the policy ${policy}`}.
         {failed > 0 && <strong class="bad"> {failed.toLocaleString()}&nbsp;failed.</strong>}
       </p>
       {(reason ?? waitsFor) !== undefined && (

@@ -6,6 +6,7 @@ import { useRoute, withQuery } from '../../app/route.ts'
 import { Statechart } from '../../chart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Reason } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { valueText } from '../../parts/words.ts'
 import { Draft } from './draft.tsx'
@@ -149,7 +150,9 @@ function Users({ name, groups }: { readonly name: string; readonly groups: reado
             {isUnder(name, group) && (
               <>
                 rolls out revision {group.rollout?.revision}, now in <strong>{group.rollout?.phase}</strong>
-                <p class="quiet">{group.rollout?.waitsFor?.replaceAll('`', '')}</p>
+                <p class="quiet">
+                  <Reason text={group.rollout?.waitsFor} />
+                </p>
               </>
             )}
           </li>

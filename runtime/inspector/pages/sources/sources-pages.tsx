@@ -39,7 +39,7 @@ function troubleOf({ failure, problems, kept }: SourceStatus): string {
 
 const columns: readonly Column<SourceView>[] = [
   { title: 'Source', cell: ({ name }) => <a href={sourceHref(name)}>{name}</a> },
-  { title: 'Is', cell: ({ status }) => <State of={status} /> },
+  { title: 'State', cell: ({ status }) => <State of={status} /> },
   { title: 'Commit', cell: ({ status }) => <Commit is={status.commit} /> },
   { title: 'Last look', cell: ({ status }) => <Time at={status.lookedAt} /> },
   { title: 'Documents', cell: ({ status }) => status.documents.length, isNumber: true },
