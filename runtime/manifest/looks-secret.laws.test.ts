@@ -1,3 +1,4 @@
+import process from 'node:process'
 import test from 'ava'
 import fc from 'fast-check'
 import { looksSecret } from './looks-secret.ts'
@@ -159,4 +160,13 @@ test('tokens and private keys say themselves what they are; other keys are left 
     headers: 'proxy_set_header X-Token $http_token;',
   }
   for (const [key, value] of Object.entries(plain)) t.false(looksSecret(key, value), key)
+})
+
+test('a text of settings within settings takes no longer than as many beside each other', t => {
+  const costOf = (setting: string): number => {
+    const before = process.cpuUsage()
+    looksSecret('template', `key ${setting.repeat(16_000)} x`)
+    return process.cpuUsage(before).user + 10_000
+  }
+  t.true(costOf('{a:') < 50 * costOf('{a:1} '))
 })

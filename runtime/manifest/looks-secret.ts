@@ -26,14 +26,17 @@ const KNOWN = new RegExp(
 /** The password in `postgres://app:password@host`, or in `app:password@tcp(host)`. */
 const IN_ADDRESS = /:\/\/[^\s/?#:@]*:([^\s/?#]+)@|^[\w.-]{1,64}:(\S{1,256})@(?:tcp|unix)\(/g
 
-/** `password=…` in connection strings, queries and files; `password: …` on a line of its own, or in a map. */
+/**
+ * `password=…` in connection strings, queries and files; `password: …` on a line of its own, or in a map. A value ends
+ * where the next setting could begin: otherwise each of them would be read to the end of the text.
+ */
 const SETTINGS = [
   /(?<![\w.-])([A-Za-z][\w.-]{0,63})[ \t]{0,4}=[ \t]{0,4}["']?([^\s"'&;,]+)/g,
-  /(?:^[ \t-]*|[{,][ \t]{0,4})["']?([A-Za-z][\w.-]{0,63})["']?[ \t]{0,4}:[ \t]{0,4}["']?((?:\$\{[^}\s]{0,99}\}|[^\s"',}])+)["']?[ \t]{0,4}(?=[,}\r\n]|$)/gm,
+  /(?:^[ \t-]*|[{,][ \t]{0,4})["']?([A-Za-z][\w.-]{0,63})["']?[ \t]{0,4}:[ \t]{0,4}["']?((?:\$\{[^}\s]{0,99}\}|\{(?![\w.-]{1,64}:)|[^\s"',{}])+)["']?[ \t]{0,4}(?=[,}\r\n]|$)/gm,
 ]
 
 /** Of a longer text, a whole file as one value, the beginning is looked at: nobody waits for the rest. */
-const LOOKED_AT_LENGTH_MAX = 256 * 1_024
+export const LOOKED_AT_LENGTH_MAX = 256 * 1_024
 
 /** Text that a program replaces, or that somebody put in place of a value. */
 const STAND_IN =

@@ -66,7 +66,7 @@ for (const [title, way, label] of [
     await konor(['config', 'set', '/teams/payments', 'heard=live'])
     await person.sees('heard')
     await person.goTo('/policies/eventual')
-    await page.locator('main svg').getByText('committed').first().waitFor()
+    await page.locator('main svg').getByText('settled').first().waitFor()
     const links = await page
       .locator('a[href]')
       .evaluateAll(all => all.map(one => one.getAttribute('href') ?? ''))

@@ -4,6 +4,21 @@ import { REFUSAL, startFleet } from './fleet.ts'
 
 const testInBrowser = await testWith('chromium')
 
+testInBrowser('a question that was left open releases no later wave', async (t, chromium) => {
+  const fleet = await startFleet(t, { nodes: 12, stepMs: 20, policy: { bake: '1s' } })
+  await fleet.change(250)
+  const person = await Person.arrives(await openBrowser(t, chromium), fleet)
+  await person.page.getByRole('button', { name: 'Promote', exact: true }).click()
+  await person.sees('1 node may have it now')
+  const { rollout } = await fleet.promote()
+  await person.page
+    .getByRole('dialog')
+    .getByRole('button', { name: /^Promote / })
+    .click()
+  await person.sees(/gone on from wave 1 to wave 2/)
+  t.like(await fleet.ask('GET', 'groups/checkout'), { rollout: { wave: rollout?.wave } })
+})
+
 testInBrowser('a rollout is a picture in time, and a red cell says why', async (t, chromium) => {
   t.timeout(5 * 60_000)
   const fleet = await startFleet(t, {

@@ -2,7 +2,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import type { FoundKeys, FoundView } from '../../control/overview-views.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { looksSecret } from '../../manifest/looks-secret.ts'
+import { LOOKED_AT_LENGTH_MAX, looksSecret } from '../../manifest/looks-secret.ts'
 import { SEALED_KEY } from '../../sealing/sealed-value.ts'
 import { DECODED_BYTES_MAX, type DecodedBlobs } from './decoded-blobs.ts'
 
@@ -77,8 +77,10 @@ function told(key: string, value: CborValue, word = ''): Pick<FoundView, 'detail
   }
 }
 
+/** Of a value that is too long to be looked at whole, nobody knows. */
 function isSecret(key: string, value: CborValue): boolean {
-  return textOf(value).includes(SEALED_KEY) || looksSecret(key, value)
+  const text = textOf(value)
+  return text.length > LOOKED_AT_LENGTH_MAX || text.includes(SEALED_KEY) || looksSecret(key, value)
 }
 
 function textOf(value: CborValue): string {

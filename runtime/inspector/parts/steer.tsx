@@ -25,6 +25,7 @@ interface SteerProps {
 interface Seen {
   readonly effect: ComponentChild
   readonly write: Write
+  readonly wave?: number | undefined
 }
 
 /**
@@ -39,7 +40,11 @@ export function Steer({ verb, of }: SteerProps) {
     seen.current = found
     isShown.set(found !== undefined)
   }
-  const act = () => send('POST', `${path}/rollout/${verb}`, seen.current?.write)
+  const act = async () => {
+    const { write, wave } = seen.current ?? {}
+    if (verb === 'promote') await refuseOtherWave(path, wave)
+    return send('POST', `${path}/rollout/${verb}`, write)
+  }
   return (
     <span class={`steer ${verb}`}>
       <Action
@@ -52,6 +57,15 @@ export function Steer({ verb, of }: SteerProps) {
       />
     </span>
   )
+}
+
+/** Two people who both let the first wave go on must not release the second as well. */
+export async function refuseOtherWave(path: string, seen: number | undefined): Promise<void> {
+  const now = seen === undefined ? undefined : (await getJson<GroupView>(path)).rollout?.wave?.index
+  if (now === undefined || now === seen) return
+  throw new Problem(409, {
+    detail: `It has gone on from wave ${seen} to wave ${now} meanwhile: look again before you promote.`,
+  })
 }
 
 interface EffectProps extends SteerProps {
@@ -106,7 +120,7 @@ async function readGroup(verb: SteerVerb, path: string, signal: AbortSignal): Pr
       )}
     </>
   )
-  return { effect, write: { ifMatch: revision?.toString() } }
+  return { effect, write: { ifMatch: revision?.toString() }, wave: rollout?.wave?.index }
 }
 
 async function readDeployment(verb: SteerVerb, path: string, signal: AbortSignal): Promise<Seen> {

@@ -1,4 +1,6 @@
+import type { Page } from '../../../control/views.ts'
 import { useKept } from '../../data/kept.ts'
+import { useResource } from '../../data/resource.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Field } from '../../parts/form.tsx'
 import { namesText, pathHref, plural } from '../../parts/words.ts'
@@ -23,9 +25,13 @@ const ROWS_MAX = 12
 
 export function NewSet() {
   const [draft = { path: '', rows: [EMPTY_ROW] }, keep] = useKept<Draft>('new/config')
+  // The path may not be typed yet, so any schema might seal any value.
+  const maySeal = useResource<Page<unknown>>('/schemas?limit=1').data?.items.length !== 0
   const change = (part: Partial<Draft>): void => {
     const next = { ...draft, ...part }
-    const rows = next.rows.map(row => (hasSecret(row) ? { ...row, text: '', isDropped: true } : row))
+    const rows = next.rows.map(row =>
+      hasSecret(row) || (maySeal && row.text !== '') ? { ...row, text: '', isDropped: true } : row,
+    )
     keep(next, { ...next, rows })
   }
   const path = draft.path.trim()

@@ -55,7 +55,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
               version={start.version}
               name={key}
               value={value}
-              text={edits[key]}
+              text={Object.hasOwn(edits, key) ? edits[key] : undefined}
               canEdit={canEdit}
               isSecret={isSecret}
               edit={edit}
@@ -68,7 +68,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
             version={start.version}
             name={key}
             value={undefined}
-            text={edits[key]}
+            text={Object.hasOwn(edits, key) ? edits[key] : undefined}
             canEdit={canEdit}
             isSecret={isSecret}
             edit={edit}

@@ -2,6 +2,7 @@ import type { GroupView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
+import { refuseOtherWave } from '../../parts/steer.tsx'
 import { plural } from '../../parts/words.ts'
 import { Undo } from './undo.tsx'
 
@@ -41,7 +42,11 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
           {...common('promote')}
           unless={none}
           effect={`Revision ${revision} goes on where its policy waits for a person.`}
-          act={steer('promote')}
+          act={() =>
+            refuseOtherWave(`/groups/${encodeURIComponent(name)}`, rollout?.wave?.index).then(
+              steer('promote'),
+            )
+          }
         />
       </span>
       <Action

@@ -47,7 +47,8 @@ export function readDraft(
 ): Drafted | { readonly mistakes: readonly string[] } {
   let document: unknown
   try {
-    document = yaml.parse(text, { logLevel: 'error' })
+    // Through JSON, which refuses an alias that holds itself.
+    document = JSON.parse(JSON.stringify(yaml.parse(text, { logLevel: 'error' }) ?? null))
   } catch (thrown) {
     const isSeveral = thrown instanceof yaml.YAMLError && thrown.code === 'MULTIPLE_DOCS'
     const [first = ''] = (thrown as Error).message.split(':\n')

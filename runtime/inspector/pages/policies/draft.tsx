@@ -4,6 +4,7 @@ import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
 import type { GroupView, PolicyView } from '../../../control/views.ts'
 import { Statechart } from '../../chart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
+import { session } from '../../data/session.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
@@ -18,6 +19,11 @@ interface DraftProps {
 
 /** What was typed, by the policy that it began from: it is still there after a look at another page. */
 const typed = new Map<string, string>()
+let author = session.get()?.name
+session.subscribe(() => {
+  if (session.get()?.name !== author) typed.clear()
+  author = session.get()?.name
+})
 /** The drawing follows when typing rests for so long. */
 const REST_MS = 300
 
