@@ -86,7 +86,7 @@ testInBrowser(
     await person.sees(/Wave 1 of 2/)
     await person.does('Pause')
     await person.sees('paused')
-    t.regex(await person.does('Abort'), /1 node that may have it go back to revision/)
+    t.regex(await person.does('Abort'), /is given up, and 1 node may have to go back to revision/)
     const given = (await second)?.id ?? ''
     await pollUntil('the job has ended', async () => {
       const { state } = await control.get<JobView>(`/api/v1/jobs/${given}`)
@@ -104,7 +104,7 @@ testInBrowser(
     // What was given up is no longer rolled out, and not forgotten either; the way there and back needs no mouse.
     for (const key of ['g', 'o']) await page.keyboard.press(key)
     await page.getByRole('heading', { name: 'Overview' }).waitFor()
-    await person.sees(/stays at version \d+, \d+ is declared: it was taken back/)
+    await person.sees(/stays at version \d+, while version \d+ is declared: it was taken back/)
     await page.keyboard.press('/')
     await page.keyboard.type('web')
     await page.getByRole('listitem').filter({ hasText: 'group web' }).waitFor()

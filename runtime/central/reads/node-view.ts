@@ -78,7 +78,7 @@ export function missingPrograms(view: StateView, group: string): string | undefi
       known
         .filter(({ state }) => state === 'gone' || state === 'stale')
         .map(({ process, state, instance, sinceMs }) => {
-          if (instance === '') return `${process} never came on ${node}`
+          if (instance === '') return `${process} does not run on ${node}`
           const what = state === 'gone' ? 'is gone' : 'hears of no change'
           return `${process} on ${node} ${what} since ${minuteOf(sinceMs)}`
         }),

@@ -105,7 +105,7 @@ async function readGroup(verb: SteerVerb, path: string, signal: AbortSignal): Pr
   const sentence = {
     promote: `Revision ${revision} goes on where its policy waits for a person. ${reached} may have it now.`,
     resume: `Further nodes get revision ${revision}. ${reached} may have it now.`,
-    abort: `Revision ${revision} is given up: ${reached} that may have it go back to revision ${committed?.revision ?? 'none'}.`,
+    abort: `Revision ${revision} is given up, and ${reached} may have to go back to revision ${committed?.revision ?? 'none'}.`,
     retry: `What was taken back or refused is rolled out again, by ${policy}${versions && `: ${versions}`}.`,
   }[verb]
   const refused = rollout?.counts['rejected'] ?? 0

@@ -110,7 +110,7 @@ const group = object(
 /** One instance of a program, as its node knows it. */
 export const processFields = {
   process: text(),
-  instance: text('empty for a program that is expected and never came'),
+  instance: text('empty for a program that is expected and does not run'),
   revision: nullable(integer),
   state: oneOf('running', 'gone', 'refused', 'stale'),
   since: time,

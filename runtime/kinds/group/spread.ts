@@ -29,7 +29,7 @@ export function troubleOf(processes: readonly ProcessView[] = []): string | unde
   const one = processes.find(({ state }) => state !== 'running')
   if (one === undefined) return undefined
   const { process, instance, state, said } = one
-  const what = state === 'gone' && instance === '' ? 'never came' : IN_TROUBLE[state]
+  const what = state === 'gone' && instance === '' ? 'does not run' : IN_TROUBLE[state]
   return [`${process} ${what}`, ...(said === undefined ? [] : [said])].join(': ')
 }
 

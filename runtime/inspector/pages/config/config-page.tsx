@@ -71,7 +71,7 @@ export function ConfigPage({ path }: { readonly path: string }) {
   return (
     <>
       <Heading title={path} kind="ConfigSet" />
-      {key !== null && <KeyHistory key={key} path={path} name={key} />}
+      {key !== null && <KeyHistory key={key} path={path} name={key} running={set.data?.running} />}
       <Loaded of={set}>
         {found => (
           <>

@@ -1,10 +1,12 @@
-import type { HistoryView } from '../../../control/views.ts'
+import type { GroupView, HistoryView } from '../../../control/views.ts'
 import { useList } from '../../app/list.ts'
+import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { pathHref, plural } from '../../parts/words.ts'
+import type { SetPage } from './set-page.ts'
 
 const VERSIONS_MAX = 20
 /** Of one key: the last change is what people ask for, and the values of the page wait below. */
@@ -19,12 +21,25 @@ export function History({ path }: { readonly path: string }) {
   )
 }
 
+interface KeyHistoryProps {
+  readonly path: string
+  readonly name: string
+  /** Groups that run another version than the newest. */
+  readonly running: SetPage['running']
+}
+
 /** Who gave a key its value, when and why, and who did before. */
-export function KeyHistory({ path, name }: { readonly path: string; readonly name: string }) {
+export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
   const history = useList<HistoryView>(`/history${path}?key=${encodeURIComponent(name)}`, {}, OF_KEY_MAX)
   return (
     <div class="key-history">
       <Panel title={`Who changed ${name}`} aside={<a href={pathHref(path)}>Close</a>}>
+        {running
+          .flatMap(({ version, groups }) => groups.map(group => ({ version, group })))
+          .slice(0, OF_KEY_MAX)
+          .map(one => (
+            <RunsOlder key={one.group} {...one} />
+          ))}
         <Loaded of={history}>
           {({ items, next }) => (
             <>
@@ -42,6 +57,24 @@ export function KeyHistory({ path, name }: { readonly path: string; readonly nam
         </Loaded>
       </Panel>
     </div>
+  )
+}
+
+/** An undo declares nothing, so it is in no list of versions. */
+function RunsOlder({ group, version }: { readonly group: string; readonly version: number }) {
+  const href = `/groups/${encodeURIComponent(group)}`
+  const { committed, candidate } = useResource<GroupView>(href).data ?? {}
+  return (
+    <p class="note warn">
+      <a href={href}>{group}</a> runs version {version}: newer ones below{' '}
+      {candidate ? 'are not committed' : 'do not run'} there.{' '}
+      {committed?.job && !candidate && (
+        <>
+          It came to that <Time at={committed.at} />, in{' '}
+          <a href={`/jobs/${committed.job}`}>a job of {committed.by}</a>.
+        </>
+      )}
+    </p>
   )
 }
 

@@ -205,7 +205,7 @@ function Wave({ wave, title, scale }: WaveProps) {
     <div class="course-wave" role="group" aria-label={`${title}: ${target}`}>
       <p class="wave-head">
         <span class="row-label">
-          <strong>{title}</strong> <span class="quiet">{target}</span>
+          <strong>{title}</strong> <span class="quiet">{title === 'Nodes' ? target : `up to ${target}`}</span>
         </span>
         <span>
           {offeredAt === undefined && <span class="planned">planned</span>}

@@ -33,6 +33,9 @@ const DEEDS: Readonly<Record<string, readonly [did: string, tone: Tone]>> = {
 export function decisionLine({ at, action, by, detail }: CourseDecision): Line {
   const isPerson = by !== undefined && !by.startsWith('policy/')
   const who = isPerson ? by.replace(/^(key|person)\//, '') : by === undefined ? 'Central' : 'The policy'
+  // The records of a rollout do not always name the person behind it; its job does.
+  if (action === 'start' && by === undefined)
+    return { at, tone: 'busy', who: 'It', isPerson, did: 'began', detail }
   if (action === 'offer') return { at, tone: 'busy', who, isPerson, did: `offered it to ${detail}` }
   const [did, tone] = DEEDS[action] ?? [`asked for ${action}`, 'quiet']
   return { at, tone, who, isPerson, did, detail: isPerson && detail !== undefined ? `“${detail}”` : detail }

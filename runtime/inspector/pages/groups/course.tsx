@@ -37,7 +37,11 @@ export function Course({ group, revision, aside }: CourseProps) {
               </p>
             )}
             {found.waves.length === 0 && found.decisions.length > 0 && !found.isPartial && (
-              <p class="quiet">It {found.endedAt ? 'reached no node.' : 'has reached no node yet.'}</p>
+              <p class="quiet">
+                {found.endedAt
+                  ? 'No node was offered it while it was rolled out. Nodes that came later got what was committed.'
+                  : 'It has reached no node yet.'}
+              </p>
             )}
             {(found.waves.length > 0 || found.phases.length > 0) && (
               <>

@@ -53,7 +53,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
         {...common('abort')}
         isGrave
         unless={none}
-        effect={`Revision ${revision} is given up: ${plural(has, 'node')} that may have it go back to revision ${committed?.revision ?? 'none'}.`}
+        effect={`Revision ${revision} is given up, and ${plural(has, 'node')} may have to go back to revision ${committed?.revision ?? 'none'}.`}
         act={steer('abort')}
       />
       <Undo group={group} />

@@ -18,10 +18,10 @@ export function Truths({ group }: { readonly group: GroupView }) {
       </section>
       <section>
         <h2>Running</h2>
-        {counts.programs > 0 && (
+        {counts.programs > 0 && committed !== null && (
           <p>
-            On <strong>{counts.applied}</strong> of {plural(counts.programs, 'node')} with programs, one said
-            that it applied it.
+            A program has applied revision {committed.revision} on <strong>{counts.applied}</strong> of{' '}
+            {plural(counts.programs, 'node')} with programs.
           </p>
         )}
         <p class={counts.programs > 0 ? 'quiet' : ''}>
@@ -67,8 +67,8 @@ export function Held({ held }: Pick<GroupView, 'held'>) {
     <>
       {held.map(({ path, pinned, head, job }) => (
         <p key={path}>
-          <a href={pathHref(path)}>{path}</a> stays at version {pinned ?? 'none'}, {head} is declared:{' '}
-          {job === undefined ? 'it was taken back' : 'its job is under way'}.
+          <a href={pathHref(path)}>{path}</a> stays at version {pinned ?? 'none'}, while version {head} is
+          declared: {job === undefined ? 'it was taken back' : 'its job is under way'}.
         </p>
       ))}
     </>

@@ -75,13 +75,15 @@ interface UndoPreviewProps {
 }
 
 /** What the nodes would have afterwards that they do not have now. */
-function UndoPreview({ group: { name, counts }, from, to }: UndoPreviewProps) {
+function UndoPreview({ group: { name, counts, candidate }, from, to }: UndoPreviewProps) {
   const path = `/groups/${encodeURIComponent(name)}/diff?from=${from}&to=${to}`
   const diff = useResource<DiffView>(from === undefined || to === undefined ? undefined : path)
   return (
     <>
       <p>
-        {plural(counts.live, 'node')} get the content of revision {to}, as a new revision:
+        {candidate === undefined
+          ? `The content of revision ${to} goes to ${plural(counts.live, 'node')} at once, without waves, as a new revision:`
+          : `The rollout is given up, and the nodes that have it go back to the content of revision ${to}:`}
       </p>
       {to !== undefined && (
         <Loaded of={diff}>

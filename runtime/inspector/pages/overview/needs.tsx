@@ -135,8 +135,8 @@ function Why({ kind, of: { reason, waits, nodes = [], held = [], verbs } }: Case
       )}
       {held.slice(0, KEYS_MAX).map(({ path, pinned, head }) => (
         <p key={path}>
-          <a href={pathHref(path)}>{path}</a> stays at version {pinned ?? 'none'}, {head} is declared: it was
-          taken back.
+          <a href={pathHref(path)}>{path}</a> stays at version {pinned ?? 'none'}, while version {head} is
+          declared: it was taken back.
         </p>
       ))}
     </>
