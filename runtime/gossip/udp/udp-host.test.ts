@@ -12,6 +12,10 @@ test('five find each other; one that falls silent is declared dead by all, one t
   }
   const silentId = silent.host.member.self.id
   const leaverId = leaver.host.member.self.id
+  // A first message to a member waits for a handshake, and a leaver that stood still is gone before that ends.
+  await pollUntil('all have spoken with each other', () =>
+    [first, second, third, silent, leaver].every(({ host }) => host.rotation(Infinity).peers === 4),
+  )
   leaver.host.leave()
   await pollUntil('the farewell is out', () => leaver.events.some(({ type }) => type === 'SELF_LEFT'))
   await leaver.host.close()
