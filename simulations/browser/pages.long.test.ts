@@ -61,10 +61,10 @@ const seesSlowNodesArrive: Story = async (_, { ben, person, page }) => {
   )
   await page.clock.install()
   await person.goTo('/groups/web')
-  await person.sees(/On 3 of 5 nodes/)
+  await person.sees(/on 3 of 5 nodes/)
   group['counts'] = { nodes: 5, live: 5, has: 5, programs: 5, applied: 5 }
   await page.clock.fastForward(5_000)
-  await person.sees(/On 5 of 5 nodes/)
+  await person.sees(/on 5 of 5 nodes/)
 
   // All was well when the page was opened; of a rollout since only its beginning is an event.
   Object.assign(group, { state: 'rolling' })

@@ -10,6 +10,8 @@ testInBrowser('a question that was left open releases no later wave', async (t, 
   const person = await Person.arrives(await openBrowser(t, chromium), fleet)
   await person.page.getByRole('button', { name: 'Promote', exact: true }).click()
   await person.sees('1 node may have it now')
+  // A page that hears of the next wave takes the question away. This one does not hear of it.
+  await person.page.route('**/api/v1/needs*', () => undefined)
   const { rollout } = await fleet.promote()
   await person.page
     .getByRole('dialog')
