@@ -4,7 +4,7 @@ import { rulesAt } from '../governance/namespaces.ts'
 import { personOf } from '../governance/person.ts'
 import type { NamespaceSpec } from '../governance/vocabulary.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { isReference } from '../manifest/output-references.ts'
+import { referencesIn } from '../manifest/output-references.ts'
 import type { RuleSpec } from '../manifest/document-kind.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import {
@@ -61,7 +61,11 @@ export function denialsOf(
   const { rules, missing } = rulesFor(view, placed.path, together)
   if (rules.length === 0) return missing
   const isDeletion = placed.order.to === 'destroy'
-  const references = referencesIn(placed.order.values, ['deployment', 'with'])
+  const references = referencesIn(placed.order.values).needs.map(({ at }) => [
+    'deployment',
+    'with',
+    ...at.map(String),
+  ])
   const later = planOf === undefined ? [['plan'], ...references] : []
   const asked = rules.filter(({ expression }) =>
     isDeletion && planOf !== undefined
@@ -124,13 +128,6 @@ function factsOf(
     },
     by: { name: identity, teams: [...teams].sort() },
   }
-}
-
-/** The places of `{ $output: … }` in a value. */
-function referencesIn(value: unknown, at: Place): readonly Place[] {
-  if (typeof value !== 'object' || value === null) return []
-  if (isReference(value)) return [at]
-  return Object.entries(value).flatMap(([name, inner]) => referencesIn(inner, [...at, name]))
 }
 
 /** A sensitive output stays a reference until it reaches the runner, and would pass every `!=`. */

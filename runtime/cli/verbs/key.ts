@@ -134,11 +134,12 @@ function declareCreate(key: Command): void {
       const body = jsonBody({ name, readOnly, teams: team, person, expires })
       const created = await session.client().write<NewApiKey>('POST', '/api/v1/keys', { body })
       await session.print({ data: created, names: [`key/${name}`], text: () => `${created.key}\n` })
-      const { items } = await session
+      // The key is made by now, so a question that fails must not fail the command.
+      const namespaces = await session
         .client()
         .get<{ items: unknown[] }>('/api/v1/namespaces', { limit: '1' })
-        .catch(() => ({ items: [] }))
-      const much = items.length === 0 ? 'everything' : 'what namespaces allow its teams'
+        .catch(() => undefined)
+      const much = namespaces?.items.length === 0 ? 'everything' : 'what namespaces allow its teams'
       const what = created.readOnly ? `may read ${much} and change nothing` : `may do ${much}`
       const end = created.expiresAt === undefined ? 'it is revoked' : created.expiresAt
       session.io.note(`key/${name} ${what} until ${end}; the key is not shown again`)
