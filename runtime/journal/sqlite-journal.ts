@@ -8,7 +8,7 @@ import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from './jo
 import { type DataPaths, type JournalPaths, journalPaths } from './journal-paths.ts'
 import { chainRecords } from './record-hash.ts'
 import { anchorGone, compacted } from './retention.ts'
-import { appendRecords, RecordWriter } from './sqlite/append-records.ts'
+import { RecordWriter } from './sqlite/append-records.ts'
 import { markBlobs, readBlob } from './sqlite/blobs.ts'
 import { insertCheckpoint, readCheckpoint, storedCheckpoint, writeCheckpoint } from './sqlite/checkpoints.ts'
 import { hasCopyMark, setCopyMark } from './sqlite/copy-mark.ts'
@@ -116,7 +116,7 @@ export class SqliteJournal implements CopiedJournal {
       await this.#upgrade()
       this.#faults.hit('journal.before-commit')
       try {
-        await appendRecords(store.connection, this.#writer, store.head, records, request.blobs)
+        await this.#writer.append(store.head, records, request.blobs)
       } catch (thrown) {
         const error = await asFullDisk(store, thrown)
         this.#isCommitInDoubt = isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS')
@@ -162,7 +162,7 @@ export class SqliteJournal implements CopiedJournal {
       await store.connection.transaction(async () => {
         await writeMeta(store.connection, meta)
         await writeCheckpoint(store.connection, stored)
-        await this.#writer.insert([first])
+        await this.#writer.insert(first)
       })
       store.meta = meta
       this.#advance(first)
@@ -226,6 +226,7 @@ export class SqliteJournal implements CopiedJournal {
     if (this.#isOfOurFormat) return
     try {
       await upgradeDatabase(this.store.connection)
+      await this.#writer.begin()
     } catch (error) {
       this.#isCommitInDoubt = isKonorError(error, 'KONOR_JOURNAL_IO')
       throw error

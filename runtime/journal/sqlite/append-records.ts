@@ -1,37 +1,67 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { conflict } from '../check-append.ts'
 import type { Blob, JournalHead, JournalRecord } from '../journal.ts'
-import { insertBlobs } from './blobs.ts'
-import {
-  bindable,
-  type Connection,
-  digestBytes,
-  type PreparedStatement,
-  type SqlValue,
-} from './connection.ts'
+import { type AppendRow, AppendView, isOtherBase, recordRow, STATEMENT_ROWS_MAX } from './append-view.ts'
+import { BlobRows, pagesOf } from './blob-rows.ts'
+import type { Connection } from './connection.ts'
 
-/**
- * Writes records with the blobs that they name as one commit; resolves when it is synced. Records alone, the
- * way of nearly every input, are one statement and so one job of the thread pool.
- */
-export async function appendRecords(
-  connection: Connection,
-  writer: RecordWriter,
-  head: JournalHead,
-  records: readonly JournalRecord[],
-  blobs: readonly Blob[],
-): Promise<void> {
-  try {
-    if (blobs.length === 0) {
-      if (records.length > 0) await writer.insert(records)
-      return
+/** Differences are tried from the lines that are remembered, and then from those that are read anew. */
+const DIFFERENCE_ATTEMPTS = 2
+
+/** Writes the records of a journal, with the blobs that they name. */
+export class RecordWriter {
+  readonly #connection: Connection
+  readonly #view: AppendView
+  readonly #blobRows: BlobRows
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+    this.#view = new AppendView(connection)
+    this.#blobRows = new BlobRows(connection)
+  }
+
+  /** Before the first write, when the file is of our format. */
+  begin(): Promise<void> {
+    return this.#view.create()
+  }
+
+  /** One commit; resolves when it is synced. Unless it is very large, it is one job of the thread pool. */
+  async append(head: JournalHead, records: readonly JournalRecord[], blobs: readonly Blob[]): Promise<void> {
+    const namedSeq = records.at(-1)?.seq ?? head.seq + 1
+    const [pages, recordRows] = [pagesOf(blobs), records.map(recordRow)]
+    for (let attempt = 1; ; attempt++) {
+      const isWhole = attempt > DIFFERENCE_ATTEMPTS
+      try {
+        return await this.#commit(pages, recordRows, page =>
+          isWhole ? this.#blobRows.whole(page, namedSeq) : this.#blobRows.asDifferences(page, namedSeq),
+        )
+      } catch (error) {
+        if (isWhole || !isOtherBase(error)) throw appendError(error, head)
+        this.#blobRows.forget()
+      }
     }
-    await connection.transaction(async () => {
-      await insertBlobs(connection, blobs, records.at(-1)?.seq ?? head.seq + 1)
-      if (records.length > 0) await writer.insert(records)
+  }
+
+  /** One record, within the caller's transaction. */
+  insert(record: JournalRecord): Promise<void> {
+    return this.#view.insert([recordRow(record)])
+  }
+
+  close(): Promise<void> {
+    return this.#view.close()
+  }
+
+  async #commit(
+    [first = [], ...further]: readonly (readonly Blob[])[],
+    recordRows: readonly AppendRow[],
+    rowsOf: (page: readonly Blob[]) => Promise<AppendRow[]>,
+  ): Promise<void> {
+    const rows = [...(await rowsOf(first)), ...recordRows]
+    if (further.length === 0 && rows.length <= STATEMENT_ROWS_MAX) return this.#view.insert(rows)
+    await this.#connection.transaction(async () => {
+      await this.#view.insert(rows)
+      for (const page of further) await this.#view.insert(await rowsOf(page))
     })
-  } catch (error) {
-    throw appendError(error, head)
   }
 }
 
@@ -59,60 +89,4 @@ function appendError(error: unknown, head: JournalHead): unknown {
     )
   }
   return error
-}
-
-const COLUMNS = 9
-const ABSENT_ROW: readonly null[] = Array.from({ length: COLUMNS }, () => null)
-
-/**
- * Inserts any number of records with one statement, which outside of a transaction is one job of the thread
- * pool, one commit and one sync. Statements are compiled for powers of two, and a batch is padded with rows
- * that are dropped: so there are eleven of them at most, and none is compiled twice.
- */
-export class RecordWriter {
-  readonly #connection: Connection
-  readonly #statements = new Map<number, PreparedStatement>()
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
-
-  async insert(records: readonly JournalRecord[]): Promise<void> {
-    const rows = 2 ** Math.ceil(Math.log2(records.length))
-    const statement = this.#statements.get(rows) ?? (await this.#prepare(rows))
-    const values: SqlValue[] = []
-    for (const record of records) {
-      const { seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, hash } = record
-      values.push(
-        seq,
-        id,
-        timeline,
-        epoch,
-        timeMs,
-        wallMs,
-        bindable(payload),
-        bindable(outputs),
-        digestBytes(hash),
-      )
-    }
-    for (let row = records.length; row < rows; row++) values.push(...ABSENT_ROW)
-    await statement.run(values)
-  }
-
-  async close(): Promise<void> {
-    for (const statement of this.#statements.values()) await statement.finalize()
-    this.#statements.clear()
-  }
-
-  async #prepare(rows: number): Promise<PreparedStatement> {
-    const row = `(${ABSENT_ROW.map(() => '?').join(', ')})`
-    const values = Array.from({ length: rows }, () => row).join(', ')
-    const sql =
-      rows === 1
-        ? `INSERT INTO record VALUES ${values}`
-        : `INSERT INTO record SELECT * FROM (VALUES ${values}) WHERE column1 IS NOT NULL`
-    const statement = await this.#connection.prepare(sql)
-    this.#statements.set(rows, statement)
-    return statement
-  }
 }

@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto'
+import { mock } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { collectBlobs } from '../sqlite-history.ts'
 import type { Blob } from '../journal.ts'
-import { sampleDraft } from '../sample-records.test.kit.ts'
+import { sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'
 import { SqliteJournal } from '../sqlite-journal.ts'
 import { temporaryDirectory } from '../temporary-directory.test.kit.ts'
 import { verifyJournal } from '../verify-journal.ts'
@@ -77,4 +78,65 @@ test('damage of one blob is seen in those that were made from it, and nothing ne
   t.is((await verifyJournal(journal)).problemCount, 2)
   await journal.append({ expectedSeq: 1, records: [sampleDraft(2)], blobs: [third] })
   t.deepEqual(await journal.getBlob(third.digest), third.bytes)
+})
+
+/** Appends one record with these blobs. */
+async function appendWith(journal: SqliteJournal, blobs: readonly Blob[]): Promise<void> {
+  const { seq } = await journal.head()
+  await journal.append({ expectedSeq: seq, records: [sampleDraft(seq + 1)], blobs })
+}
+
+test('the next version of a blob is appended without a read and without a transaction of several statements', async t => {
+  const journal = await open(t)
+  const blobs = versions(20)
+  await appendWith(journal, blobs.slice(0, 1))
+  const { connection } = journal.store
+  const calls = (['all', 'exec', 'run'] as const).map(method => mock.method(connection, method))
+  for (const blob of blobs.slice(1)) await appendWith(journal, [blob])
+  t.deepEqual(
+    calls.map(call => call.mock.callCount()),
+    [0, 0, 0],
+  )
+  t.true((await storedBytes(journal)) < 2 * (blobs[0]?.bytes.length ?? 0))
+})
+
+test('a blob is read whole though what it is like was collected, or changed by its writer afterwards', async t => {
+  const journal = await open(t)
+  const blobs = versions(6)
+  await appendWith(journal, blobs.slice(0, 3))
+  await collectBlobs(journal, new Set(), 1)
+  for (const blob of blobs.slice(3)) {
+    const bytes = Uint8Array.from(blob.bytes)
+    await appendWith(journal, [{ ...blob, bytes }])
+    bytes.copyWithin(0, 1)
+  }
+  for (const { digest, bytes } of blobs.slice(3)) t.deepEqual(await journal.getBlob(digest), bytes)
+  t.like(await verifyJournal(journal), { blobs: 3, problemCount: 0 })
+})
+
+test('an old version that comes again after a restart stays as it is stored, and others follow from it', async t => {
+  const dataDir = await temporaryDirectory(t)
+  const [blobs, before] = [versions(12), await SqliteJournal.open(dataDir)]
+  await appendWith(before, blobs.slice(0, 8))
+  await before.close()
+  const journal = await SqliteJournal.open(dataDir)
+  t.teardown(() => journal.close())
+  const unlike = blobs.map(({ digest, bytes }) => ({ digest, bytes }))
+  const stored = await storedBytes(journal)
+  await appendWith(journal, unlike.slice(7, 8))
+  await appendWith(journal, blobs.slice(8, 10))
+  t.true((await storedBytes(journal)) - stored < 1_000)
+  await appendWith(journal, [...unlike.slice(3, 4), ...blobs.slice(4)])
+  t.like(await verifyJournal(journal), { blobs: 12, problemCount: 0 })
+})
+
+test('more blobs than one statement takes are stored with their records, or not at all', async t => {
+  const journal = await open(t)
+  const blobs = Array.from({ length: 2_500 }, (_, index) => sampleBlob(index, 40))
+  await appendWith(journal, [])
+  const twice = journal.append({ expectedSeq: 1, records: [sampleDraft(1, { timeMs: 1e12 })], blobs })
+  await t.throwsAsync(twice, { code: 'KONOR_JOURNAL_CONFLICT', message: /in the journal already/ })
+  t.is(await storedBytes(journal), 0)
+  await appendWith(journal, blobs)
+  t.is(await storedBytes(journal), 40 * new Set(blobs.map(({ digest }) => digest)).size)
 })

@@ -10,56 +10,60 @@ import { applyDifference, type Difference, differenceOf } from './difference.ts'
 
 /** So many blobs follow from one that is stored whole, at most: what damage of that one reaches is bounded. */
 export const LINE_BLOBS_MAX = 1_024
-/** Smaller blobs are stored as they are: their row is larger than what packing or a difference would save. */
-export const PACKED_BYTES_MIN = 128
+/** Smaller blobs are never a difference: their row is larger than what that would save. */
+export const DIFFERENCE_BYTES_MIN = 128
+/** Smaller blobs are stored as they are: zlib takes longer to start than their row takes to write. */
+const PACKED_BYTES_MIN = 512
 /** Larger blobs are stored as they are: packing one would hold up the appends behind it. */
 const PACKED_BYTES_MAX = 1024 * 1024
 
 /** A blob as it is put together, with its place in the line of those that were made alike. */
 export interface LineBlob {
-  readonly key: number
-  /** 0: it is stored whole. */
+  readonly digest: Uint8Array
+  /** 0: it is stored whole. Otherwise it is a packed difference to the blob before it in its line. */
   readonly place: number
   readonly bytes: Uint8Array
+  /** What its row holds; undefined when that is `bytes` as they are. */
+  readonly packed: Uint8Array | undefined
 }
 
 /** Blobs that were made from one another, each from the one before it; the first is stored whole. */
 export type Line = readonly LineBlob[]
 
-/** The columns of a stored blob that say what it is made of. */
-export interface StoredBytes {
-  /** null: as they are; 0: packed; otherwise a packed difference to the blob of that key. */
-  readonly base: number | null
-  readonly bytes: Uint8Array
-}
-
-/** A blob without any that it is like. */
-export async function storedWhole(bytes: Uint8Array): Promise<StoredBytes> {
-  if (bytes.length < PACKED_BYTES_MIN || bytes.length > PACKED_BYTES_MAX) return { base: null, bytes }
-  const packed = await pack(bytes)
-  return packed.length < bytes.length ? { base: 0, bytes: packed } : { base: null, bytes }
+/** The line of a blob that is stored whole. */
+export async function beginLine(digest: Uint8Array, bytes: Uint8Array): Promise<Line> {
+  const isPacked = bytes.length >= PACKED_BYTES_MIN && bytes.length <= PACKED_BYTES_MAX
+  const packed = isPacked ? await pack(bytes) : bytes
+  return [{ digest, place: 0, bytes, packed: packed.length < bytes.length ? packed : undefined }]
 }
 
 /**
- * A blob as its difference to one of `line`: the blob that it is like, and those that one was made from. Place n
- * is made from place n without its lowest set bit, so that a blob is read in ten steps at most, though a thousand
- * follow from one another. Undefined when it is better stored whole.
+ * The line of a blob that is stored as its difference to one of `line`: the blob that it is like, and those that one
+ * was made from. Place n is made from place n without its lowest set bit, so that a blob is read in ten steps at most,
+ * though a thousand follow from one another. Undefined when it is better stored whole.
  */
-export async function storedDifference(line: Line, bytes: Uint8Array): Promise<StoredBytes | undefined> {
+export async function continueLine(
+  line: Line,
+  digest: Uint8Array,
+  bytes: Uint8Array,
+): Promise<Line | undefined> {
   const place = (line.at(-1)?.place ?? 0) + 1
-  const base = line.find(blob => blob.place === (place & (place - 1)))
+  const baseIndex = line.findIndex(blob => blob.place === (place & (place - 1)))
+  const base = line[baseIndex]
   if (base === undefined || place >= LINE_BLOBS_MAX) return undefined
   const difference = differenceOf(base.bytes, bytes)
   if (difference === undefined) return undefined
   const packed = await pack(encodeCanonical([place, ...difference]))
-  return packed.length < bytes.length / 2 ? { base: base.key, bytes: packed } : undefined
+  if (packed.length >= bytes.length / 2) return undefined
+  return [...line.slice(0, baseIndex + 1), { digest, place, bytes, packed }]
 }
 
 /** A row and all that it was made from, oldest first. A base is older than what is made of it: so this ends. */
 const LINE_SQL = `
-  WITH RECURSIVE line (key, base, bytes) AS (
-    SELECT key, base, bytes FROM blob WHERE key = ?
-    UNION ALL SELECT blob.key, blob.base, blob.bytes FROM line JOIN blob ON blob.key = line.base AND blob.key < line.key
+  WITH RECURSIVE line (key, base, digest, bytes) AS (
+    SELECT key, base, digest, bytes FROM blob WHERE key = ?
+    UNION ALL SELECT blob.key, blob.base, blob.digest, blob.bytes
+    FROM line JOIN blob ON blob.key = line.base AND blob.key < line.key
   ) SELECT * FROM line ORDER BY key`
 
 /**
@@ -84,10 +88,10 @@ export async function readLine(
 }
 
 async function nextInLine(line: Line, key: number, row: SqlRow): Promise<LineBlob> {
-  const [stored, base] = [bytesIn(row, 'bytes'), row['base'] ?? null]
-  if (base === null) return { key, place: 0, bytes: stored }
+  const [digest, stored, base] = [bytesIn(row, 'digest'), bytesIn(row, 'bytes'), row['base'] ?? null]
+  if (base === null) return { digest, place: 0, bytes: stored, packed: undefined }
   const bytes = await unpacked(key, stored)
-  return base === 0 ? { key, place: 0, bytes } : madeFrom(line, key, bytes)
+  return { digest, ...(base === 0 ? { place: 0, bytes } : madeFrom(line, key, bytes)), packed: stored }
 }
 
 async function unpacked(key: number, stored: Uint8Array): Promise<Uint8Array> {
@@ -98,11 +102,11 @@ async function unpacked(key: number, stored: Uint8Array): Promise<Uint8Array> {
   }
 }
 
-function madeFrom(line: Line, key: number, encoded: Uint8Array): LineBlob {
+function madeFrom(line: Line, key: number, encoded: Uint8Array): Pick<LineBlob, 'place' | 'bytes'> {
   try {
     const [place, ...difference] = decodeCanonical(encoded) as readonly CborValue[]
     const bytes = applyDifference(line.at(-1)?.bytes ?? new Uint8Array(), difference as Difference)
-    return { key, place: Number(place), bytes }
+    return { place: Number(place), bytes }
   } catch (cause) {
     throw damaged(key, cause)
   }
@@ -125,9 +129,23 @@ const inflate = promisify(inflateRaw)
 /** What is smaller is packed at once: that takes less than a way through the thread pool. */
 const AT_ONCE_BYTES_MAX = 4_096
 
-/** Bytes as they are stored compressed. */
+/** Compressing so few bytes saves some twenty of them, and takes longer than all else that is done with them. */
+const UNCOMPRESSED_BYTES_MAX = 128
+
+/** Bytes as they are stored compressed: raw DEFLATE. */
 export async function pack(bytes: Uint8Array): Promise<Uint8Array> {
-  return bytes.length <= AT_ONCE_BYTES_MAX ? deflateRawSync(bytes) : deflate(bytes)
+  if (bytes.length <= UNCOMPRESSED_BYTES_MAX) return uncompressedBlock(bytes)
+  // Copies, as in `unpack`. The small window spares zlib most of the memory that it would clear first.
+  if (bytes.length > AT_ONCE_BYTES_MAX) return new Uint8Array(await deflate(bytes))
+  return new Uint8Array(deflateRawSync(bytes, { windowBits: 13, memLevel: 5, chunkSize: 2_048 }))
+}
+
+/** A last block without compression (RFC 1951, 3.2.4): its length, the complement of that, and the bytes. */
+function uncompressedBlock(bytes: Uint8Array): Uint8Array {
+  const block = new Uint8Array(5 + bytes.length)
+  block.set([1, bytes.length, 0, ~bytes.length, 0xff])
+  block.set(bytes, 5)
+  return block
 }
 
 /** Undoes `pack`. Rejects when the bytes are damaged, or come to more than `bytesMax`. */
