@@ -44,21 +44,25 @@ interface SecretStreamClass {
   keyPair(seed?: Uint8Array): KeyPair
 }
 
-const SecretStreamImplementation = createRequire(import.meta.url)(
-  '@hyperswarm/secret-stream',
-) as SecretStreamClass
+let loaded: SecretStreamClass | undefined
+
+/** Loaded at the first use: that takes as long as a start of Node, and an agent serves before it links. */
+function secretStreamClass(): SecretStreamClass {
+  loaded ??= createRequire(import.meta.url)('@hyperswarm/secret-stream') as SecretStreamClass
+  return loaded
+}
 
 export function createSecretStream(
   isInitiator: boolean,
   raw: RawStream,
   options: SecretStreamOptions,
 ): SecretStream {
-  return new SecretStreamImplementation(isInitiator, raw, options)
+  return new (secretStreamClass())(isInitiator, raw, options)
 }
 
 /** A new Ed25519 key pair; from 32 bytes of seed always the same one. */
 export function createKeyPair(seed?: Uint8Array): KeyPair {
   // The pair may be a view of a pooled buffer: keys are copied so that they pin and reveal nothing beside them.
-  const { publicKey, secretKey } = SecretStreamImplementation.keyPair(seed)
+  const { publicKey, secretKey } = secretStreamClass().keyPair(seed)
   return { publicKey: new Uint8Array(publicKey), secretKey: new Uint8Array(secretKey) }
 }

@@ -1,6 +1,6 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
-import { connect, createServer, isIPv4, isIPv6 } from 'node:net'
+import { connect, createServer, isIPv4 } from 'node:net'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { formatGossipAddress, type GossipAddress } from './gossip-address.ts'
 import type { DatagramPort, GossipSockets, StreamHandlers, StreamListener } from './gossip-sockets.ts'
@@ -17,12 +17,17 @@ export const nodeSockets: GossipSockets = {
   },
 }
 
+/** For a host that is an IP address. Node's `isIPv6` takes milliseconds at its first calls, which slow a start. */
+function isSix(host: string): boolean {
+  return host.includes(':')
+}
+
 async function bindDatagrams(address: GossipAddress): Promise<DatagramPort> {
   const socket = createSocket({
-    type: isIPv6(address.host) ? 'udp6' : 'udp4',
+    type: isSix(address.host) ? 'udp6' : 'udp4',
     recvBufferSize: RECEIVE_BUFFER_BYTES,
     // Every address is a number: the resolver of the system, and its thread pool, have no part in it.
-    lookup: (host, _options, done) => done(null, host, isIPv6(host) ? 6 : 4),
+    lookup: (host, _options, done) => done(null, host, isSix(host) ? 6 : 4),
   })
   try {
     // Waited for before it is asked for: with that lookup the socket listens at once.
@@ -33,7 +38,7 @@ async function bindDatagrams(address: GossipAddress): Promise<DatagramPort> {
     socket.close()
     throw new KonorError('KONOR_GOSSIP_BIND', `cannot bind UDP ${formatGossipAddress(address)}`, { cause })
   }
-  return datagramPort(socket, isIPv6(address.host) ? mapped : plain)
+  return datagramPort(socket, isSix(address.host) ? mapped : plain)
 }
 
 const MAPPED_PREFIX = '::ffff:'
