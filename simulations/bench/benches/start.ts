@@ -20,6 +20,8 @@ const STARTS = 15
 const GROUP = 'start'
 /** How often the agent is asked: it shares the processors with this benchmark. */
 const ASK_INTERVAL_MS = 2
+/** Node works on these before any program: the same time would be added to both sides, and flatter the ratio. */
+const PLAIN_NODE = { NODE_EXTRA_CA_CERTS: undefined, NODE_OPTIONS: undefined }
 
 export const startBench: Bench = {
   name: 'start',
@@ -44,7 +46,7 @@ export const startBench: Bench = {
         unit: 'ms',
         ours: spreadOf(startsMs),
         beside: { name: 'node with an empty program', ...spreadOf(bareMs) },
-        goals: [{ of: 'value', atMost: 250 }],
+        goals: [{ of: 'ratio', atMost: 2.5 }],
         note: `central down; p99 is the slowest of ${STARTS}`,
       },
     ]
@@ -53,7 +55,7 @@ export const startBench: Bench = {
 
 async function startOnce(context: BenchContext, dataDir: string): Promise<number> {
   const startMs = performance.now()
-  const { program, socketPath } = restartAgentProgram(context, 'start', dataDir)
+  const { program, socketPath } = restartAgentProgram(context, 'start', dataDir, [], PLAIN_NODE)
   while (!(await isServed(socketPath))) {
     if (!program.running) throw new Error(program.describe())
     await setTimeout(ASK_INTERVAL_MS)
@@ -84,6 +86,7 @@ async function isServed(path: string): Promise<boolean> {
 
 async function bareStart(): Promise<number> {
   const startMs = performance.now()
-  await once(spawn(process.execPath, ['--eval', '0'], { stdio: 'ignore' }), 'exit')
+  const env = { ...process.env, ...PLAIN_NODE }
+  await once(spawn(process.execPath, ['--eval', '0'], { stdio: 'ignore', env }), 'exit')
   return performance.now() - startMs
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { ChildProgram } from '../../kit/child-program.ts'
+import type { ChildOptions, ChildProgram } from '../../kit/child-program.ts'
 import { spawnKonor } from '../../kit/spawn-konor.ts'
 import { tempDir } from '../../kit/temp-dir.ts'
 import type { BenchContext } from '../bench.ts'
@@ -22,12 +22,13 @@ export function restartAgentProgram(
   name: string,
   dataDir: string,
   more: readonly string[] = [],
+  env: ChildOptions['env'] = {},
 ): Omit<AgentProgram, 'dataDir'> {
   const socketPath = join(dataDir, 'agent.sock')
   const program = spawnKonor(
     context,
     ['agent', '--data', dataDir, '--socket', socketPath, '--name', name, ...more],
-    { env: { KONOR_LOG_LEVEL: 'warn' } },
+    { env: { KONOR_LOG_LEVEL: 'warn', ...env } },
   )
   return { program, socketPath }
 }
