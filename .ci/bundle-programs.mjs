@@ -1,86 +1,114 @@
-// Bundles `konor` and `konta` to build/bundle. Loading a thousand small modules took most of the processor time of a start:
-// as a few files `konor up` takes less than half of it. The modules stay beside it, for tests, workers and the SDK.
+// Bundles `konor` and `konta` to build/bundle. Loading a thousand small modules took most of the processor time of a start.
+// A bundle is one script and no module, since every Node can keep the compiled code of a script (runtime/cli/run-bundle.ts).
+// The modules stay beside it, for tests, workers and the SDK.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 
 const TARGET = 'build/bundle'
 const STAMP = join(TARGET, '.stamp')
 const SOURCES = ['actors', 'agent', 'policies', 'runtime', 'simulations']
-/** What people and scripts start: it stays as it is, and takes what it imports from a bundle. */
-const PROGRAMS = { konor: 'runtime/cli/main', konta: 'runtime/cli/konta/main' }
-const IMPORTED = / from '(\.[^']+)'/g
 
 /**
- * Plain JavaScript that is loaded at each start. Others have native parts or threads, are seldom needed, or are loaded
- * by `import()`, which finds no names in a bundled package of the old format.
+ * Packages that many starts need, and all that come only as modules: Node before 22.12 cannot `require` those. The others
+ * are loaded from where npm put them.
  */
-const BUNDLED = new Set([
+const BUNDLED = [
   '@fastify/swagger',
   'ajv',
   'ajv-formats',
   'commander',
   'fastify',
+  'jose',
+  'openid-client',
+  'pino',
   'prom-client',
+  'smol-toml',
+  'sqlite3',
   'temporal-polyfill',
   'xstate',
-])
+  'yaml',
+]
+
+/** Each byte of a bundle is read at each start, so that of the agent holds only the packages that every agent needs. */
+const BUNDLES = {
+  konor: { main: 'runtime/cli/main.ts', packages: BUNDLED },
+  agent: { main: 'runtime/cli/agent-main.ts', packages: ['commander', 'pino'] },
+  konta: { main: 'runtime/cli/konta/main.ts', packages: BUNDLED },
+}
+
+/** What people and scripts start. It takes the place of what the compiler wrote there. */
+const PROGRAMS = {
+  'build/runtime/cli/main.js': `#!/usr/bin/env node
+import { runBundle } from './run-bundle.js'
+
+const verb = process.argv[2]
+const bundle = new URL(verb === 'agent' ? '../../bundle/agent.js' : '../../bundle/konor.js', import.meta.url)
+await runBundle(bundle, verb === 'up' ? 'central' : 'main')
+`,
+  'build/runtime/cli/konta/main.js': `#!/usr/bin/env node
+import { runBundle } from '../run-bundle.js'
+
+await runBundle(new URL('../../../bundle/konta.js', import.meta.url), 'main')
+`,
+}
 
 export async function bundlePrograms() {
   if (!existsSync('node_modules/esbuild')) return
   const stamp = stampOf()
-  if (!existsSync(STAMP) || readFileSync(STAMP, 'utf8') !== stamp) await bundle(stamp)
-  // The compiler writes them anew when their source changes.
-  for (const [name, path] of Object.entries(PROGRAMS)) {
-    const door = join('build', `${path}.js`)
-    const way = relative(join(door, '..'), join(TARGET, `${name}.js`)).replaceAll('\\', '/')
-    const text = readFileSync(`${path}.ts`, 'utf8').replaceAll(IMPORTED, ` from '${way}'`)
-    if (readFileSync(door, 'utf8') !== text) writeFileSync(door, text)
+  if (!existsSync(STAMP) || readFileSync(STAMP, 'utf8') !== stamp) {
+    rmSync(TARGET, { recursive: true, force: true })
+    await Promise.all(Object.entries(BUNDLES).map(([name, parts]) => bundle(name, parts)))
+    writeFileSync(STAMP, stamp)
   }
+  // The compiler writes them anew when their source changes.
+  for (const [file, text] of Object.entries(PROGRAMS))
+    if (readFileSync(file, 'utf8') !== text) writeFileSync(file, text)
 }
 
-async function bundle(stamp) {
+async function bundle(name, { main, packages }) {
   const { build } = await import('esbuild')
   const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
     readFileSync('package.json', 'utf8'),
   )
-  const packages = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
-  rmSync(TARGET, { recursive: true, force: true })
+  const all = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
+  const outfile = join(TARGET, `${name}.js`)
   await build({
-    entryPoints: Object.fromEntries(Object.keys(PROGRAMS).map(name => [name, `imports-of:${name}`])),
-    outdir: TARGET,
-    chunkNames: '[name]-[hash]',
+    // A script cannot wait at its top level: it hands out what the program waits for.
+    stdin: {
+      contents: readFileSync(main, 'utf8')
+        .replace(/^#!.*/, '')
+        .replace(/^await /m, 'export const ended = '),
+      loader: 'ts',
+      resolveDir: resolve(main, '..'),
+    },
+    outfile,
     bundle: true,
-    splitting: true,
-    format: 'esm',
+    format: 'cjs',
     platform: 'node',
     target: 'node20',
+    // A script has no `import()`. What is imported so is still set up only when it is asked for.
+    supported: { 'dynamic-import': false },
     // Names stand in messages and stacks.
     keepNames: true,
     legalComments: 'linked',
-    external: packages.filter(name => !BUNDLED.has(name)),
-    // Packages in the old format ask for modules of Node by `require`.
-    banner: {
-      js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
-    },
-    plugins: [importsOfPrograms, placesOfModules],
+    external: all.filter(one => !packages.includes(one)),
+    banner: { js: "(function (require, bundleUrl) { 'use strict'; const module = {};" },
+    footer: { js: 'return module.exports.ended })' },
+    plugins: [placesOfModules],
     logLevel: 'warning',
   })
-  writeFileSync(STAMP, stamp)
+  writeFileSync(outfile, asAscii(readFileSync(outfile, 'utf8')))
 }
 
-/** All that a program imports, as one module. */
-const importsOfPrograms = {
-  name: 'imports-of-programs',
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^imports-of:/ }, ({ path }) => ({ path: path.slice(11), namespace: 'imports-of' }))
-    onLoad({ filter: /.*/, namespace: 'imports-of' }, ({ path: name }) => {
-      const path = `${PROGRAMS[name]}.ts`
-      const modules = [...readFileSync(path, 'utf8').matchAll(IMPORTED)]
-      const contents = modules.map(([from]) => `export *${from}\n`).join('')
-      return { contents, loader: 'ts', resolveDir: dirname(resolve(path)) }
-    })
-  },
+/**
+ * One character beyond ASCII would double the memory that V8 keeps the source in. esbuild escapes them in strings, but
+ * not in comments, regular expressions and raw templates; only in the last would an escape mean something else.
+ */
+function asAscii(text) {
+  const [raw] = /String\.raw`[^`]*[\u0080-\uffff]/.exec(text) ?? []
+  if (raw !== undefined) throw new Error(`a raw template in a bundle must be ASCII: ${raw}`)
+  return text.replaceAll(/[\u0080-\uffff]/g, one => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 /** Files beside a module, such as a worker, are found from where the compiler put that module. */
@@ -92,8 +120,14 @@ const placesOfModules = {
       if (!text.includes('import.meta.url')) return undefined
       const compiled = resolve('build', relative(resolve('.'), path)).replace(/\.ts$/, '.js')
       const place = JSON.stringify(relative(resolve(TARGET), compiled).replaceAll('\\', '/'))
-      const contents = text.replaceAll('import.meta.url', `new URL(${place}, import.meta.url).href`)
+      const contents = text.replaceAll('import.meta.url', `new URL(${place}, bundleUrl).href`)
       return { contents, loader: 'ts' }
+    })
+    // The client of SQLite finds its binary from where npm put the package.
+    onLoad({ filter: /[\\/]sqlite3[\\/]lib[\\/][\w-]+\.js$/ }, ({ path }) => {
+      const main = "require('node:module').createRequire(bundleUrl).resolve('sqlite3')"
+      const place = `require('node:url').pathToFileURL(${main}).href`
+      return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', place) }
     })
   },
 }

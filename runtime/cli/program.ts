@@ -1,11 +1,9 @@
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import type { Kind } from '../kinds/kind.ts'
 import { KINDS } from '../kinds/kinds.ts'
-import { programVersion } from './program-version.ts'
-import { declareSettings } from './settings/resolve-settings.ts'
+import { createRootCommand } from './root-command.ts'
 import type { ProgramParts, Simulator } from './verb.ts'
 import { thingsOf } from './things/things.ts'
-import { refuseHelpOfUnknownVerbs, suggestCommands } from './unknown-verbs.ts'
 import { declareAgent } from './verbs/agent.ts'
 import { declareApply } from './verbs/apply.ts'
 import { declareBackup } from './verbs/backup.ts'
@@ -85,28 +83,13 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
   'This program:': [declareContext, declareCompletion, declareVersion, program => program.helpCommand(true)],
 }
 
-/** The command tree of `konor`. Usage errors throw `CommanderError` instead of ending the process. */
+/** The command tree of `konor`. */
 export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KINDS): Command {
-  const program = new Command('konor')
-    .description('Rolls configuration out to every process on every node, safely, and can show that it did.')
-    .version(programVersion(), '-V, --version', 'the version of this program')
-    .showHelpAfterError('(konor VERB --help shows arguments and an example)')
-    .configureHelp({ showGlobalOptions: true, sortSubcommands: false })
-    .addHelpText('after', '\nBegin with: konor up, then konor apply -f FILE, then konor token create GROUP.')
-  declareSettings(program, 'client')
   const parts = { things: thingsOf(kinds), simulator }
-  for (const [heading, verbs] of Object.entries(FAMILIES)) {
-    program.commandsGroup(heading)
-    for (const declare of verbs) declare(program, parts)
-  }
-  throwUsageErrors(program)
-  refuseHelpOfUnknownVerbs(program)
-  suggestCommands(program)
-  return program
-}
-
-/** Commander copies its settings to verbs when they are declared, so each one is told. */
-function throwUsageErrors(command: Command): void {
-  command.exitOverride()
-  for (const verb of command.commands) throwUsageErrors(verb)
+  return createRootCommand(program => {
+    for (const [heading, verbs] of Object.entries(FAMILIES)) {
+      program.commandsGroup(heading)
+      for (const declare of verbs) declare(program, parts)
+    }
+  })
 }

@@ -1,15 +1,14 @@
 import { once } from 'node:events'
-import { readdir } from 'node:fs/promises'
-import { isMainThread } from 'node:worker_threads'
+import { runProgram } from '../../../runtime/cli/run-program.ts'
+import { createKonor } from '../../verbs/konor.ts'
 
-// node --import load-and-wait.js konor …
-// Loads the code of `konor up` or `konor agent`, and lets it run when a line comes on the standard input. Loading takes
+// load-and-wait ARGUMENTS OF KONOR
+// Loads the modules of `konor up` or `konor agent`, and runs it when a line comes on the standard input. Loading takes
 // seconds on a busy machine, and how many nobody knows beforehand: a fault would last longer or shorter than rehearsed.
 
-if (isMainThread) {
-  const bundle = new URL('../../../bundle/', import.meta.url)
-  const wanted = process.argv[2] === 'up' ? /^(konor|start-central-\w+)\.js$/ : /^(konor|agent-\w+)\.js$/
-  for (const file of await readdir(bundle)) if (wanted.test(file)) await import(new URL(file, bundle).href)
-  console.log('loaded')
-  await once(process.stdin, 'data')
-}
+if (process.argv[2] === 'up') await import('../../../runtime/central/start-central.ts')
+else await import('../../../agent/agent.ts')
+const konor = createKonor()
+console.log('loaded')
+await once(process.stdin, 'data')
+await runProgram(konor)

@@ -14,7 +14,7 @@ import { NODES } from './trials.ts'
 export const GROUP = 'web'
 export const PATH = '/web'
 const MOODY_PROGRAM = fileURLToPath(new URL('moody-program.js', import.meta.url))
-const WAITING = { env: { NODE_OPTIONS: `--import=${new URL('load-and-wait.js', import.meta.url).href}` } }
+const WAITING = { main: fileURLToPath(new URL('load-and-wait.js', import.meta.url)) }
 const START_MS_MAX = 120_000
 /** The time that a start takes is the median of so many last ones: the load of a machine changes. */
 const STARTS_KEPT = 3

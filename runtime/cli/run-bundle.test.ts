@@ -1,0 +1,61 @@
+import { execFile } from 'node:child_process'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import test, { type ExecutionContext } from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+
+const RUN_BUNDLE = new URL('run-bundle.js', import.meta.url).href
+
+/** A program of one bundle that prints a word. */
+function installed(t: ExecutionContext) {
+  const folder = tempDir(t)
+  const main = join(folder, 'main.mjs')
+  const start = `await runBundle(new URL('bundle.js', import.meta.url), 'main')`
+  writeFileSync(main, `import { runBundle } from '${RUN_BUNDLE}'\n${start}`)
+  const say = (word: string): void =>
+    writeFileSync(join(folder, 'bundle.js'), `(async function () { process.stdout.write('${word}') })`)
+  say('one')
+  return {
+    say,
+    run: async (...args: string[]) =>
+      (await promisify(execFile)(process.execPath, [main, ...args], { env: {} })).stdout,
+    caches: () =>
+      readdirSync(folder)
+        .filter(name => name.endsWith('.cache'))
+        .map(name => join(folder, name)),
+  }
+}
+
+test('compiled code is kept by the first run that does work, and used from then on', async t => {
+  const { run, caches } = installed(t)
+  await run('--help')
+  t.deepEqual(caches(), [])
+  await run()
+  const [cache = ''] = caches()
+  const { mtimeMs } = statSync(cache)
+  t.is(await run(), 'one')
+  t.is(statSync(cache).mtimeMs, mtimeMs)
+})
+
+test('the code of an older bundle does not run, even when both have the same length', async t => {
+  const { run, say } = installed(t)
+  await run()
+  say('two')
+  t.is(await run(), 'two')
+})
+
+test('damaged code does not run, and a program that cannot keep its code runs without', async t => {
+  const { run, caches } = installed(t)
+  await run()
+  const [cache = ''] = caches()
+  const damaged = readFileSync(cache)
+  damaged.write('bad', damaged.indexOf('one'))
+  writeFileSync(cache, damaged)
+  t.is(await run(), 'one')
+  t.notDeepEqual(readFileSync(cache), damaged)
+  // A folder in its place stops root as well, which permissions do not.
+  rmSync(cache)
+  mkdirSync(cache)
+  t.is(await run(), 'one')
+})

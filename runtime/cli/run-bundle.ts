@@ -1,0 +1,85 @@
+import type * as Fs from 'node:fs'
+import { createRequire } from 'node:module'
+import type * as Url from 'node:url'
+import type * as Vm from 'node:vm'
+import type * as Zlib from 'node:zlib'
+
+// An `import` of one of Node's modules loads all that the module offers, also the parts that nobody uses.
+const require = createRequire(import.meta.url)
+const { closeSync, openSync, readFileSync, writeFileSync } = require('node:fs') as typeof Fs
+const { fileURLToPath } = require('node:url') as typeof Url
+const { Script } = require('node:vm') as typeof Vm
+// Node 22 has it from 22.2 on.
+const { crc32 } = require('node:zlib') as Partial<typeof Zlib>
+
+/** A program that runs on has done its start by then. */
+const STARTED_AFTER_MS = 3_000
+const CHECKSUM_BYTES = 4
+/** These runs compile too little of what later ones need. */
+const ONLY_TELLING = new Set(['help', '-h', '--help', '-V', '--version'])
+
+/** What the text of a bundle evaluates to; `.ci/bundle-programs.mjs` writes it, in ASCII. */
+type Bundle = (require: NodeJS.Require, bundleUrl: string) => Promise<void>
+
+/**
+ * Runs a bundle, with the code that V8 compiled for it in an earlier run: compiling is a third of a start. That code is
+ * kept beside the bundle, so only a user who may change the program can change it. There is one file for each `use` and
+ * version of Node. A file that is missing, damaged or stale is not used, and is written anew where that is allowed.
+ */
+export function runBundle(url: URL, use: string): Promise<void> {
+  const filename = fileURLToPath(url)
+  const source = readFileSync(filename)
+  const cacheFile = `${filename}.${use}-${process.version}-${process.arch}.cache`
+  const cachedData = readCache(cacheFile, source)
+  const script = new Script(source.toString('latin1'), { filename, cachedData })
+  const isCached = cachedData !== undefined && script.cachedDataRejected !== true
+  if (!isCached && !process.argv.some(word => ONLY_TELLING.has(word)))
+    afterStart(() => writeCache(cacheFile, source, script))
+  return (script.runInThisContext() as Bundle)(createRequire(url), url.href)
+}
+
+/** Calls back once: when the process has run for a while, or ends well before that. */
+function afterStart(callback: () => void): void {
+  const onExit = (code: number): void => {
+    if (code === 0) callback()
+  }
+  process.once('exit', onExit)
+  setTimeout(() => {
+    process.off('exit', onExit)
+    callback()
+  }, STARTED_AFTER_MS).unref()
+}
+
+function readCache(file: string, source: Buffer): Buffer | undefined {
+  try {
+    const stored = readFileSync(file)
+    const code = stored.subarray(CHECKSUM_BYTES)
+    return stored.readUInt32BE() === checksumOf(source, code) ? code : undefined
+  } catch {
+    // Absent, empty or not ours to read: V8 compiles the source.
+    return undefined
+  }
+}
+
+/** Neither atomic nor synced: the checksum tells a file that is half written, or written by two processes at once. */
+function writeCache(file: string, source: Buffer, script: Vm.Script): void {
+  try {
+    // Opened first, so that a read-only install does not pay for code that it cannot keep.
+    const descriptor = openSync(file, 'w', 0o644)
+    try {
+      const code = script.createCachedData()
+      const checksum = Buffer.alloc(CHECKSUM_BYTES)
+      checksum.writeUInt32BE(checksumOf(source, code) ?? 0)
+      writeFileSync(descriptor, Buffer.concat([checksum, code]))
+    } finally {
+      closeSync(descriptor)
+    }
+  } catch {
+    // Read-only or full: the next start compiles again, which is slower and nothing else.
+  }
+}
+
+/** V8 checks its own version and flags, but of the source only the length, and it crashes on damaged code. */
+function checksumOf(source: Buffer, code: Buffer): number | undefined {
+  return crc32?.(code, crc32(source))
+}
