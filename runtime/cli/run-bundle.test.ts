@@ -8,7 +8,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.ts'
 const RUN_BUNDLE = new URL('run-bundle.js', import.meta.url).href
 
 /** A program of one bundle that prints a word. */
-function installed(t: ExecutionContext) {
+function installed(t: ExecutionContext, env: NodeJS.ProcessEnv = {}) {
   const folder = tempDir(t)
   const main = join(folder, 'main.mjs')
   const start = `await runBundle(new URL('bundle.js', import.meta.url), 'main')`
@@ -19,7 +19,7 @@ function installed(t: ExecutionContext) {
   return {
     say,
     run: async (...args: string[]) =>
-      (await promisify(execFile)(process.execPath, [main, ...args], { env: {} })).stdout,
+      (await promisify(execFile)(process.execPath, [main, ...args], { env })).stdout,
     caches: () =>
       readdirSync(folder)
         .filter(name => name.endsWith('.cache'))
@@ -58,4 +58,12 @@ test('damaged code does not run, and a program that cannot keep its code runs wi
   rmSync(cache)
   mkdirSync(cache)
   t.is(await run(), 'one')
+})
+
+test('the code is kept where NODE_COMPILE_CACHE says, and then not in the install', async t => {
+  const folder = tempDir(t)
+  const { run, caches } = installed(t, { NODE_COMPILE_CACHE: folder })
+  await run()
+  t.deepEqual(caches(), [])
+  t.true(readdirSync(folder).some(name => name.endsWith('.cache')))
 })

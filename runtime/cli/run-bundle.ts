@@ -1,5 +1,6 @@
 import type * as Fs from 'node:fs'
 import { createRequire } from 'node:module'
+import type * as Path from 'node:path'
 import type * as Url from 'node:url'
 import type * as Vm from 'node:vm'
 import type * as Zlib from 'node:zlib'
@@ -7,6 +8,7 @@ import type * as Zlib from 'node:zlib'
 // An `import` of one of Node's modules loads all that the module offers, also the parts that nobody uses.
 const require = createRequire(import.meta.url)
 const { closeSync, openSync, readFileSync, writeFileSync } = require('node:fs') as typeof Fs
+const path = require('node:path') as Path.PlatformPath
 const { fileURLToPath } = require('node:url') as typeof Url
 const { Script } = require('node:vm') as typeof Vm
 // Node 22 has it from 22.2 on.
@@ -23,13 +25,18 @@ type Bundle = (require: NodeJS.Require, bundleUrl: string) => Promise<void>
 
 /**
  * Runs a bundle, with the code that V8 compiled for it in an earlier run: compiling is a third of a start. That code is
- * kept beside the bundle, so only a user who may change the program can change it. There is one file for each `use` and
- * version of Node. A file that is missing, damaged or stale is not used, and is written anew where that is allowed.
+ * kept beside the bundle, so only a user who may change the program can change it; or where Node's own variable
+ * `NODE_COMPILE_CACHE` says. There is one file for each `use` and version of Node. A file that is missing, damaged or
+ * stale is not used, and is written anew where that is allowed.
  */
 export function runBundle(url: URL, use: string): Promise<void> {
   const filename = fileURLToPath(url)
   const source = readFileSync(filename)
-  const cacheFile = `${filename}.${use}-${process.version}-${process.arch}.cache`
+  const folder = process.env['NODE_COMPILE_CACHE'] || path.dirname(filename)
+  const cacheFile = path.join(
+    folder,
+    `${path.basename(filename)}.${use}-${process.version}-${process.arch}.cache`,
+  )
   const cachedData = readCache(cacheFile, source)
   const script = new Script(source.toString('latin1'), { filename, cachedData })
   const isCached = cachedData !== undefined && script.cachedDataRejected !== true
