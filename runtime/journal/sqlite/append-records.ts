@@ -1,7 +1,7 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { conflict } from '../check-append.ts'
 import type { Blob, JournalHead, JournalRecord } from '../journal.ts'
-import { type AppendRow, AppendView, isOtherBase, recordRow, STATEMENT_ROWS_MAX } from './append-view.ts'
+import { AppendView, type BlobRow, isOtherBase } from './append-view.ts'
 import { BlobRows, pagesOf } from './blob-rows.ts'
 import type { Connection } from './connection.ts'
 
@@ -28,11 +28,12 @@ export class RecordWriter {
   /** One commit; resolves when it is synced. Unless it is very large, it is one job of the thread pool. */
   async append(head: JournalHead, records: readonly JournalRecord[], blobs: readonly Blob[]): Promise<void> {
     const namedSeq = records.at(-1)?.seq ?? head.seq + 1
-    const [pages, recordRows] = [pagesOf(blobs), records.map(recordRow)]
+    if (records.length === 0 && blobs.length === 0) return
+    const pages = pagesOf(blobs)
     for (let attempt = 1; ; attempt++) {
       const isWhole = attempt > DIFFERENCE_ATTEMPTS
       try {
-        return await this.#commit(pages, recordRows, page =>
+        return await this.#commit(pages, records, page =>
           isWhole ? this.#blobRows.whole(page, namedSeq) : this.#blobRows.asDifferences(page, namedSeq),
         )
       } catch (error) {
@@ -44,7 +45,7 @@ export class RecordWriter {
 
   /** One record, within the caller's transaction. */
   insert(record: JournalRecord): Promise<void> {
-    return this.#view.insert([recordRow(record)])
+    return this.#view.insert([], [record])
   }
 
   close(): Promise<void> {
@@ -53,14 +54,13 @@ export class RecordWriter {
 
   async #commit(
     [first = [], ...further]: readonly (readonly Blob[])[],
-    recordRows: readonly AppendRow[],
-    rowsOf: (page: readonly Blob[]) => Promise<AppendRow[]>,
+    records: readonly JournalRecord[],
+    rowsOf: (page: readonly Blob[]) => Promise<BlobRow[]>,
   ): Promise<void> {
-    const rows = [...(await rowsOf(first)), ...recordRows]
-    if (further.length === 0 && rows.length <= STATEMENT_ROWS_MAX) return this.#view.insert(rows)
+    if (further.length === 0) return this.#view.insert(await rowsOf(first), records)
     await this.#connection.transaction(async () => {
-      await this.#view.insert(rows)
-      for (const page of further) await this.#view.insert(await rowsOf(page))
+      await this.#view.insert(await rowsOf(first), records)
+      for (const page of further) await this.#view.insert(await rowsOf(page), [])
     })
   }
 }

@@ -9,12 +9,17 @@ import {
   type SqlValue,
 } from './connection.ts'
 
-/** A record, a blob, or a blob that has to be there; columns that are left out are null. */
-export type AppendRow = readonly SqlValue[]
+/** The blob at `index` of a line. */
+export interface BlobRow {
+  readonly line: Line
+  readonly index: number
+  /**
+   * With a sequence the blob is stored, or only marked when it is there already. With null it has to be there exactly
+   * so, or the whole statement fails with an error that `isOtherBase` knows.
+   */
+  readonly namedSeq: number | null
+}
 
-const COLUMNS = 9
-/** SQLite takes 32,766 values in one statement. */
-export const STATEMENT_ROWS_MAX = 2_048
 /** A statement holds on to its last values, so one with more bytes than this is not kept. */
 const KEPT_BYTES_MAX = 1024 * 1024
 
@@ -40,22 +45,6 @@ const VIEW_SQL = `
       (SELECT 1 FROM blob WHERE digest = new.name AND bytes = new.bytes AND base IS ${BASE_KEY});
   END`
 
-export function recordRow(record: JournalRecord): AppendRow {
-  const { seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, hash } = record
-  return [seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, digestBytes(hash)]
-}
-
-/**
- * The blob at `index` of a line. With `namedSeq` it is stored, or only marked when it is there already. With null it
- * has to be there exactly so, or the whole statement fails with an error that `isOtherBase` knows.
- */
-export function blobRow(line: Line, index: number, namedSeq: number | null): AppendRow {
-  const blob = line[index]
-  if (blob === undefined) throw new RangeError(`a line of ${line.length} blobs has none at ${index}`)
-  const base = blob.packed === undefined ? null : (line[index - 1]?.digest ?? 0)
-  return [namedSeq, blob.digest, blob.packed ?? blob.bytes, base]
-}
-
 export function isOtherBase(error: unknown): boolean {
   return isKonorError(error, 'KONOR_JOURNAL_CONFLICT') && error.message.includes(OTHER_BASE)
 }
@@ -63,7 +52,7 @@ export function isOtherBase(error: unknown): boolean {
 /**
  * Writes records and blobs with one statement, which outside of a transaction is one job of the thread pool, one
  * commit and one sync. A statement can insert into one table only, so it inserts into a view whose triggers pass each
- * row on. Statements are compiled for powers of two, and rows without values are dropped: so there are twelve at most.
+ * row on. Statements are compiled for 1, 2, 4 … records, and unused rows are dropped: so there are eleven at most.
  */
 export class AppendView {
   readonly #connection: Connection
@@ -78,38 +67,67 @@ export class AppendView {
     return this.#connection.exec(VIEW_SQL)
   }
 
-  /** More than `STATEMENT_ROWS_MAX` rows are several statements, and need a transaction around them. */
-  async insert(rows: readonly AppendRow[]): Promise<void> {
-    for (let start = 0; start < rows.length; start += STATEMENT_ROWS_MAX)
-      await this.#insertAtOnce(rows.slice(start, start + STATEMENT_ROWS_MAX))
+  async insert(blobs: readonly BlobRow[], records: readonly JournalRecord[]): Promise<void> {
+    const { places, bytes } = joined(blobs)
+    const values: SqlValue[] = [places, bytes]
+    let sizeBytes = bytes.length
+    for (const { seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, hash } of records) {
+      values.push(
+        seq,
+        id,
+        timeline,
+        epoch,
+        timeMs,
+        wallMs,
+        bindable(payload),
+        bindable(outputs),
+        digestBytes(hash),
+      )
+      sizeBytes += payload.length + outputs.length
+    }
+    // The client sets the parameters of the rows that get no values to null.
+    const room = 2 ** Math.ceil(Math.log2(Math.max(1, records.length)))
+    if (sizeBytes > KEPT_BYTES_MAX) return this.#connection.run(insertSql(room), values)
+    const statement = this.#statements.get(room) ?? (await this.#connection.prepare(insertSql(room)))
+    this.#statements.set(room, statement)
+    await statement.run(values)
   }
 
   async close(): Promise<void> {
     for (const statement of this.#statements.values()) await statement.finalize()
     this.#statements.clear()
   }
-
-  async #insertAtOnce(rows: readonly AppendRow[]): Promise<void> {
-    const values: SqlValue[] = []
-    let sizeBytes = 0
-    for (const row of rows) {
-      for (let column = 0; column < COLUMNS; column++) {
-        const value = row[column] ?? null
-        if (value instanceof Uint8Array) sizeBytes += value.length
-        values.push(bindable(value))
-      }
-    }
-    if (sizeBytes > KEPT_BYTES_MAX) return this.#connection.run(insertSql(rows.length), values)
-    const room = 2 ** Math.ceil(Math.log2(rows.length))
-    const statement = this.#statements.get(room) ?? (await this.#connection.prepare(insertSql(room)))
-    this.#statements.set(room, statement)
-    // The client sets every parameter to null before it binds these.
-    await statement.run(values)
-  }
 }
 
-function insertSql(rows: number): string {
-  const row = `(${Array.from({ length: COLUMNS }, () => '?').join(', ')})`
-  const values = Array.from({ length: rows }, () => row).join(', ')
-  return `INSERT INTO appended SELECT * FROM (VALUES ${values}) WHERE column2 NOT NULL`
+/**
+ * All blobs as two values, since the client takes microseconds to bind each one. `bytes` has for each blob its digest,
+ * what is stored of it, and the digest of its base if it has one. `places` is JSON, with for each blob its `namedSeq`,
+ * where it begins (from 1), how much is stored, and null (as it is), 0 (packed) or 1 (a difference).
+ */
+function joined(blobs: readonly BlobRow[]): { readonly places: string; readonly bytes: Buffer } {
+  const pieces: Uint8Array[] = []
+  const places: (number | null)[][] = []
+  let at = 1
+  for (const { line, index, namedSeq } of blobs) {
+    const [blob, base] = [line[index], index > 0 ? line[index - 1] : undefined]
+    if (blob === undefined) throw new RangeError(`a line of ${line.length} blobs has none at ${index}`)
+    const stored = blob.packed ?? blob.bytes
+    places.push([namedSeq, at, stored.length, blob.packed ? Number(base !== undefined) : null])
+    for (const piece of base ? [blob.digest, stored, base.digest] : [blob.digest, stored]) {
+      pieces.push(piece)
+      at += piece.length
+    }
+  }
+  return { places: JSON.stringify(places), bytes: Buffer.concat(pieces) }
+}
+
+function insertSql(records: number): string {
+  const rows = Array.from({ length: records }, () => '(?, ?, ?, ?, ?, ?, ?, ?, ?)').join(', ')
+  return `
+    WITH place (named_seq, at, size, form) AS MATERIALIZED
+      (SELECT value ->> 0, value ->> 1, value ->> 2, value ->> 3 FROM json_each(?1))
+    INSERT INTO appended
+    SELECT named_seq, substr(?2, at, 32), substr(?2, at + 32, size),
+      iif(form = 1, substr(?2, at + 32 + size, 32), form), NULL, NULL, NULL, NULL, NULL FROM place
+    UNION ALL SELECT * FROM (VALUES ${rows}) WHERE column1 NOT NULL`
 }

@@ -130,6 +130,13 @@ test('an old version that comes again after a restart stays as it is stored, and
   t.like(await verifyJournal(journal), { blobs: 12, problemCount: 0 })
 })
 
+test('a blob without any bytes is stored', async t => {
+  const journal = await open(t)
+  const empty = { digest: digestOfBytes(new Uint8Array()), bytes: new Uint8Array() }
+  await appendWith(journal, [empty])
+  t.deepEqual(await journal.getBlob(empty.digest), empty.bytes)
+})
+
 test('more blobs than one statement takes are stored with their records, or not at all', async t => {
   const journal = await open(t)
   const blobs = Array.from({ length: 2_500 }, (_, index) => sampleBlob(index, 40))

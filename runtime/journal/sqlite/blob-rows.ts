@@ -1,6 +1,6 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Blob } from '../journal.ts'
-import { type AppendRow, blobRow } from './append-view.ts'
+import type { BlobRow } from './append-view.ts'
 import { beginLine, continueLine, DIFFERENCE_BYTES_MIN, type Line, type LineBlob } from './blob-line.ts'
 import { soundLines } from './blobs.ts'
 import { type Connection, digestBytes } from './connection.ts'
@@ -48,18 +48,18 @@ export class BlobRows {
   }
 
   /** A blob that is like another one becomes the difference to it, when that is small. */
-  async asDifferences(page: readonly Blob[], namedSeq: number): Promise<AppendRow[]> {
+  async asDifferences(page: readonly Blob[], namedSeq: number): Promise<BlobRow[]> {
     const lines = await this.#linesFor(page)
     const checked = new Set<LineBlob>()
-    const rows: AppendRow[] = []
+    const rows: BlobRow[] = []
     for (const blob of page) {
       const like = likeOf(blob)
       const line = this.#recent.get(blob.digest) ?? (await newLine(blob, like && lines.get(like)))
       for (const [index, base] of line.slice(0, -1).entries()) {
-        if (!checked.has(base)) rows.push(blobRow(line, index, null))
+        if (!checked.has(base)) rows.push({ line, index, namedSeq: null })
         checked.add(base)
       }
-      rows.push(blobRow(line, line.length - 1, namedSeq))
+      rows.push({ line, index: line.length - 1, namedSeq })
       lines.set(blob.digest, line)
       if (blob.bytes.length >= DIFFERENCE_BYTES_MIN) this.#remember(blob.digest, line)
     }
@@ -67,9 +67,9 @@ export class BlobRows {
   }
 
   /** Rows that rest on nothing. */
-  async whole(page: readonly Blob[], namedSeq: number): Promise<AppendRow[]> {
-    const rows: AppendRow[] = []
-    for (const blob of page) rows.push(blobRow(await newLine(blob, undefined), 0, namedSeq))
+  async whole(page: readonly Blob[], namedSeq: number): Promise<BlobRow[]> {
+    const rows: BlobRow[] = []
+    for (const blob of page) rows.push({ line: await newLine(blob, undefined), index: 0, namedSeq })
     return rows
   }
 
