@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { mock } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import test, { type ExecutionContext } from 'ava'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
@@ -10,7 +11,7 @@ import { sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'
 import { SqliteJournal } from '../sqlite-journal.ts'
 import { temporaryDirectory } from '../temporary-directory.test.kit.ts'
 import { verifyJournal } from '../verify-journal.ts'
-import { LINE_BLOBS_MAX } from './blob-line.ts'
+import { LINE_BLOBS_MAX, pack, unpack } from './blob-line.ts'
 
 const KEYS = 300
 
@@ -128,6 +129,16 @@ test('an old version that comes again after a restart stays as it is stored, and
   t.true((await storedBytes(journal)) - stored < 1_000)
   await appendWith(journal, [...unlike.slice(3, 4), ...blobs.slice(4)])
   t.like(await verifyJournal(journal), { blobs: 12, problemCount: 0 })
+})
+
+test('what is packed is plain DEFLATE at every size, as earlier releases read and wrote it', async t => {
+  for (const length of [0, 1, 127, 128, 129, 255, 256, 4_096, 4_097]) {
+    const bytes = Uint8Array.from({ length }, (_, at) => at % 251)
+    const packed = await pack(bytes)
+    t.true(inflateRawSync(packed).equals(bytes))
+    for (const stored of [packed, deflateRawSync(bytes), deflateRawSync(bytes, { level: 0 })])
+      t.true(isDeepStrictEqual(await unpack(stored, length), bytes))
+  }
 })
 
 test('a blob without any bytes is stored', async t => {

@@ -78,8 +78,8 @@ export async function readLine(
   // A journal of the first format has no such column, and all its blobs as they are.
   const base = Number(row['base'] ?? 0)
   let line = held.get(base) ?? []
-  const rows = base === 0 || line.length > 0 ? [row] : [...(await connection.all(LINE_SQL, [base])), row]
-  for (const next of rows) {
+  const bases = base === 0 || line.length > 0 ? [] : await (await connection.kept(LINE_SQL)).all([base])
+  for (const next of [...bases, row]) {
     const key = numberIn(next, 'key')
     line = [...line, await nextInLine(line, key, next)]
     held.set(key, line)
@@ -140,16 +140,27 @@ export async function pack(bytes: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(deflateRawSync(bytes, { windowBits: 13, memLevel: 5, chunkSize: 2_048 }))
 }
 
-/** A last block without compression (RFC 1951, 3.2.4): its length, the complement of that, and the bytes. */
+const BLOCK_HEAD_BYTES = 5
+
+/** How a last block without compression begins (RFC 1951, 3.2.4), for a length below 256. */
+function blockHead(length: number): number[] {
+  return [1, length, 0, 0xff - length, 0xff]
+}
+
 function uncompressedBlock(bytes: Uint8Array): Uint8Array {
-  const block = new Uint8Array(5 + bytes.length)
-  block.set([1, bytes.length, 0, ~bytes.length, 0xff])
-  block.set(bytes, 5)
+  const block = new Uint8Array(BLOCK_HEAD_BYTES + bytes.length)
+  block.set(blockHead(bytes.length))
+  block.set(bytes, BLOCK_HEAD_BYTES)
   return block
 }
 
 /** Undoes `pack`. Rejects when the bytes are damaged, or come to more than `bytesMax`. */
 export async function unpack(packed: Uint8Array, bytesMax: number): Promise<Uint8Array> {
+  const block = packed.subarray(BLOCK_HEAD_BYTES)
+  const isUncompressed =
+    block.length <= Math.min(UNCOMPRESSED_BYTES_MAX, bytesMax) &&
+    blockHead(block.length).every((byte, at) => packed[at] === byte)
+  if (isUncompressed) return new Uint8Array(block)
   const options = { maxOutputLength: Math.max(1, bytesMax) }
   const bytes =
     packed.length <= AT_ONCE_BYTES_MAX ? inflateRawSync(packed, options) : await inflate(packed, options)

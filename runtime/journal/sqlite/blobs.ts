@@ -34,10 +34,8 @@ export async function soundLine(
 /** As with records, a miss of the index is checked in the table. */
 async function rowOf(connection: Connection, digest: Digest): Promise<SqlRow | undefined> {
   const key = digestBytes(digest)
-  return (
-    (await connection.get('SELECT * FROM blob WHERE digest = ?', [key])) ??
-    (await connection.get('SELECT * FROM blob NOT INDEXED WHERE digest = ?', [key]))
-  )
+  const [row] = await (await connection.kept('SELECT * FROM blob WHERE digest = ?')).all([key])
+  return row ?? (await connection.get('SELECT * FROM blob NOT INDEXED WHERE digest = ?', [key]))
 }
 
 /** Marks the blobs that are there as named by `namedSeq`, and returns the digests of the others. */

@@ -24,11 +24,12 @@ const READINGS = {
 export type ReadMode = keyof typeof READINGS
 
 /**
- * One connection of the npm client `sqlite3` with promises in place of callbacks. Each call is one job of the
+ * One connection of the npm client `sqlite3` with promises in place of callbacks. Statements run on the
  * thread pool. Every failure is a coded error of the journal with SQLite's own as its cause.
  */
 export class Connection {
   readonly #database: Database
+  readonly #kept = new Map<string, PreparedStatement>()
 
   private constructor(database: Database) {
     this.#database = database
@@ -89,6 +90,16 @@ export class Connection {
     })
   }
 
+  /**
+   * A statement that stays compiled until the connection is closed: running it is one job of the thread pool, where
+   * `run` and `all` are two. For a bounded set of texts, and within a turn.
+   */
+  async kept(sql: string): Promise<PreparedStatement> {
+    const statement = this.#kept.get(sql) ?? (await this.prepare(sql))
+    this.#kept.set(sql, statement)
+    return statement
+  }
+
   /** Runs `work` in a transaction: committed when it resolves, rolled back when it rejects. */
   async transaction<T>(work: () => Promise<T>): Promise<T> {
     await this.exec('BEGIN IMMEDIATE')
@@ -113,7 +124,9 @@ export class Connection {
     })
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    for (const statement of this.#kept.values()) await statement.finalize()
+    this.#kept.clear()
     return new Promise((resolve, reject) => {
       this.#database.close(error => settle(error, 'close', resolve, reject))
     })

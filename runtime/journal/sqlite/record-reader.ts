@@ -53,7 +53,7 @@ export async function readHashAt(connection: Connection, seq: number): Promise<S
  * agree.
  */
 export async function findRecord(connection: Connection, recordId: string): Promise<number | undefined> {
-  const hit = await connection.get('SELECT seq, id FROM record WHERE id = ?', [recordId])
+  const [hit] = await (await connection.kept('SELECT seq, id FROM record WHERE id = ?')).all([recordId])
   if (hit !== undefined) return numberIn(hit, 'seq')
   const scanned = await connection.get(
     `SELECT seq FROM (SELECT seq, id FROM record NOT INDEXED ORDER BY seq DESC LIMIT ${FIND_SCAN_MAX}) WHERE id = ?`,
