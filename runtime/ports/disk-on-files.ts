@@ -55,6 +55,7 @@ export function createDisk(files: FileSystem): Disk {
     },
 
     async overwriteFile(path, bytes, mode) {
+      if ((await files.writeThrough?.(path, bytes)) === true) return
       const file = await files.open(path, 'update')
       if (file === undefined) return disk.writeFileAtomic(path, bytes, mode)
       try {
@@ -104,6 +105,8 @@ export interface FileSystem {
   /** `create` makes it empty, whatever was there; the others answer undefined when it is not there. */
   open(path: string, how: 'read' | 'update'): Promise<OpenFile | undefined>
   create(path: string, mode: number): Promise<OpenFile>
+  /** Where it is cheaper: `open`, `write`, `sync` and `close` in one. False when the file is not there. */
+  writeThrough?(path: string, bytes: Uint8Array): Promise<boolean>
   /** Atomic: the name is the one file or the other. */
   rename(from: string, to: string): Promise<void>
   /** Fine when it is not there. */

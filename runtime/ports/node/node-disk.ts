@@ -1,5 +1,6 @@
 import { type FileHandle, chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
-import { statfsSync } from 'node:fs'
+import { closeSync, constants, openSync, statfsSync, write } from 'node:fs'
+import { promisify } from 'node:util'
 import { createDisk, type FileSystem, type OpenFile } from '../disk-on-files.ts'
 
 /** The operating system's file system. */
@@ -11,6 +12,8 @@ const nodeFileSystem: FileSystem = {
     return handle && openFile(handle)
   },
   create: async (path, mode) => openFile(await open(path, 'w', mode)),
+  // Elsewhere O_DSYNC promises less than a sync does: on macOS it leaves the data in the cache of the drive.
+  ...(process.platform === 'linux' && { writeThrough }),
   rename,
   remove: path => rm(path, { force: true }),
   list: path => orUndefined(readdir(path)),
@@ -26,6 +29,24 @@ const nodeFileSystem: FileSystem = {
       await directory.close()
     }
   },
+}
+
+const writeAt = promisify(write)
+
+/**
+ * One trip to the thread pool where open, write, sync and close are four, and a trip costs more than a fast disk does.
+ * Opening and closing a file that is in use wait for no disk.
+ */
+async function writeThrough(path: string, bytes: Uint8Array): Promise<boolean> {
+  const descriptor = await orUndefined((async () => openSync(path, constants.O_WRONLY | constants.O_DSYNC))())
+  if (descriptor === undefined) return false
+  try {
+    for (let at = 0; at < bytes.length;)
+      at += (await writeAt(descriptor, bytes, at, bytes.length - at, at)).bytesWritten
+  } finally {
+    closeSync(descriptor)
+  }
+  return true
 }
 
 function openFile(handle: FileHandle): OpenFile {
