@@ -216,7 +216,8 @@ export class CentralSession implements LinkHandler {
       await store.update(state => withCentrals(state, addresses, address))
   }
 
-  async #desired({ desire, traceparent, proof, history }: DesireMessage): Promise<void> {
+  async #desired({ desire, traceparent, proof, history, bundle }: DesireMessage): Promise<void> {
+    if (bundle !== undefined) this.#options.fetcher.offer(bundle)
     if (this.#isWelcomed) this.#options.history.heard(history)
     const { group, timeline, epoch, retry, committed, candidate, removed } = desire
     const candidateRevision = candidate?.revision

@@ -95,6 +95,10 @@ class EmbeddedLeader implements RunningLeader {
     return this.#blobs.load(digest, missing => this.#options.journal.getBlob(missing))
   }
 
+  blobAtHand(digest: Digest): Uint8Array | undefined {
+    return this.#blobs.get(digest)
+  }
+
   async fence(above: CommandOrder): Promise<void> {
     if (compareOrder(above, this.#order) <= 0) return
     const { timeline, epoch } = this.#order

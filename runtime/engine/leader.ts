@@ -70,6 +70,8 @@ export interface Leader {
   /** Called after each durable batch, in order. */
   onFolded(listener: (folded: Folded) => void): () => void
   getBlob(digest: Digest): Promise<Uint8Array | undefined>
+  /** The blob if it is in memory, as those of the last records are. */
+  blobAtHand?(digest: Digest): Uint8Array | undefined
 }
 
 /** A leader with what previews need, which write nothing. */

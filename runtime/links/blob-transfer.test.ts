@@ -5,6 +5,7 @@ import {
   BLOB_TRANSFERS_MAX,
   BLOB_TRANSFERS_WAITING_MAX,
   BLOB_WINDOW_CHUNKS,
+  BLOBS_OFFERED_MAX,
   createBlobFetcher,
   createBlobServer,
   LINK_FETCHES_MAX,
@@ -284,3 +285,12 @@ function createGate() {
   }
   return gate
 }
+
+test('blobs that came unasked need no link, as many as are kept', async t => {
+  const fetcher = createBlobFetcher()
+  for (let size = 1; size <= BLOBS_OFFERED_MAX + 1; size++) fetcher.offer(blobOf(size).bytes)
+  t.deepEqual(await fetcher.fetch(blobOf(2).digest, 2), blobOf(2).bytes)
+  const dropped = fetcher.fetch(blobOf(1).digest, 1)
+  fetcher.abort(blobOf(1).digest)
+  await t.throwsAsync(dropped, { code: 'KONOR_LINK_BLOB_ABORTED' })
+})

@@ -1,7 +1,7 @@
 // Blobs in chunks over a link: the side that fetches, then the side that serves.
 
 import { createHash } from 'node:crypto'
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { LINK_CHUNK_BYTES, type Link } from './link.ts'
 import { encodeAgentMessage, encodeCentralMessage } from './link-codec.ts'
@@ -15,12 +15,17 @@ export const BLOB_TRANSFERS_MAX = 2
 /** Transfers that wait; more are refused with `KONOR_LINK_BLOB_BUSY`. */
 export const BLOB_TRANSFERS_WAITING_MAX = 1_024
 
+/** Blobs that came unasked and wait for their `fetch`; of more, those that came last. */
+export const BLOBS_OFFERED_MAX = 64
+
 export interface BlobFetcher {
   /**
    * The bytes of a blob, their digest verified. It waits for a link, goes on where it was when a link is replaced, and
    * shares a transfer that runs already. Rejects with `KONOR_LINK_BLOB_REFUSED`, `…_DAMAGED`, `…_BUSY`, `…_ABORTED`.
    */
   fetch(digest: Digest, sizeBytes: number): Promise<Uint8Array>
+  /** A small blob came unasked: the next `fetch` of it needs no transfer. */
+  offer(bytes: Uint8Array): void
   /** Ends a transfer whose blob is not wanted any more. */
   abort(digest: Digest): void
   /** A link is up: what is missing is asked for through it. */
@@ -55,10 +60,14 @@ export function createBlobFetcher(): BlobFetcher {
 class Fetcher implements BlobFetcher {
   /** In the order of their `fetch`; the first `BLOB_TRANSFERS_MAX` run. */
   readonly #transfers = new Map<Digest, Transfer>()
+  readonly #offered = new Map<Digest, Uint8Array>()
   #link: Pick<Link, 'send' | 'drained'> | undefined
   #waitsForRoom = false
 
   fetch(digest: Digest, sizeBytes: number): Promise<Uint8Array> {
+    const offered = this.#offered.get(digest)
+    this.#offered.delete(digest)
+    if (offered?.length === sizeBytes) return Promise.resolve(offered)
     const running = this.#transfers.get(digest)
     if (running !== undefined && running.sizeBytes === sizeBytes) return running.result
     const refusal = refuseFetch(digest, sizeBytes, running !== undefined, this.#transfers.size)
@@ -67,6 +76,13 @@ class Fetcher implements BlobFetcher {
     this.#transfers.set(digest, transfer)
     this.#ask()
     return transfer.result
+  }
+
+  offer(bytes: Uint8Array): void {
+    // A copy, so that it does not hold the buffer of the whole message.
+    this.#offered.set(digestOfBytes(bytes), new Uint8Array(bytes))
+    const [oldest] = this.#offered.keys()
+    if (oldest !== undefined && this.#offered.size > BLOBS_OFFERED_MAX) this.#offered.delete(oldest)
   }
 
   abort(digest: Digest): void {

@@ -155,7 +155,7 @@ const centralMessage = fc.oneof(
   fc.record({ t: fc.constant('gossip'), gossip: invitation }),
   fc.record({ t: fc.constant('centrals'), addresses: fc.array(text, { maxLength: 8 }) }),
   fc.record(
-    { t: fc.constant('desire'), desire, proof: bytes(64), traceparent: trace },
+    { t: fc.constant('desire'), desire, proof: bytes(64), bundle: bytes(20), traceparent: trace },
     { requiredKeys: ['t', 'desire'] },
   ),
   fc.record({ t: fc.constant('recorded'), seq: count }),

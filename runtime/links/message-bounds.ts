@@ -34,5 +34,7 @@ export const LINK_CENTRALS_MAX = 8
 export const LINK_VALUE_KEYS_MAX = 4_096
 /** An Ed25519 signature. */
 export const LINK_PROOF_BYTES_MAX = 64
+/** Largest bundle that comes within a desire. */
+export const LINK_INLINE_BUNDLE_BYTES_MAX = 8 * 1024
 /** Largest blob that is transferred: a bundle of 16 MiB with the overhead of its encoding. */
 export const LINK_BLOB_BYTES_MAX = 17 * 1024 * 1024

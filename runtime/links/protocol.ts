@@ -272,6 +272,8 @@ export interface DesireMessage {
   readonly desire: Desire
   /** Central's signature over what the desire says is committed, for peers that cannot hear it themselves. */
   readonly proof?: Uint8Array
+  /** A small bundle that the desire names for the first time: it saves the fetch. An older agent ignores it. */
+  readonly bundle?: Uint8Array
   readonly history?: HistoryMark
   readonly traceparent?: string
 }

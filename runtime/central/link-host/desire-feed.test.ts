@@ -55,3 +55,17 @@ test('every desire carries the proof of what is committed, and a candidate never
   t.deepEqual(a.all('desire').at(-1)?.proof, b.all('desire').at(-1)?.proof)
   await world.stop()
 })
+
+test('a small bundle comes with the desire that names it first, but not when a link begins', async t => {
+  const world = await TestHost.start()
+  await world.engine.apply(declare('one'))
+  const agent = await world.join('a', 'web')
+  await agent.report('web', { revision: 1, phase: 'applied' }, 1)
+  await world.engine.apply(declare('two'), {}, ADMIN)
+  await rest()
+  await agent.report('web', { revision: 2, phase: 'applied' }, 2)
+  await rest()
+  const digests = agent.all('desire').map(({ bundle }) => bundle && digestOfBytes(bundle))
+  t.deepEqual(digests, [undefined, agent.desire('web')?.committed?.digest, undefined])
+  await world.stop()
+})

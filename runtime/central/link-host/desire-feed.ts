@@ -5,6 +5,8 @@ import type { SentCandidate } from '../../engine/candidate-for.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link } from '../../links/link.ts'
+import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../links/message-bounds.ts'
+import { maySeal } from '../../sealing/sealed-value.ts'
 import type { Faults } from '../../ports/fault-points.ts'
 import type { Logger } from '../../ports/logger.ts'
 import { historyField } from '../../engine/own-history.ts'
@@ -18,6 +20,8 @@ interface Offer {
   readonly key: string
   readonly share: Share
   readonly bytes: Uint8Array
+  /** The same with the bundle of its newest generation, where that is small and at hand. */
+  readonly withBundle: { readonly digest: Digest; readonly bytes: Uint8Array } | undefined
 }
 
 /** A wish with the offers that were made of it. */
@@ -105,10 +109,7 @@ export class DesireFeed {
 
   /** Whether a desire that this link heard names the blob. */
   names({ groups }: DesireReceiver, digest: Digest): boolean {
-    for (const { sent } of groups.values()) {
-      const { committed, candidate } = sent?.share ?? {}
-      if (committed?.digest === digest || candidate?.digest === digest) return true
-    }
+    for (const { sent } of groups.values()) if (sent !== undefined && isNamed(sent, digest)) return true
     return false
   }
 
@@ -187,14 +188,14 @@ export class DesireFeed {
     if (current.wish.isHeld && !known.reported && !share.removed) return
     const offer = this.#offerOf(current, share)
     if (known.sent?.key === offer.key) return
-    if (!this.#send(receiver, group, offer)) return
+    if (!this.#send(receiver, group, bytesAfter(known.sent, offer))) return
     known.sent = offer
     const { candidate } = share
     known.told = candidate && { candidate, whileHeld: current.wish.isHeld }
     if (share.removed) this.#leave(receiver, group)
   }
 
-  #send(receiver: DesireReceiver, group: string, { bytes }: Offer): boolean {
+  #send(receiver: DesireReceiver, group: string, bytes: Uint8Array): boolean {
     try {
       this.#faults.hit('central.before-desire')
       if (receiver.link.send(bytes.slice())) {
@@ -233,9 +234,22 @@ export class DesireFeed {
     const traced = wish.trace === null ? {} : { traceparent: traceparentOf(wish.trace, key) }
     const proven = this.#provenBy(wish, share, { timeline, epoch })
     const message = { t: 'desire', desire, ...proven, ...traced, ...historyField(this.#leader) } as const
-    const offer: Offer = { key, share, bytes: encodeCentralMessage(message) }
+    const small = this.#smallBundle(share)
+    const withBundle = small && {
+      digest: small.digest,
+      bytes: encodeCentralMessage({ ...message, bundle: small.bundle }),
+    }
+    const offer: Offer = { key, share, bytes: encodeCentralMessage(message), withBundle }
     offers.set(key, offer)
     return offer
+  }
+
+  /** One with sealed values is left to the fetch, which knows whether the agent may have it. */
+  #smallBundle({ candidate, committed }: Share): { digest: Digest; bundle: Uint8Array } | undefined {
+    const newest = candidate ?? committed
+    if (newest === null || newest.sizeBytes > LINK_INLINE_BUNDLE_BYTES_MAX) return undefined
+    const bundle = this.#leader.blobAtHand?.(newest.digest)
+    return bundle === undefined || maySeal(bundle) ? undefined : { digest: newest.digest, bundle }
   }
 
   /** Only what the group has committed now is signed: what a draining node may keep is for that node alone. */
@@ -262,6 +276,17 @@ export class DesireFeed {
     this.#current.delete(group)
     this.#proofs.forget(group)
   }
+}
+
+function isNamed({ share }: Offer, digest: Digest): boolean {
+  return share.committed?.digest === digest || share.candidate?.digest === digest
+}
+
+/** A bundle goes along when it is new on a link. Not with the first desire: a returning agent has its bundles. */
+function bytesAfter(sent: Offer | undefined, { bytes, withBundle }: Offer): Uint8Array {
+  return withBundle === undefined || sent === undefined || isNamed(sent, withBundle.digest)
+    ? bytes
+    : withBundle.bytes
 }
 
 /** A cohort only grows: as long as it has as many members, they are the same. */

@@ -74,6 +74,7 @@ export class TestHost {
           (options.submitFact ?? (() => leader.submitFact(input, anew)))(input, anew),
         onFolded: listener => leader.onFolded(listener),
         getBlob: digest => leader.getBlob(digest),
+        blobAtHand: digest => leader.blobAtHand?.(digest),
       },
       transport,
       keyPair: keyPairOf('central'),

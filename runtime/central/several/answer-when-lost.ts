@@ -45,5 +45,6 @@ export function answerWhenLost(leader: SealingLeader, { isLost, clock }: LostLog
     onFolded: listener => leader.onFolded(listener),
     dryRun: prepare => leader.dryRun(prepare),
     getBlob: digest => leader.getBlob(digest),
+    blobAtHand: digest => leader.blobAtHand?.(digest),
   }
 }
