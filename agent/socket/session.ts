@@ -4,7 +4,8 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupEvent, Owed, Registration } from '../groups/group-service.ts'
 import { answerGet, errorBody, mustBelong, ReportAnswers, SnapshotAnswers } from './answers.ts'
 import { FrameReader, frameOf } from './frame.ts'
-import { appendToCborMap, encodeEvent, encodeWithValues, rawCborMap, wireState } from './served-states.ts'
+import { holderKey, pushedBody } from './pushed-events.ts'
+import { appendToCborMap, encodeWithValues, rawCborMap, wireState } from './served-states.ts'
 import type { RegistrationHolder, SessionChannel, SessionContext } from './session-context.ts'
 import {
   BUFFERED_TOTAL_MAX_BYTES,
@@ -297,24 +298,8 @@ export class ProcessSession implements RegistrationHolder {
   }
 
   #push(event: GroupEvent): void {
-    const { states, faults } = this.#context
-    faults.hit('agent.before-push')
-    if (event.event === 'stale' || event.event === 'fresh') return this.#send(encodeEvent(event, undefined))
-    states.remember(event.group, event.state)
-    const turn = event.event === 'change' ? this.#turnIn(event.group) : 0
-    this.#send(encodeEvent(event, states.generation(event.group, event.state.activation), turn))
-  }
-
-  /** The nodes of the group come one after the other, and on each its processes. */
-  #turnIn(group: string): number {
-    const { placeOf, holders } = this.#context
-    const { index, of } = placeOf?.(group) ?? { index: 0, of: 1 }
-    const registration = this.#registrations.get(group)
-    if (registration === undefined) return 0
-    const ofProgram = JSON.stringify([group, registration.process]).replace(/]$/, ',')
-    const copies = [...holders.keys()].filter(key => key.startsWith(ofProgram)).sort()
-    const place = Math.max(0, copies.indexOf(holderKey(registration)))
-    return (index + place / Math.max(1, copies.length)) / of
+    this.#context.faults.hit('agent.before-push')
+    this.#send(pushedBody(this.#context, event, this.#registrations.get(event.group)))
   }
 
   #send(body: Uint8Array): void {
@@ -375,10 +360,6 @@ export class ProcessSession implements RegistrationHolder {
     }
     this.#registrations.clear()
   }
-}
-
-function holderKey({ group, process, instance }: Registration): string {
-  return JSON.stringify([group, process, instance])
 }
 
 function idOf(error: KonorError): RequestId | null {

@@ -1,0 +1,58 @@
+import type { GroupEvent, Registration } from '../groups/group-service.ts'
+import { encodeEvent } from './served-states.ts'
+import type { SessionContext } from './session-context.ts'
+
+/** What all connections that hear one event have in common. */
+interface Shared {
+  /** Undefined where processes take no turns. */
+  readonly turns: ReadonlyMap<string, number> | undefined
+  readonly bodyByTurn: Map<number, Uint8Array>
+}
+
+/** A group hands the same event to each of its processes. */
+const sharedByEvent = new WeakMap<GroupEvent, Shared>()
+
+/** The body of an event for one process. It is worked out and encoded once for all that get the same. */
+export function pushedBody(
+  context: SessionContext,
+  event: GroupEvent,
+  registration: Registration | undefined,
+): Uint8Array {
+  if (event.event === 'stale' || event.event === 'fresh') return encodeEvent(event, undefined)
+  const { states } = context
+  let shared = sharedByEvent.get(event)
+  if (shared === undefined) {
+    states.remember(event.group, event.state)
+    const turns = event.event === 'change' ? turnsIn(context, event.group) : undefined
+    shared = { turns, bodyByTurn: new Map() }
+    sharedByEvent.set(event, shared)
+  }
+  const turn = (registration && shared.turns?.get(holderKey(registration))) ?? 0
+  const body =
+    shared.bodyByTurn.get(turn) ??
+    encodeEvent(event, states.generation(event.group, event.state.activation), turn)
+  shared.bodyByTurn.set(turn, body)
+  return body
+}
+
+/** By holder key. The nodes of the group come one after the other, and on each the copies of a program. */
+function turnsIn({ placeOf, holders }: SessionContext, group: string): ReadonlyMap<string, number> {
+  const { index, of } = placeOf?.(group) ?? { index: 0, of: 1 }
+  const ofGroup = `${group}\0`
+  const copiesByProgram = new Map<string, string[]>()
+  for (const key of [...holders.keys()].filter(one => one.startsWith(ofGroup)).sort()) {
+    const program = key.slice(0, key.lastIndexOf('\0'))
+    const copies = copiesByProgram.get(program) ?? []
+    copies.push(key)
+    copiesByProgram.set(program, copies)
+  }
+  const turns = new Map<string, number>()
+  for (const copies of copiesByProgram.values())
+    for (const [place, key] of copies.entries()) turns.set(key, (index + place / copies.length) / of)
+  return turns
+}
+
+/** Names a registration among those of all connections. A process and an instance are quoted, so they hold no NUL. */
+export function holderKey({ group, process, instance }: Registration): string {
+  return `${group}\0${JSON.stringify(process)}\0${JSON.stringify(instance)}`
+}
