@@ -15,6 +15,7 @@ import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import { SEQS_PER_BOOT } from './central-link/central-link.ts'
 import { connect } from './sdk/connect.ts'
 import { DyingDisk } from './testing/dying-disk.ts'
+import { CARRIED_BUNDLE_BYTES_MAX } from './store/generations.ts'
 import { TestCentral } from './testing/test-central.ts'
 
 interface World {
@@ -83,7 +84,9 @@ test('from a token to a process that has applied, over a real link and a real so
   await agent.stop()
   t.is(await agent.ended, undefined)
   t.true(central.received.some(message => message.t === 'leave'))
-  for (const file of readdirSync(join(directory, 'agent', 'generations')))
+  const files = readdirSync(join(directory, 'agent', 'generations'))
+  t.deepEqual(files.toSorted(), [one.digest, two.digest].toSorted())
+  for (const file of files)
     t.false(readFileSync(join(directory, 'agent', 'generations', file)).includes('rate-limit'))
 })
 
@@ -153,7 +156,7 @@ test('a damaged generation falls back, is told, and heals from central', async t
   const agent = await start({ tokens: [central.token('web')] })
   central.desire('web', { committed: central.generation(1, { a: 1 }) })
   await pollUntil('revision 1 is applied', () => phase(central) === 'applied')
-  const two = central.generation(2, { a: 2 })
+  const two = central.generation(2, { a: 2, long: 'x'.repeat(CARRIED_BUNDLE_BYTES_MAX) })
   central.desire('web', { committed: two })
   await pollUntil('revision 2 is applied', () => central.reports.get('web')?.active === 2)
   await pollUntil('revision 2 is applied', () => phase(central) === 'applied')

@@ -16,6 +16,7 @@ import { type AgentHost, nodeAgentHost } from './agent-host.ts'
 import type { AppsHost, LinkedRunner } from './central-link/central-link-options.ts'
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
 import { mustHaveToken, tellKeptName, withTokens } from './central-link/joining.ts'
+import type { News } from './groups/group-views.ts'
 import { createBundleSource, openBundles } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
 import type { GroupService } from './groups/group-service.ts'
@@ -160,6 +161,7 @@ class Agent implements RunningAgent {
     this.ended = new Promise(end => (this.#end = end))
     const stored = createBundleSource({
       store,
+      clock,
       faults,
       logger,
       fetchBundle: (group, generation) =>
@@ -172,7 +174,7 @@ class Agent implements RunningAgent {
       logger,
       askValueKeys: (group, ids) => this.#central.askValueKeys(group, ids),
     })
-    const onReport = (group: string, isDetail: boolean): void => this.#central.changed(group, isDetail)
+    const onReport = (group: string, news: News): void => this.#central.changed(group, news)
     this.groups = new GroupHost({ store, bundles, name, onReport, clock, logger, faults })
     const backoff = options.backoff === undefined ? {} : { backoff: options.backoff }
     const { startGossip } = options.host

@@ -13,6 +13,7 @@ import { centralAddresses, inWordsOfJoining, whyUnserved } from './joining.ts'
 import { CentralSession } from './central-session.ts'
 import { FollowedHistory } from './followed-history.ts'
 import { OutageLog } from './outage-log.ts'
+import type { News } from '../groups/group-views.ts'
 import { Reporter } from './reporter.ts'
 import { ValueKeyAsks } from './value-key-asks.ts'
 
@@ -103,8 +104,8 @@ export class CentralLink {
     })
   }
 
-  changed(group: string, isDetail: boolean): void {
-    this.#reporter.changed(group, isDetail)
+  changed(group: string, news: News): void {
+    this.#reporter.changed(group, news)
   }
 
   /** A bundle from central: waits for a link, goes on where it was when the link is another. */

@@ -8,6 +8,7 @@ import {
   REPORT_COALESCE_MS,
   REPORT_DETAILS_MS,
   REPORT_BATCH_GROUPS,
+  REPORT_PASSING_MS,
   REPORT_RESEND_MS,
   REPORTS_IN_FLIGHT_MAX,
   Reporter,
@@ -130,13 +131,13 @@ test('what is known of programs goes once a second, or along with what turned', 
   reporter.linkUp()
   reporter.recorded(1)
   said()
-  for (let times = 0; times < 1_000; times++) reporter.changed('a', true)
+  for (let times = 0; times < 1_000; times++) reporter.changed('a', 'detail')
   clock.advanceBy(REPORT_DETAILS_MS - 1)
   t.deepEqual(said(), [])
   clock.advanceBy(1)
   t.deepEqual(said(), ['a0'])
   reporter.recorded(2)
-  reporter.changed('a', true)
+  reporter.changed('a', 'detail')
   change('a')
   clock.advanceBy(REPORT_COALESCE_MS)
   t.deepEqual(said(), ['a1'])
@@ -161,4 +162,21 @@ test('groups that have much to say of their programs share no message', t => {
   reporter.linkUp()
   t.true(Math.max(...sizes) <= LINK_MESSAGE_BYTES_MAX)
   t.true(sizes.length > 1 && sizes.length < REPORTS_IN_FLIGHT_MAX)
+})
+
+test('a state on the way is told only when it lasts', t => {
+  const { clock, reporter, change, said } = setUp(['a'])
+  reporter.linkUp()
+  reporter.recorded(1)
+  said()
+  reporter.changed('a', 'passing')
+  clock.advanceBy(REPORT_PASSING_MS / 2)
+  change('a')
+  clock.advanceBy(REPORT_COALESCE_MS)
+  reporter.recorded(2)
+  clock.advanceBy(REPORT_PASSING_MS)
+  t.deepEqual(said(), ['a1'])
+  reporter.changed('a', 'passing')
+  clock.advanceBy(REPORT_PASSING_MS)
+  t.deepEqual(said(), ['a1'])
 })

@@ -2,6 +2,7 @@ import type { GroupReport } from '../../actors/vocabulary/report.ts'
 import type { ReportMessage } from '../../runtime/links/protocol.ts'
 import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/links/link.ts'
 import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
+import type { News } from '../groups/group-views.ts'
 
 /** Groups sent in one message, fewer when they say much of their programs. Central accepts twice as many. */
 export const REPORT_BATCH_GROUPS = 32
@@ -10,16 +11,16 @@ const BYTES_PER_CHARACTER = 3
 const REPORT_CHARACTERS_MAX = (LINK_MESSAGE_BYTES_MAX * 0.75) / BYTES_PER_CHARACTER
 /** Messages that are sent and not yet recorded. */
 export const REPORTS_IN_FLIGHT_MAX = 16
-/**
- * A change waits so long for others to go with it. A revision passes through several states within
- * milliseconds, and its bundle is asked for meanwhile: that must not stand behind a message that is out of
- * date when it is read.
- */
+/** A change waits so long for those of other groups to go with it. */
 export const REPORT_COALESCE_MS = 4
+/** A state that a revision only passes through is told when it lasts so long: each report costs central a record. */
+export const REPORT_PASSING_MS = 200
 /** What is known of programs alone waits so long: a thousand that connect are one message, not a thousand. */
 export const REPORT_DETAILS_MS = 1_000
 /** A message that is not recorded by then is said again. */
 export const REPORT_RESEND_MS = 5_000
+
+const LATER_MS = { passing: REPORT_PASSING_MS, detail: REPORT_DETAILS_MS }
 
 export interface ReporterOptions {
   /** Groups that have something to say, and what: always the newest. */
@@ -36,20 +37,23 @@ export interface ReporterOptions {
 /**
  * Brings the state of every group to central: the latest, not each. What changed is sent within
  * `REPORT_COALESCE_MS`, unless the group's last message is not recorded yet: then it waits for that, so that
- * states which are over by then are never said (one change takes a node through four). What was not recorded
+ * states which are over by then are never said. What was not recorded
  * is sent again, with what it is by then and a new sequence; at link-up everything is.
  */
 export class Reporter {
   readonly #options: ReporterOptions
   readonly #waiting = new Set<string>()
-  /** Groups of which only details are new. */
-  readonly #details = new Set<string>()
+  /** Groups with news that can wait, and the timer that runs while there are any. */
+  readonly #later: Record<keyof typeof LATER_MS, { groups: Set<string>; cancel?: CancelTimer | undefined }> =
+    {
+      passing: { groups: new Set() },
+      detail: { groups: new Set() },
+    }
   /** Groups of messages in flight. */
   readonly #unrecorded = new Set<string>()
   readonly #inFlight = new Map<number, { readonly groups: readonly string[]; readonly sentAtMs: number }>()
   #up = false
   #cancelFlush: CancelTimer | undefined
-  #cancelDetails: CancelTimer | undefined
   #cancelResend: CancelTimer = () => {}
 
   constructor(options: ReporterOptions) {
@@ -58,12 +62,13 @@ export class Reporter {
 
   /** True when central has recorded all that there is to say. */
   get isQuiet(): boolean {
-    return this.#waiting.size === 0 && this.#details.size === 0 && this.#inFlight.size === 0
+    const { passing, detail } = this.#later
+    return this.#waiting.size + passing.groups.size + detail.groups.size === 0 && this.#inFlight.size === 0
   }
 
   /** Changes of one moment go into one message, details of a second into one. */
-  changed(group: string, isDetail = false): void {
-    if (isDetail) return this.#tellLater(group)
+  changed(group: string, news: News = 'turn'): void {
+    if (news !== 'turn') return this.#tellLater(group, news)
     this.#waiting.add(group)
     if (!this.#up) return
     this.#cancelFlush ??= this.#options.clock.startTimer(REPORT_COALESCE_MS, () => {
@@ -72,14 +77,26 @@ export class Reporter {
     })
   }
 
-  #tellLater(group: string): void {
-    this.#details.add(group)
-    this.#cancelDetails ??= this.#options.clock.startTimer(REPORT_DETAILS_MS, () => {
-      this.#cancelDetails = undefined
-      for (const one of this.#details) this.#waiting.add(one)
-      this.#details.clear()
+  #tellLater(group: string, news: keyof typeof LATER_MS): void {
+    const later = this.#later[news]
+    later.groups.add(group)
+    if (!this.#up) return
+    later.cancel ??= this.#options.clock.startTimer(LATER_MS[news], () => {
+      later.cancel = undefined
+      for (const one of later.groups) this.#waiting.add(one)
+      later.groups.clear()
       this.flush()
     })
+  }
+
+  /** A report says all there is of its group: nothing of it is left for later. */
+  #told(group: string): void {
+    this.#waiting.delete(group)
+    for (const later of Object.values(this.#later)) {
+      if (!later.groups.delete(group) || later.groups.size > 0) continue
+      later.cancel?.()
+      later.cancel = undefined
+    }
   }
 
   linkUp(): void {
@@ -93,8 +110,10 @@ export class Reporter {
     this.#up = false
     this.#cancelFlush?.()
     this.#cancelFlush = undefined
-    this.#cancelDetails?.()
-    this.#cancelDetails = undefined
+    for (const later of Object.values(this.#later)) {
+      later.cancel?.()
+      later.cancel = undefined
+    }
     this.#cancelResend()
     for (const seq of this.#inFlight.keys()) this.#takeBack(seq)
   }
@@ -112,10 +131,7 @@ export class Reporter {
       if (sendable.length === 0) return
       const { groups, reports } = this.#fitting(sendable.slice(0, REPORT_BATCH_GROUPS))
       if (reports.length > 0 && !this.#send(groups, reports)) return
-      for (const group of groups) {
-        this.#waiting.delete(group)
-        this.#details.delete(group)
-      }
+      for (const group of groups) this.#told(group)
     }
   }
 

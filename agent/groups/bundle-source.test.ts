@@ -23,7 +23,7 @@ function world() {
     },
     update: async (change: (state: NodeState) => NodeState) => void (state = change(state)),
   } as unknown as AgentStore
-  const source = { obtain: async () => BUNDLE, collect: async () => {} }
+  const source = { obtain: async () => BUNDLE, collect: async () => {}, stop: async () => {} }
   const askValueKeys = async () => {
     given.asked++
     return given.keys

@@ -4,6 +4,7 @@ import { decodeCanonical, decodeCbor } from '../../actors/vocabulary/canonical/d
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
+import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
 import type { Faults } from '../../runtime/ports/fault-points.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
 import type { AgentStore } from '../store/agent-store.ts'
@@ -19,29 +20,53 @@ import { openValue, type ValueKey } from '../../runtime/sealing/value-key.ts'
 import type { ObtainFailure } from './group-input.ts'
 import { textsOf } from './without-secrets.ts'
 
-/** Gives bundles: those that are stored, and others from central or a peer, stored before they are given. */
+/** Bundles that the state carries get their files when no new one has come for so long. */
+export const FILE_CARRIED_AFTER_MS = 1_000
+
+/**
+ * Gives bundles: those that are stored, and others from central or a peer. What it gives is durable, or is carried by
+ * the next write of the state.
+ */
 export interface BundleSource {
   obtain(group: string, generation: Generation, localOnly: boolean): Promise<Uint8Array | ObtainFailure>
   /** Removes stored bundles that nobody needs any more. */
   collect(isNeeded: (digest: Digest) => boolean): Promise<void>
+  /** Gives every bundle its file: an agent of an earlier release reads no others. */
+  stop(): Promise<void>
 }
 
 export interface BundleSourceOptions {
   readonly store: AgentStore
   /** Fetches from elsewhere: waits until somebody has it, rejects with a coded error when central does not. */
   readonly fetchBundle: (group: string, generation: Generation) => Promise<Uint8Array>
+  readonly clock: Clock
   readonly faults: Faults
   readonly logger: Logger
 }
 
 export function createBundleSource(options: BundleSourceOptions): BundleSource {
-  const { store, faults, logger } = options
+  const { store, clock, faults, logger } = options
   // Storing and collecting take turns: what is being stored must not be collected between two looks.
   let turn: Promise<unknown> = Promise.resolve()
   function inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = turn.then(work)
     turn = done.catch(() => undefined)
     return done
+  }
+
+  let cancelFiling: CancelTimer = () => {}
+  let isStopped = false
+  function fileLater(): void {
+    cancelFiling()
+    if (!isStopped) cancelFiling = clock.startTimer(FILE_CARRIED_AFTER_MS, () => void fileCarried())
+  }
+
+  async function fileCarried(): Promise<void> {
+    try {
+      await inTurn(() => store.generations.fileCarried())
+    } catch (error) {
+      logger.warn({ err: error }, 'cannot write a generation to its file: it stays in the agent state')
+    }
   }
 
   async function readStored(digest: Digest): Promise<Uint8Array | undefined> {
@@ -59,7 +84,9 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     const bytes = await options.fetchBundle(group, generation)
     verify(generation, bytes)
     faults.hit('agent.before-store')
-    await inTurn(() => store.generations.put(generation.digest, bytes))
+    const { digest } = generation
+    if (store.generations.carry(digest, bytes)) fileLater()
+    else await inTurn(() => store.generations.put(digest, bytes))
     faults.hit('agent.after-store')
     return bytes
   }
@@ -68,6 +95,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     async obtain(group, generation, localOnly) {
       try {
         const stored = await readStored(generation.digest)
+        if (store.generations.isCarried(generation.digest)) fileLater()
         if (stored !== undefined) return stored
         if (localOnly) return { kind: 'offline', reason: 'not readable in the store' }
         return await fetchAndStore(group, generation)
@@ -86,6 +114,12 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
         // What could not be removed is tried again with the next collection; it takes only room.
         logger.warn({ err: error }, 'cannot collect generations')
       }
+    },
+
+    stop() {
+      isStopped = true
+      cancelFiling()
+      return fileCarried()
     },
   }
 }
@@ -211,6 +245,7 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
       }
     },
     collect: isNeeded => source.collect(isNeeded),
+    stop: () => source.stop(),
   }
 }
 

@@ -2,7 +2,7 @@ import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { type Entries, inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 import type { CancelTimer, Clock } from '../../runtime/ports/clock.ts'
-import { emptyRecord, type GroupRecord } from '../store/group-record.ts'
+import { emptyRecord, generationsOf, type GroupRecord } from '../store/group-record.ts'
 import { LEFT_GROUPS_MAX } from '../store/node-state.ts'
 import { stepGroup, wakeAtMs } from './group-core.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
@@ -157,6 +157,17 @@ export class GroupCells {
 
   members(): readonly GroupCell[] {
     return this.values().filter(cell => cell.state.record.member)
+  }
+
+  /** Whether a group holds, names or wants the bundle: it must not be collected. */
+  needs(digest: Digest): boolean {
+    return this.values().some(({ state, bundles }) => {
+      const { record, writing, desire } = state
+      if (bundles.has(digest) || state.bundles.has(digest)) return true
+      const written = [record, ...(writing === null ? [] : [writing.record])].flatMap(generationsOf)
+      const wanted = desire === null ? [] : [desire.committed, desire.candidate]
+      return [...written, ...wanted].some(generation => generation?.digest === digest)
+    })
   }
 
   /** Programs write their values into errors, also those of another group: what was sealed is told to nobody. */

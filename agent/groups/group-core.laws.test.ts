@@ -175,7 +175,11 @@ function broken(watcher: Watcher, wasPending: number | undefined): string | unde
       if (event.event === 'change' && activation < watcher.activation)
         return 'a change with a lower activation'
     }
+  const { progress } = report
+  if (progress?.phase === 'staged' && !driver.stored.has(generation(progress.revision).digest))
+    return 'staged, but its bundle is not on disk'
   if (served === undefined) return undefined
+  if (!driver.stored.has(served.digest)) return 'served, but its bundle is not on disk'
   const said = `${served.revision} ${served.digest}`
   if ((watcher.named.get(served.activation) ?? said) !== said) return 'one activation, two generations'
   watcher.named.set(served.activation, said)
@@ -233,8 +237,9 @@ function owing(watcher: Watcher, activation: number): string | undefined {
 test('any interleaving keeps the laws of activation', t => {
   t.notThrows(() =>
     fc.assert(
-      fc.property(fc.array(command, { maxLength: 80 }), commands => {
+      fc.property(fc.array(command, { maxLength: 80 }), fc.boolean(), (commands, carries) => {
         const watcher = new Watcher()
+        watcher.driver.carries = carries
         for (const step of commands) {
           watcher.take(step)
           const reason = broken(watcher, undefined)

@@ -9,7 +9,14 @@ import {
   toActivate,
 } from './group-state.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
-import { isRemembered, type Programs, programsDueAtMs, withTime } from './programs.ts'
+import {
+  areAlike,
+  isRemembered,
+  type Programs,
+  programsDueAtMs,
+  refusingProgram,
+  withTime,
+} from './programs.ts'
 import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './round.ts'
@@ -33,10 +40,10 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   noteOverdue(draft)
   noteStaleness(draft)
   if (draft.state === state) return { state, actions: draft.actions }
-  const isTurn = differs(revisionReportOf(state), revisionReportOf(draft.state))
+  const isTurn = hasTurned(state, draft.state)
   if (isTurn || draft.state.programs !== state.programs)
     draft.actions.push({ do: 'report', isDetail: !isTurn })
-  if (differs(servedState(state), servedState(draft.state))) draft.actions.push({ do: 'announce' })
+  if (servesAnother(state, draft.state)) draft.actions.push({ do: 'announce' })
   return { state: draft.state, actions: draft.actions }
 }
 
@@ -101,6 +108,24 @@ function noteStaleness(draft: Draft): void {
   draft.actions.push({ do: 'push', event, to: [...state.registrations.keys()] })
 }
 
+/** Most steps are one process's answer, which changes none of what a report is made of. */
+function hasTurned(before: GroupState, after: GroupState): boolean {
+  const isSame =
+    before.record === after.record &&
+    before.desire === after.desire &&
+    before.prepared === after.prepared &&
+    refusingProgram(before.programs) === refusingProgram(after.programs)
+  return !isSame && differs(revisionReportOf(before), revisionReportOf(after))
+}
+
+function servesAnother(before: GroupState, after: GroupState): boolean {
+  const isSame =
+    before.record === after.record &&
+    before.bundles === after.bundles &&
+    before.staleSinceMs === after.staleSinceMs
+  return !isSame && differs(servedState(before), servedState(after))
+}
+
 function differs(before: unknown, after: unknown): boolean {
   return JSON.stringify(before) !== JSON.stringify(after)
 }
@@ -113,7 +138,7 @@ export function watchPrograms(draft: Draft, before: Programs): void {
   const { state, now } = draft
   if (!state.record.member) return
   const programs = withTime(state.programs, expectedPrograms(state), now)
-  if (programs === before && state.programs === before) return
+  if (programs === state.programs && areAlike(programs, before)) return
   const known = (state.writing?.record ?? state.record).programs
   const isWritten = isRemembered(programs, known)
   const namesDueMs = isWritten ? Infinity : Math.min(state.namesDueMs, now.monotonicMs + NAMES_WRITTEN_MS)

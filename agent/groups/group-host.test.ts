@@ -23,7 +23,11 @@ test('a node that has left as many groups as it may serve joins further ones, up
   await store.update(state => ({ ...state, groups: left }))
   const host = new GroupHost({
     store,
-    bundles: { obtain: async () => ({ kind: 'offline', reason: 'none' }), collect: async () => {} },
+    bundles: {
+      obtain: async () => ({ kind: 'offline', reason: 'none' }),
+      collect: async () => {},
+      stop: async () => {},
+    },
     name: 'n1',
     onReport: () => {},
     clock: new VirtualClock(),

@@ -10,7 +10,7 @@ import { type AgentStore, PatientWrites } from '../store/agent-store.ts'
 import type { BundleSource } from './bundle-source.ts'
 import { GroupCell, GroupCells, GROUPS_MAX } from './group-cell.ts'
 import type { GroupAction, WriteCause } from './group-input.ts'
-import { type CommittedProof, type GroupRecord, generationsOf } from '../store/group-record.ts'
+import { type CommittedProof, type GroupRecord } from '../store/group-record.ts'
 import type {
   Acknowledgement,
   GroupEvent,
@@ -22,7 +22,14 @@ import type {
 } from './group-service.ts'
 import { REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
 import { readProof, verifyProof } from './group-proofs.ts'
-import { countProcesses, digestOfActivation, reportOfGroup, servedState } from './group-views.ts'
+import {
+  countProcesses,
+  digestOfActivation,
+  type News,
+  newsOf,
+  reportOfGroup,
+  servedState,
+} from './group-views.ts'
 import { listPrograms } from './programs.ts'
 import { withRecord } from '../store/node-state.ts'
 
@@ -31,8 +38,8 @@ export interface GroupHostOptions {
   readonly bundles: BundleSource
   /** The node's name until one is stored. */
   readonly name: string
-  /** The report of a group changed and is to reach central; `isDetail`: what it says of programs has a second. */
-  readonly onReport: (group: string, isDetail: boolean) => void
+  /** The report of a group changed and is to reach central. */
+  readonly onReport: (group: string, news: News) => void
   readonly clock: Clock
   readonly logger: Logger
   readonly faults: Faults
@@ -278,6 +285,7 @@ export class GroupHost implements GroupService {
     for (const cell of this.#cells.values()) cell.stop()
     this.#onProgress()
     await this.#options.store.settled()
+    await this.#options.bundles.stop()
   }
 
   #member(group: string): GroupCell {
@@ -309,12 +317,12 @@ export class GroupHost implements GroupService {
       case 'push':
         return cell.tell(action.event, action.to)
       case 'report':
-        return this.#options.onReport(cell.group, action.isDetail)
+        return this.#options.onReport(cell.group, action.isDetail ? 'detail' : newsOf(cell.state))
       case 'announce':
         for (const listener of this.#servedListeners) listener(cell.group)
         return
       case 'collect':
-        return void this.#options.bundles.collect(digest => this.#isNeeded(digest))
+        return void this.#options.bundles.collect(digest => this.#cells.needs(digest))
       case 'warn':
         return logger.warn({ ...action.fields, code: action.code }, action.message)
     }
@@ -327,7 +335,7 @@ export class GroupHost implements GroupService {
     if (this.#stopped) return
     if (bytes instanceof Uint8Array) {
       cell.bundles.set(digest, bytes)
-      cell.take({ type: 'OBTAINED', digest })
+      cell.take({ type: 'OBTAINED', digest, isCarried: this.#options.store.generations.isCarried(digest) })
     } else cell.take({ type: 'OBTAIN_FAILED', digest, failure: bytes })
     this.#onProgress()
   }
@@ -344,7 +352,7 @@ export class GroupHost implements GroupService {
     const { revision, activation } = active ?? {}
     const fields = { group, cause, revision, activation, fallback, traceparent }
     // Bookkeeping changes nothing that a process sees.
-    const level = ['reserve', 'proved', 'programs'].includes(cause) ? 'debug' : 'info'
+    const level = ['reserve', 'staged', 'proved', 'programs'].includes(cause) ? 'debug' : 'info'
     logger[level](fields, 'the state of a group changed')
     try {
       if (cause === 'activate') faults.hit('agent.after-activate')
@@ -376,16 +384,6 @@ export class GroupHost implements GroupService {
     })
     this.#commands = done.catch(() => undefined)
     return done
-  }
-
-  #isNeeded(digest: Digest): boolean {
-    return this.#cells.values().some(({ state, bundles }) => {
-      const { record, writing, desire } = state
-      if (bundles.has(digest) || state.bundles.has(digest)) return true
-      const written = [record, ...(writing === null ? [] : [writing.record])].flatMap(generationsOf)
-      const wanted = desire === null ? [] : [desire.committed, desire.candidate]
-      return [...written, ...wanted].some(generation => generation?.digest === digest)
-    })
   }
 
   async #until(condition: () => boolean): Promise<void> {

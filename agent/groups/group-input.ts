@@ -25,8 +25,8 @@ export type GroupInput =
   | { readonly type: 'REMOVED' }
   | { readonly type: 'LINK_UP' }
   | { readonly type: 'LINK_DOWN' }
-  /** The generation's verified bytes are durable and in memory. */
-  | { readonly type: 'OBTAINED'; readonly digest: Digest }
+  /** The generation's verified bytes are in memory, and durable; with `isCarried` only once the next record is. */
+  | { readonly type: 'OBTAINED'; readonly digest: Digest; readonly isCarried?: boolean }
   | { readonly type: 'OBTAIN_FAILED'; readonly digest: Digest; readonly failure: ObtainFailure }
   /** The record of the last `persist` is durable. */
   | { readonly type: 'PERSISTED' }
@@ -58,6 +58,7 @@ export type WriteCause =
   | 'activate'
   | 'fall-back'
   | 'reserve'
+  | 'staged'
   | 'applied'
   | 'rejected'
   | 'retried'

@@ -93,6 +93,8 @@ export interface BundleProgress {
   readonly retryAtMs: number
   /** Set when the generation cannot be had at all: it is to be refused for this reason. */
   readonly refusal: string | null
+  /** When `ready`: it may be in memory alone, and goes to disk with the next record. */
+  readonly isCarried?: boolean
 }
 
 export interface Falling {

@@ -78,6 +78,16 @@ export function revisionReportOf(state: GroupState): Omit<GroupReport, 'processe
   }
 }
 
+/** What is new of a group: where it has come to rest, a state on the way there, or only something of its programs. */
+export type News = 'turn' | 'passing' | 'detail'
+
+/** Whether the node has come to rest, or is on its way and will have more to say in a moment. */
+export function newsOf(state: GroupState): News {
+  const phase = progressOf(state)?.phase
+  const isOnItsWay = phase === 'staging' || phase === 'activated' || state.writing?.cause === 'activate'
+  return isOnItsWay ? 'passing' : 'turn'
+}
+
 /** Processes, not instances. */
 export function countProcesses(state: GroupState): number {
   return new Set([...state.registrations.values()].map(registration => registration.process)).size

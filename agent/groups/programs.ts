@@ -161,6 +161,7 @@ const unsaid = { state: 'running', said: undefined } as const
 
 /** Programs that the group expects are missed also when they never came; others are forgotten in time. */
 export function withTime(programs: Programs, expected: readonly string[], now: Now): Programs {
+  if (expected.length === 0 && programs.missed.size === 0) return programs
   const names = new Set(expected)
   const missed = new Map<string, ProgramMissed>()
   let isSame = true
@@ -196,8 +197,9 @@ export function programsDueAtMs({ missed }: Programs): number {
 
 /** A program that refuses what is served, in its words; undefined when none does. */
 export function refusingProgram({ here, missed }: Programs): string | undefined {
-  for (const { state, process, said } of [...here.values(), ...missed.values()])
-    if (state === 'refused') return bounded(`${process}: ${said ?? 'rejected'}`)
+  for (const programs of [here, missed])
+    for (const one of programs.values())
+      if (one.state === 'refused') return bounded(`${one.process}: ${one.said ?? 'rejected'}`)
   return undefined
 }
 
@@ -284,6 +286,17 @@ export function rememberedPrograms(known: readonly ProgramReport[], now: Now): P
     return { ...program, state: isMissed ? state : 'away' }
   })
   return { here: new Map(), missed: new Map(missed.map(one => [one.process, one])) }
+}
+
+/** Whether the same programs are here and missed, in the same states: only what they run with may differ. */
+export function areAlike(one: Programs, other: Programs): boolean {
+  if (one === other) return true
+  if (one.missed !== other.missed || one.here.size !== other.here.size) return false
+  for (const [key, program] of one.here) {
+    const same = other.here.get(key)
+    if (same?.state !== program.state || same.status !== program.status) return false
+  }
+  return true
 }
 
 /**

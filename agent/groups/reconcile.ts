@@ -27,22 +27,26 @@ import { hasInstance, lastWords, refusingProgram } from './programs.ts'
 import { type Round, bounded, reopened } from './round.ts'
 import type { ObtainFailure } from './group-input.ts'
 
+const STEPS = [
+  joinOrLeave,
+  settleApplying,
+  settlePreparing,
+  guardAgainstLoops,
+  fallBack,
+  forgive,
+  refuse,
+  stage,
+  activate,
+  keepProof,
+  keepPrograms,
+]
+
 /**
  * Moves the group one durable step towards where it should be. Level-triggered: it looks at the state alone, so it
  * does not matter which input came first or was lost. Nothing is begun while a record is being written.
  */
 export function reconcile(draft: Draft): void {
-  const steps = [
-    joinOrLeave,
-    settleApplying,
-    settlePreparing,
-    guardAgainstLoops,
-    fallBack,
-    forgive,
-    refuse,
-    stage,
-  ]
-  for (const step of [...steps, activate, keepProof, keepPrograms]) {
+  for (const step of STEPS) {
     if (draft.state.writing !== null) return
     step(draft)
   }
@@ -177,12 +181,18 @@ function refuse(draft: Draft): void {
 function stage(draft: Draft): void {
   const candidate = toStage(draft.state)
   if (candidate === null || draft.state.falling !== null || !obtain(draft, candidate)) return
-  const { prepared, preparing, registrations, record } = draft.state
+  const { prepared, preparing, record, bundles } = draft.state
   if (prepared !== null || preparing !== null) return
-  const asks = [...registrations.values()].some(registration => registration.prepare)
   // The number that they are told must never name anything else, also after a crash: it is written first.
-  if (asks) return write(draft, { ...record, activation: record.activation + 1 }, 'reserve')
-  change(draft, { prepared: { candidate, activation: null } })
+  if (asksProcesses(draft)) return write(draft, { ...record, activation: record.activation + 1 }, 'reserve')
+  if (bundles.get(candidate.digest)?.isCarried !== true)
+    return change(draft, { prepared: { candidate, activation: null } })
+  // Staged means on disk. The record of an activation takes the bundle there; without one, another record must.
+  if (!sameGeneration(toActivate(draft.state), candidate)) write(draft, record, 'staged')
+}
+
+function asksProcesses({ state }: Draft): boolean {
+  return [...state.registrations.values()].some(registration => registration.prepare)
 }
 
 function activate(draft: Draft): void {
@@ -209,10 +219,13 @@ function keepPrograms(draft: Draft): void {
   if (record.member && namesDueMs <= draft.now.monotonicMs) write(draft, record, 'programs')
 }
 
-/** A candidate must have been prepared; what is committed needs nobody's leave any more. */
+/** A candidate must have been prepared where a process asks for that; what is committed needs no leave any more. */
 function isCleared(draft: Draft, goal: HeldGeneration): boolean {
-  const staging = toStage(draft.state)
-  return !sameGeneration(staging, goal) || sameGeneration(draft.state.prepared?.candidate ?? null, goal)
+  const { prepared, preparing } = draft.state
+  if (!sameGeneration(toStage(draft.state), goal)) return true
+  return prepared === null
+    ? preparing === null && !asksProcesses(draft)
+    : sameGeneration(prepared.candidate, goal)
 }
 
 /** Going to a lower revision without a newer one that says so is a fallback, and is reported as one. */

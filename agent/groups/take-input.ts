@@ -146,7 +146,8 @@ function takeRemoved(draft: Draft): void {
 }
 
 function takeObtained(draft: Draft, input: InputOf<'OBTAINED'>): void {
-  const ready: BundleProgress = { at: 'ready', failures: 0, retryAtMs: Infinity, refusal: null }
+  const { isCarried = false } = input
+  const ready: BundleProgress = { at: 'ready', failures: 0, retryAtMs: Infinity, refusal: null, isCarried }
   change(draft, { bundles: new Map(draft.state.bundles).set(input.digest, ready) })
 }
 
@@ -179,6 +180,8 @@ function takePersisted(draft: Draft): void {
       return pushChange(draft, APPLY_TIMEOUT_DEFAULT_MS)
     case 'reserve':
       return askToPrepare(draft)
+    case 'staged':
+      return noteStored(draft)
     case 'removed':
       return tellRemoval(draft)
     default:
@@ -215,11 +218,21 @@ function pushChange(draft: Draft, deadlineMs: number): void {
   draft.actions.push({ do: 'push', event, to: [...registrations.keys()] })
 }
 
+/** The record has taken the bundle of its candidate to disk. */
+function noteStored(draft: Draft): void {
+  const { bundles, record } = draft.state
+  const digest = record.candidate?.digest
+  const bundle = digest === undefined ? undefined : bundles.get(digest)
+  if (digest !== undefined && bundle !== undefined)
+    change(draft, { bundles: new Map(bundles).set(digest, { ...bundle, isCarried: false }) })
+}
+
 function askToPrepare(draft: Draft): void {
   const { state, now } = draft
   const candidate = toStage(state)
-  // It may have been withdrawn while its number was written: the number is never used then.
-  if (candidate === null || state.preparing !== null || state.prepared !== null) return
+  // It may have been withdrawn or replaced while its number was written: the number is never used then.
+  if (candidate === null || !sameGeneration(candidate, state.record.candidate)) return
+  if (state.preparing !== null || state.prepared !== null) return
   const timeoutMs = state.desire?.candidate?.prepareTimeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
   const asked = [...state.registrations].filter(([, registration]) => registration.prepare)
   const owing = asked.map(([key, { process }]) => [key, process] as const)

@@ -9,6 +9,7 @@ import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import { emptyRecord } from './group-record.ts'
 import { openAgentStore } from './agent-store.ts'
+import { CARRIED_BUNDLE_BYTES_MAX, CARRIED_BYTES_MAX } from './generations.ts'
 import type { NodeState } from './node-state.ts'
 
 let drawn = 0
@@ -241,4 +242,36 @@ test('a write that failed halfway spoils one copy; the next one goes over that, 
       { code: 'KONOR_AGENT_DISK' },
     )
   t.is((await open(dataDir)).state.epoch, 7)
+})
+
+test('a small bundle is durable and sealed with the next write of the state, and gets its file later', async t => {
+  const dataDir = await scratch(t)
+  const store = await open(dataDir)
+  const bytes = Buffer.from('one secret')
+  const digest = digestOfBytes(bytes)
+  const found = async () =>
+    Buffer.from((await (await open(dataDir)).generations.get(digest)) ?? []).toString()
+  t.true(store.generations.carry(digest, bytes))
+  await store.update(state => state)
+  t.is(await found(), 'one secret')
+  t.false((await readFile(join(dataDir, 'agent', 'state.1'))).includes('secret'))
+  t.deepEqual(await readdir(join(dataDir, 'agent', 'generations')), [])
+  await store.generations.fileCarried()
+  await store.update(state => state)
+  t.deepEqual((await open(dataDir)).generations.carried, [])
+  t.is(await found(), 'one secret')
+})
+
+test('the state carries only so much, and has room again after a collection', async t => {
+  const store = await open(await scratch(t))
+  const carry = (sizeBytes: number, fill: number): boolean => {
+    const bytes = Buffer.alloc(sizeBytes, fill)
+    return store.generations.carry(digestOfBytes(bytes), bytes)
+  }
+  t.false(carry(CARRIED_BUNDLE_BYTES_MAX + 1, 0))
+  for (let n = 0; n < CARRIED_BYTES_MAX / CARRIED_BUNDLE_BYTES_MAX; n++)
+    t.true(carry(CARRIED_BUNDLE_BYTES_MAX, n))
+  t.false(carry(1, 0))
+  await store.collect(() => false)
+  t.true(carry(1, 0))
 })

@@ -6,14 +6,10 @@ import type { Disk } from '../../runtime/ports/disk.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import type { Clock } from '../../runtime/ports/clock.ts'
 import type { Logger } from '../../runtime/ports/logger.ts'
-import {
-  createGenerationFiles,
-  createStateFile,
-  type GenerationFiles,
-  type StateFile,
-} from './sealed-files.ts'
+import { createGenerationFiles, createStateFile, type StateFile } from './sealed-files.ts'
 import { loadIdentity, loadSealKey } from './node-keys.ts'
-import type { NodeState } from './node-state.ts'
+import type { CountedState, NodeState } from './node-state.ts'
+import { Generations } from './generations.ts'
 
 /** What a lost newest write may have given out: numbers jump over it, so that none is ever used twice. */
 const RECOVERY_LEAP = 16
@@ -34,7 +30,7 @@ export interface AgentStore {
   withNextWrite(fields: Partial<NodeState>): void
   /** Resolves when nothing is being written. */
   settled(): Promise<void>
-  readonly generations: GenerationFiles
+  readonly generations: Generations
   /** Removes every stored generation that is not needed (asked just before); answers what was removed. */
   collect(isNeeded: (digest: Digest) => boolean): Promise<readonly Digest[]>
 }
@@ -63,8 +59,8 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
   )
   const stateFile = createStateFile(disk, directory, sealKey, random)
   const found = await coded('read', directory, () => stateFile.read())
-  const generations = createGenerationFiles(disk, generationsDirectory, sealKey, random)
-  return new DiskAgentStore(identity, generations, stateFile, found)
+  const files = createGenerationFiles(disk, generationsDirectory, sealKey, random)
+  return new DiskAgentStore(identity, new Generations(files, found.carried ?? []), stateFile, found)
 }
 
 /**
@@ -73,7 +69,7 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
  */
 class DiskAgentStore implements AgentStore {
   readonly identity: KeyPair
-  readonly generations: GenerationFiles
+  readonly generations: Generations
   readonly recovered: boolean
   readonly #file: StateFile
   #state: NodeState
@@ -84,9 +80,9 @@ class DiskAgentStore implements AgentStore {
 
   constructor(
     identity: KeyPair,
-    generations: GenerationFiles,
+    generations: Generations,
     file: StateFile,
-    found: { readonly counter: number; readonly state: NodeState; readonly recovered: boolean },
+    found: CountedState & { readonly recovered: boolean },
   ) {
     this.identity = identity
     this.generations = generations
@@ -135,8 +131,9 @@ class DiskAgentStore implements AgentStore {
       const batch = this.#waiting
       this.#waiting = []
       const { next, taken } = applied({ ...this.#state, ...this.#along }, batch)
+      const { carried } = this.generations
       try {
-        if (taken.length > 0) await this.#file.write({ counter: this.#counter + 1, state: next })
+        if (taken.length > 0) await this.#file.write({ counter: this.#counter + 1, state: next, carried })
         this.#counter += taken.length > 0 ? 1 : 0
         this.#state = next
         for (const { settle } of taken) settle()

@@ -108,6 +108,8 @@ export const emptyNodeState: NodeState = {
 export interface CountedState {
   readonly counter: number
   readonly state: NodeState
+  /** Small bundles that have no file yet. */
+  readonly carried?: readonly Uint8Array[]
 }
 
 export function encodeNodeState(counted: CountedState): Uint8Array {
@@ -124,9 +126,9 @@ export function decodeNodeState(bytes: Uint8Array): CountedState | undefined {
   const value = decodeCanonical(bytes) as unknown as CountedState & { readonly v: number }
   if (value.v !== VERSION) return undefined
   // A state of an earlier agent lacks the fields that came later: they begin as they do at a first start.
-  const { counter, state } = value
+  const { counter, state, carried = [] } = value
   const groups = state.groups.map(group => ({ ...emptyRecord(group.group), ...group }))
-  return { counter, state: { ...emptyNodeState, ...state, groups } }
+  return { counter, state: { ...emptyNodeState, ...state, groups }, carried }
 }
 
 /** Groups that were left, of which the activation number is kept; of more, those that were left last. */

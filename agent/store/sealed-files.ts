@@ -11,7 +11,7 @@ import { type CountedState, decodeNodeState, emptyNodeState, encodeNodeState } f
 
 /** Largest state file: a bound on what is read at start. */
 const STATE_BYTES_MAX = 8 * 1024 * 1024
-const SLOTS = ['state.0', 'state.1'] as const
+export const SLOTS = ['state.0', 'state.1'] as const
 const ABOUT = 'konor-agent-state'
 
 /** Slots are written in whole blocks, so that a state that grows a little changes no file size. */
@@ -74,13 +74,19 @@ async function readSlot(
 ): Promise<CountedState | 'missing' | 'damaged'> {
   const slot = await disk.readFile(path, STATE_BYTES_MAX)
   if (slot === undefined) return 'missing'
-  const opened = unseal(sealKey, ABOUT, unframed(slot))
+  const opened = openSlot(sealKey, slot)
   if (opened === 'key')
     throw new KonorError(
       'KONOR_AGENT_KEY_INVALID',
       `${path} is sealed with another key: give the agent its seal key back`,
     )
-  if (typeof opened === 'string') return 'damaged'
+  return opened
+}
+
+/** What the bytes of one copy hold; `key` when they are sealed with another key. */
+export function openSlot(sealKey: Uint8Array, slot: Uint8Array): CountedState | 'key' | 'damaged' {
+  const opened = unseal(sealKey, ABOUT, unframed(slot))
+  if (typeof opened === 'string') return opened === 'key' ? opened : 'damaged'
   return decodeNodeState(opened) ?? 'damaged'
 }
 

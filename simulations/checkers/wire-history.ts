@@ -1,5 +1,8 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { openSlot, SLOTS } from '../../agent/store/sealed-files.ts'
+import type { SimulatedFiles } from '../world/simulated-files.ts'
 import { messageKind } from '../world/simulated-link.ts'
 import type { WireMessage, World } from '../world/world.ts'
 
@@ -60,9 +63,23 @@ export function recordWire(world: World): readonly WireEntry[] {
       .map(({ group, progress }) => `${group}@${progress?.revision}`)
       .filter(name => {
         const digest = digests.get(`${sender} ${name}`)
-        return digest !== undefined && !files.isDurable(digest)
+        return digest !== undefined && !files.isDurable(digest) && !isCarried(files, digest)
       })
     entries.push(unkept.length === 0 ? entry : { ...entry, unkept })
   }
   return entries
+}
+
+/** Whether the newest durable state of an agent carries the bundle. A copy that has rotted since may have. */
+function isCarried(files: SimulatedFiles, digest: string): boolean {
+  const key = Buffer.from(Buffer.from(files.durableBytes('seal.key') ?? []).toString(), 'hex')
+  const copies = SLOTS.flatMap(slot => {
+    const bytes = files.durableBytes(slot)
+    return bytes === undefined ? [] : [openSlot(key, bytes)]
+  })
+  const sound = copies.filter(copy => typeof copy !== 'string')
+  const newest = sound.toSorted((one, other) => other.counter - one.counter)[0]
+  return (
+    sound.length < copies.length || (newest?.carried ?? []).some(bytes => digestOfBytes(bytes) === digest)
+  )
 }

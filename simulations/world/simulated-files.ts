@@ -103,6 +103,11 @@ export class SimulatedFiles {
     )
   }
 
+  /** What the last sync has brought down of a file of that name. */
+  durableBytes(name: string): Uint8Array | undefined {
+    return this.#stored(path => path.endsWith(`/${name}`))[0]?.[1].durable
+  }
+
   /** Forgets what no sync has brought down, as chance has it. */
   losePower(): void {
     for (const lost of this.#unnamed)

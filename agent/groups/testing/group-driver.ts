@@ -50,6 +50,10 @@ export class GroupDriver {
   /** What survives a crash. */
   disk: GroupRecord = emptyRecord('web')
   readonly stored = new Set<Digest>()
+  /** When set, a bundle that is fetched is `carried`: it is `stored` by a record that is begun after it came. */
+  carries = false
+  readonly #carried = new Set<Digest>()
+  #inWrite: readonly Digest[] = []
   /** Bundles that central cannot give. */
   readonly missing = new Set<Digest>()
   readonly damaged = new Set<Digest>()
@@ -116,6 +120,7 @@ export class GroupDriver {
   /** The machine dies: what was not durable is gone. Then it starts again, without a link. */
   crash(recovered = false): void {
     this.held.length = 0
+    this.#carried.clear()
     this.nowMs += 1
     this.state = newGroupState(this.disk, this.#wallMs)
     this.send({ type: 'BOOTED', recovered, restarted: true })
@@ -144,6 +149,7 @@ export class GroupDriver {
     if (action.do === 'report') this.reports.push(this.report)
     if (action.do === 'report' && !action.isDetail) this.turns++
     if (action.do !== 'persist' && action.do !== 'obtain') return []
+    if (action.do === 'persist') this.#inWrite = [...this.#carried]
     if (!this.holding) return this.#perform(action)
     this.held.push(action)
     return []
@@ -152,6 +158,7 @@ export class GroupDriver {
   #perform(action: GroupAction & { readonly do: 'persist' | 'obtain' }): GroupInput[] {
     if (action.do === 'persist') {
       this.disk = action.record
+      for (const digest of this.#inWrite) this.stored.add(digest)
       return [{ type: 'PERSISTED' }]
     }
     const { digest } = action.generation
@@ -160,8 +167,9 @@ export class GroupDriver {
       return [{ type: 'OBTAIN_FAILED', digest, failure: { kind: 'offline', reason: 'no link' } }]
     if (this.missing.has(digest))
       return [{ type: 'OBTAIN_FAILED', digest, failure: { kind: 'passing', reason: 'no such blob' } }]
-    this.stored.add(digest)
+    if (this.carries) this.#carried.add(digest)
+    else this.stored.add(digest)
     this.damaged.delete(digest)
-    return [{ type: 'OBTAINED', digest }]
+    return [{ type: 'OBTAINED', digest, isCarried: this.carries }]
   }
 }
