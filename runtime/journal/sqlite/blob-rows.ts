@@ -117,8 +117,9 @@ export class BlobRows {
 }
 
 async function newLine(blob: Blob, like: Line | undefined): Promise<Line> {
-  // A copy, since the line outlives the append and the caller may change its bytes.
-  const [digest, bytes] = [digestBytes(blob.digest), new Uint8Array(blob.bytes)]
+  const digest = digestBytes(blob.digest)
+  // A line that is remembered needs a copy: the caller may change its bytes after the append.
+  const bytes = blob.bytes.length > RECENT_BYTES_MAX ? blob.bytes : new Uint8Array(blob.bytes)
   return (like && (await continueLine(like, digest, bytes))) ?? (await beginLine(digest, bytes))
 }
 
