@@ -89,8 +89,7 @@ async function bundle(name, { main, packages }) {
     target: 'node20',
     // A script has no `import()`. What is imported so is still set up only when it is asked for.
     supported: { 'dynamic-import': false },
-    // Names stand in messages and stacks.
-    keepNames: true,
+    // No `keepNames`: it names every closure anew each time that one is made, a twentieth of the time of a write.
     legalComments: 'linked',
     external: all.filter(one => !packages.includes(one)),
     banner: { js: "(function (require, bundleUrl) { 'use strict'; const module = {};" },
