@@ -35,9 +35,10 @@ export const jobChart = defineChart<Context>({
   initialContext(input, at) {
     const born = input as unknown as JobInput
     return {
+      // Not first: after a leading spread, Node 20 takes microseconds for each member that is added.
+      held: 0,
       ...born,
       restore: born.restore,
-      held: 0,
       planSeq: at.seq,
       outcomes: [],
       staleCount: 0,

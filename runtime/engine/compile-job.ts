@@ -185,9 +185,8 @@ export function observe(
     const resolved = Object.hasOwn(policies, name) ? undefined : policyNamed(view, name, soon)
     if (resolved !== undefined) policies[name] = resolved
   }
-  for (const name of builtInPolicies.keys()) notePolicy(name)
-  // A document may make a group of a policy that an earlier job declared.
-  for (const name of named) notePolicy(name)
+  // A document may make a group of a policy that an earlier job declared. The built-in ones are hints for a misspelt one.
+  for (const name of named.size === 0 ? [] : [...builtInPolicies.keys(), ...named]) notePolicy(name)
   for (const path of [...paths, ...listed]) noteHead(path)
   const unpinned = new Set(listed)
   const concerned = [

@@ -139,13 +139,15 @@ export class FoldAhead {
   /** False when the append has no room left for it: then nothing of it is folded. */
   #foldRecord(prepared: readonly PreparedWaiting[]): boolean {
     const { kernel, clock, random } = this.#options
+    const { timeline, epoch } = this.#standing.order
     const position: Position = {
-      ...this.#standing.order,
+      timeline,
+      epoch,
       seq: this.#position.seq + 1,
       timeMs: this.#standing.timeMs(),
       foldVersion: FOLD_VERSION,
     }
-    const { timeline, epoch, timeMs } = position
+    const { timeMs } = position
     const wallMs = clock.wallMs()
     const at = { seq: position.seq, timeMs, wallMs }
     const payload = encodeInputs(prepared.map(({ input }) => input))

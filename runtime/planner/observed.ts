@@ -49,7 +49,7 @@ export interface Observed {
   /** What runs of paths whose head was taken back: a group that begins to layer one takes this version. */
   readonly standing?: Readonly<Record<string, Head>>
   readonly groups: Readonly<Record<string, ObservedGroup>>
-  /** Declared policies and the built-in ones, by name. */
+  /** The policies of these groups, by name. Where a document names a policy, the built-in ones too. */
   readonly policies: Readonly<Record<string, ResolvedPolicy>>
 }
 

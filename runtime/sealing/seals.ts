@@ -78,6 +78,7 @@ export class Seals {
 
   /** As `openAll`, but what no key here opens stays sealed: a lost key must not hold up what is beside its values. */
   openKnown(path: string, entries: Entries): Entries {
+    if (!Object.values(entries).some(isSealed)) return entries
     const known = Object.entries(entries).filter(
       ([, value]) => !isSealed(value) || this.secretOf(path, value) !== undefined,
     )

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import type { CborValue } from './cbor-value.ts'
-import { encodeCanonical } from './encode-canonical.ts'
+import { withCanonical } from './encode-canonical.ts'
 
 /** SHA-256 as 64 lower-case hexadecimal digits. */
 export type Digest = string & { readonly __digest: never }
@@ -12,7 +12,7 @@ export function digestOfBytes(bytes: Uint8Array): Digest {
 
 /** The digest of a value's canonical form: equal values have equal digests, on every machine. */
 export function digestOf(value: CborValue): Digest {
-  return digestOfBytes(encodeCanonical(value))
+  return withCanonical(value, digestOfBytes)
 }
 
 export function isDigest(text: string): text is Digest {

@@ -10,6 +10,8 @@ const utf8 = new TextEncoder()
 const INITIAL_BYTES = 64 * 1024
 /** Longest text that is tried as ASCII first: names, addresses and digests in hexadecimal. At most 255. */
 const SHORT_TEXT_LENGTH = 80
+/** Most maps have no more keys than this. */
+const FEW_KEYS = 24
 
 /**
  * A value as deterministic CBOR (RFC 8949 section 4.2.1): shortest integers and floats, definite lengths, map
@@ -18,19 +20,28 @@ const SHORT_TEXT_LENGTH = 80
  * beyond 64.
  */
 export function encodeCanonical(value: CborValue): Uint8Array {
-  return encodeWith(true, value)
+  return encodeWith(true, value, copyOf)
+}
+
+/** What `use` makes of the canonical form, which is not copied for it: `use` must neither keep it nor encode. */
+export function withCanonical<Made>(value: CborValue, use: (bytes: Uint8Array) => Made): Made {
+  return encodeWith(true, value, use)
 }
 
 /** As `encodeCanonical`, with the keys of maps as they were written: for readers, never for a digest. */
 export function encodeAsWritten(value: CborValue): Uint8Array {
-  return encodeWith(false, value)
+  return encodeWith(false, value, copyOf)
 }
 
-function encodeWith(isSorted: boolean, value: CborValue): Uint8Array {
+function copyOf(bytes: Uint8Array): Uint8Array {
+  return bytes.slice()
+}
+
+function encodeWith<Made>(isSorted: boolean, value: CborValue, use: (bytes: Uint8Array) => Made): Made {
   try {
     writer.isSorted = isSorted
     writer.value(value, 0)
-    return writer.take()
+    return use(writer.written)
   } finally {
     writer.reset()
   }
@@ -42,8 +53,8 @@ class Writer {
   #view = new DataView(this.#bytes.buffer)
   #length = 0
 
-  take(): Uint8Array {
-    return this.#bytes.slice(0, this.#length)
+  get written(): Uint8Array {
+    return this.#bytes.subarray(0, this.#length)
   }
 
   reset(): void {
@@ -210,8 +221,18 @@ const writer = new Writer()
  */
 export function sortKeys(keys: string[]): void {
   const compare = keys.every(isAscii) ? compareAscii : compareEncodedText
-  if (isInOrder(keys, compare)) return
-  keys.sort(compare)
+  if (keys.length <= FEW_KEYS) insertInOrder(keys, compare)
+  else if (!isInOrder(keys, compare)) keys.sort(compare)
+}
+
+/** For few keys `Array.prototype.sort` takes longer to set up than this takes to end. */
+function insertInOrder(keys: string[], compare: (a: string, b: string) => number): void {
+  for (let next = 1; next < keys.length; next++) {
+    const key = keys[next] ?? ''
+    let at = next
+    for (; at > 0 && compare(keys[at - 1] ?? '', key) > 0; at--) keys[at] = keys[at - 1] ?? ''
+    keys[at] = key
+  }
 }
 
 function isInOrder(keys: readonly string[], compare: (a: string, b: string) => number): boolean {
