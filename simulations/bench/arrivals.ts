@@ -72,7 +72,10 @@ export async function connectProcesses(
   }
 }
 
-const KEY = 'bench/watched'
+/** A value of 256 bytes that differs from those of other turns. */
+export function valueOf(turn: number): string {
+  return `value-${turn}-`.padEnd(256, 'x')
+}
 
 export interface Watchers {
   /** Puts a new value; answers after how many milliseconds the last watcher had it. */
@@ -80,11 +83,16 @@ export interface Watchers {
 }
 
 /** Watchers of one key of etcd, as its Node client makes them. */
-export async function startWatchers(context: BenchContext, etcd: Etcd3, count: number): Promise<Watchers> {
+export async function startWatchers(
+  context: BenchContext,
+  etcd: Etcd3,
+  key: string,
+  count: number,
+): Promise<Watchers> {
   const seen = new Arrivals(count)
   const watchers: Watcher[] = []
   for (let index = 0; index < count; index++) {
-    const watcher = await etcd.watch().key(KEY).create()
+    const watcher = await etcd.watch().key(key).create()
     watcher.on('put', pair => seen.arrived(pair.value.toString()))
     watchers.push(watcher)
   }
@@ -95,10 +103,10 @@ export async function startWatchers(context: BenchContext, etcd: Etcd3, count: n
   let turn = 0
   return {
     async change() {
-      const value = `value-${++turn}`
+      const value = valueOf(++turn)
       const all = seen.all(value)
       const startMs = performance.now()
-      await etcd.put(KEY).value(value)
+      await etcd.put(key).value(value)
       return (await all) - startMs
     },
   }

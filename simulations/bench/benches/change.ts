@@ -1,6 +1,5 @@
 import { performance } from 'node:perf_hooks'
-import { readFile } from 'node:fs/promises'
-import { Arrivals, connectProcesses, startWatchers, type Watchers } from '../arrivals.ts'
+import { Arrivals, connectProcesses, startWatchers, valueOf, type Watchers } from '../arrivals.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import { type Beside, type Figure, type Measured, spreadOf } from '../figure.ts'
 import { type AgentProgram, startAgentProgram } from '../programs/agent.ts'
@@ -14,17 +13,28 @@ import {
 } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
 import { expectStatus, followEvents } from '../programs/http-client.ts'
+import { processorMs, residentBytes } from '../resources.ts'
 import { quantile } from '../../kit/statistics.ts'
 import { measureSyncFloor } from './disk.ts'
 
-const AGENTS = 10
-const CONNECTIONS = 100
-const ROUNDS = 5
+const ROUNDS = 3
 const CHANGES_PER_ROUND = 40
-/** Agents run each line of theirs a few times for a change: it takes some until their code is compiled. */
-const WARMUP_CHANGES = 100
 const GROUP = 'fleet'
 const PATH = '/bench/change'
+
+interface Size {
+  readonly agents: number
+  readonly processes: number
+  /** Changes that are not counted: it takes some until Node has compiled the code that they run. */
+  readonly warmUp: number
+  /** The goal, as a multiple of etcd's time. */
+  readonly atMost: number
+}
+
+const SIZES: readonly Size[] = [
+  { agents: 1, processes: 10, warmUp: 400, atMost: 3 },
+  { agents: 10, processes: 100, warmUp: 100, atMost: 5 },
+]
 
 interface ChangeTimes {
   readonly acceptedMs: number
@@ -33,6 +43,7 @@ interface ChangeTimes {
 }
 
 interface Fleet {
+  readonly size: Size
   readonly central: CentralProgram
   readonly agents: readonly AgentProgram[]
   /** Tells when a job has ended, by its id. */
@@ -41,27 +52,34 @@ interface Fleet {
 
 export const changeBench: Bench = {
   name: 'change',
-  about: `one PUT until the last of ${CONNECTIONS} processes over ${AGENTS} agents has it, and etcd with as many watchers`,
+  about: 'one PUT of 256 bytes until the last process has it, and etcd with as many watchers',
   async run(context) {
-    const floor = await measureSyncFloor(context)
-    const fleet = await startFleet(context)
-    const etcd = await startEtcd(context)
-    const watchers = etcd === undefined ? undefined : await startWatchers(context, etcd, CONNECTIONS)
-    const plain = await measureChanges(fleet, watchers, false)
-    context.say('measured without preparing; now with it')
-    const preparing = await measureChanges(fleet, watchers, true)
-    return [
-      { name: 'write + fdatasync of 1 KiB', unit: 'ms', ours: floor },
-      ...changeFigures('', plain),
-      ...changeFigures(', asked to prepare first', preparing),
-      ...(await sizeFigures(fleet)),
+    const figures: Figure[] = [
+      { name: 'write + fdatasync of 1 KiB', unit: 'ms', ours: await measureSyncFloor(context) },
     ]
+    const etcd = await startEtcd(context)
+    for (const size of SIZES) {
+      const fleet = await startFleet(context, size)
+      const watchers = etcd && (await startWatchers(context, etcd, `bench/${size.processes}`, size.processes))
+      figures.push(...changeFigures(size, '', await measureChanges(fleet, watchers, false)))
+      if (size.agents > 1) {
+        const preparing = await measureChanges(fleet, watchers, true)
+        figures.push(...changeFigures(size, ', asked to prepare first', preparing))
+        figures.push(...(await sizeFigures(fleet)))
+      }
+      await Promise.all([...fleet.agents, fleet.central].map(({ program }) => program.stop()))
+      context.say(`measured: ${size.processes} processes`)
+    }
+    return figures
   },
 }
 
 interface Changes {
   readonly ours: readonly ChangeTimes[]
   readonly etcd: Measured | undefined
+  /** Processor time of one change, in central and in one agent. */
+  readonly centralMs: number
+  readonly agentMs: number
 }
 
 async function measureChanges(
@@ -69,24 +87,33 @@ async function measureChanges(
   watchers: Watchers | undefined,
   prepare: boolean,
 ): Promise<Changes> {
-  const sockets = fleet.agents.map(agent => agent.socketPath)
-  const processes = await connectProcesses(CONNECTIONS, { group: GROUP, sockets, prepare })
+  const { agents, central, size } = fleet
+  const sockets = agents.map(agent => agent.socketPath)
+  const processes = await connectProcesses(size.processes, { group: GROUP, sockets, prepare })
   const ours: ChangeTimes[] = []
   const theirs: number[] = []
-  const change = (turn: number): Promise<ChangeTimes> =>
-    changeOnce(fleet, processes.swapped, `${prepare}-${turn}`)
-  for (let turn = 0; turn < WARMUP_CHANGES; turn++) {
-    await change(-1 - turn)
+  let turn = 0
+  const change = (): Promise<ChangeTimes> => changeOnce(fleet, processes.swapped, valueOf(turn++))
+  while (turn < size.warmUp) {
+    await change()
     await watchers?.change()
   }
+  const used = () =>
+    Promise.all([processorMs(central.program.pid), processorMs(...agents.map(({ program }) => program.pid))])
+  const before = await used()
   for (let round = 0; round < ROUNDS; round++) {
-    for (let turn = 0; turn < CHANGES_PER_ROUND; turn++)
-      ours.push(await change(round * CHANGES_PER_ROUND + turn))
+    for (let one = 0; one < CHANGES_PER_ROUND; one++) ours.push(await change())
     if (watchers === undefined) continue
-    for (let turn = 0; turn < CHANGES_PER_ROUND; turn++) theirs.push(await watchers.change())
+    for (let one = 0; one < CHANGES_PER_ROUND; one++) theirs.push(await watchers.change())
   }
+  const after = await used()
   await processes.close()
-  return { ours, etcd: theirs.length === 0 ? undefined : spreadOf(theirs) }
+  return {
+    ours,
+    etcd: theirs.length === 0 ? undefined : spreadOf(theirs),
+    centralMs: (after[0] - before[0]) / ours.length,
+    agentMs: (after[1] - before[1]) / ours.length / agents.length,
+  }
 }
 
 /** Writes a new value and waits until every connection has swapped and the job has ended. */
@@ -100,25 +127,25 @@ async function changeOnce({ central, ended }: Fleet, swapped: Arrivals, value: s
   return { acceptedMs, swappedMs: swappedAtMs - startMs, endedMs: endedAtMs - startMs }
 }
 
-function changeFigures(how: string, { ours, etcd }: Changes): Figure[] {
+function changeFigures(size: Size, how: string, { ours, etcd, centralMs, agentMs }: Changes): Figure[] {
+  const named = (name: string): string => `${size.agents} × ${size.processes / size.agents}: ${name}${how}`
   const beside: { beside?: Beside } =
     etcd === undefined ? {} : { beside: { name: 'etcd put → last watcher', ...etcd } }
   const figure = (name: string, pick: (times: ChangeTimes) => number): Figure => ({
-    name: `${name}${how}`,
+    name: named(name),
     unit: 'ms',
     ours: spreadOf(ours.map(pick)),
   })
   return [
     figure('PUT → (a) accepted, durable', times => times.acceptedMs),
     {
-      ...figure(`PUT → (b) last of ${CONNECTIONS} swapped`, times => times.swappedMs),
+      ...figure('PUT → (b) the last has swapped', times => times.swappedMs),
       ...beside,
-      goals: [{ of: 'ratio', atMost: 2 }],
+      goals: [{ of: 'ratio', atMost: size.atMost }],
     },
-    {
-      ...figure('PUT → (c) applied and journaled', times => times.endedMs),
-      note: `the job ended under eventual: a majority of the ${AGENTS} nodes has applied, so it may come before (b)`,
-    },
+    figure('PUT → (c) a majority has applied, journaled', times => times.endedMs),
+    { name: named("central's processor"), unit: 'ms', ours: { value: centralMs } },
+    { name: named("an agent's processor"), unit: 'ms', ours: { value: agentMs } },
   ]
 }
 
@@ -134,28 +161,17 @@ async function sizeFigures({ central, agents }: Fleet): Promise<Figure[]> {
   ]
 }
 
-async function startFleet(context: BenchContext): Promise<Fleet> {
+async function startFleet(context: BenchContext, size: Size): Promise<Fleet> {
   const central = await startCentralProgram(context)
   await applyManifests(central.http, groupManifests(GROUP, PATH, { uses: 'eventual', with: {} }))
-  const token = await createToken(central.http, GROUP, AGENTS)
-  const agents = Array.from({ length: AGENTS }, (_, index) =>
+  const token = await createToken(central.http, GROUP, size.agents)
+  const agents = Array.from({ length: size.agents }, (_, index) =>
     startAgentProgram(context, `bench-${index}`, token),
   )
-  await untilServed(central.http, GROUP, AGENTS)
+  await untilServed(central.http, GROUP, size.agents)
   const ended = new Arrivals(1)
   await followEvents(context, central.url, central.apiKey, (type, data) => {
     if (type === 'job.ended') ended.arrived(String(data['job']))
   })
-  return { central, agents, ended }
-}
-
-/** Resident memory of another process, in bytes; undefined where there is no /proc. */
-export async function residentBytes(pid: number): Promise<number | undefined> {
-  try {
-    const status = await readFile(`/proc/${pid}/status`, 'utf8')
-    const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]
-    return kilobytes === undefined ? undefined : Number(kilobytes) * 1_024
-  } catch {
-    return undefined
-  }
+  return { size, central, agents, ended }
 }

@@ -1,23 +1,29 @@
-import type { Etcd3 } from 'etcd3'
+import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
+import { fileURLToPath } from 'node:url'
+import { ChildProgram } from '../../kit/child-program.ts'
+import { tempDir } from '../../kit/temp-dir.ts'
+import { valueOf } from '../arrivals.ts'
+import { processorMs } from '../resources.ts'
 import { pollUntil } from '../../kit/poll-until.ts'
 import type { Bench, BenchContext } from '../bench.ts'
-import { type Figure, type Measured, spreadOf } from '../figure.ts'
+import { type Figure, type Goal, type Measured, spreadOf } from '../figure.ts'
 import { type CentralProgram, startCentralProgram } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
-import { expectStatus } from '../programs/http-client.ts'
+import { createHttpClient, expectStatus, type HttpClient } from '../programs/http-client.ts'
 import { quantile } from '../../kit/statistics.ts'
 import { measureSyncFloor } from './disk.ts'
 
-const ROUNDS = 4
-const ROUND_MS = 2_500
-const WARMUP_MS = 1_500
+const ROUNDS = 3
+const ROUND_MS = 1_500
+const WARMUP_WRITES = 5_000
 const CLIENTS_MAX = 64
 
 /** One write of one client, acknowledged when it is durable. */
-type Write = (client: number, turn: number) => Promise<unknown>
+type Write = (client: number) => Promise<unknown>
 
 interface Rate {
+  readonly writes: number
   readonly perSecond: Measured
   readonly latencyMs: Measured & { readonly p99: number }
 }
@@ -26,64 +32,97 @@ interface Case {
   readonly name: string
   readonly clients: number
   readonly pathOf: (client: number) => string
+  readonly goals: readonly Goal[]
 }
 
+const AS_ETCD: readonly Goal[] = [{ of: 'ratio', atLeast: 1 }]
+
 const CASES: readonly Case[] = [
-  { name: '1 client', clients: 1, pathOf: () => '/bench/one' },
-  { name: '64 clients, 8 paths', clients: CLIENTS_MAX, pathOf: client => `/bench/path-${client % 8}` },
-  { name: '64 clients, 1 path', clients: CLIENTS_MAX, pathOf: () => '/bench/shared' },
+  { name: '1 client', clients: 1, pathOf: () => '/bench/one', goals: AS_ETCD },
+  {
+    name: '64 clients, 8 paths',
+    clients: CLIENTS_MAX,
+    pathOf: client => `/bench/path-${client % 8}`,
+    goals: AS_ETCD,
+  },
+  { name: '64 clients, 1 path', clients: CLIENTS_MAX, pathOf: () => '/bench/shared', goals: [] },
 ]
+
+/** What takes writes: central, and those that it is compared with. */
+interface Server {
+  readonly name: string
+  put(path: string, value: string): Promise<unknown>
+}
 
 export const writesBench: Bench = {
   name: 'writes',
-  about: `accepted jobs a second (PUT, 202 when durable) and etcd puts, ${ROUNDS} rounds of each in turn`,
+  about: `accepted jobs a second (PUT of 256 bytes, 202 when durable) and etcd puts, ${ROUNDS} rounds of each in turn`,
   async run(context) {
     const floor = await measureSyncFloor(context)
     const central = await startCentralProgram(context, { connections: CLIENTS_MAX })
     const etcd = await startEtcd(context)
+    const servers = [overHttp('central', central.http), overHttp('bare', await startBareServer(context))]
+    if (etcd !== undefined)
+      servers.push({ name: 'etcd', put: async (path, value) => etcd.put(path).value(value) })
+    for (const server of servers) await warmUp(server)
     const figures: Figure[] = [{ name: 'write + fdatasync of 1 KiB', unit: 'ms', ours: floor }]
-    for (const one of CASES) figures.push(...(await measureCase(context, central, etcd, one)))
+    for (const one of CASES) {
+      figures.push(...(await measureCase(central, servers, one)))
+      context.say(`measured: ${one.name}`)
+    }
     return figures
   },
 }
 
+function overHttp(name: string, http: HttpClient): Server {
+  return {
+    name,
+    put: async (path, value) => expectStatus(await http.send('PUT', `/api/v1/config${path}`, { value }), 202),
+  }
+}
+
+async function startBareServer(context: BenchContext): Promise<HttpClient> {
+  const script = fileURLToPath(new URL('../programs/bare-server.js', import.meta.url))
+  const server = new ChildProgram(context, process.execPath, [script, join(tempDir(context), 'log')])
+  const [port] = await server.waitForOutput(/^\d+$/m)
+  const http = createHttpClient(`http://127.0.0.1:${port}`, '', CLIENTS_MAX)
+  context.teardown(() => http.close())
+  return http
+}
+
+/** By count and not by time: on a slow machine Node would still be compiling, in central and in etcd's client. */
+async function warmUp(server: Server): Promise<void> {
+  let turn = 0
+  const runClient = async (client: number): Promise<void> => {
+    while (turn < WARMUP_WRITES) await server.put(`/bench/warm-${client}/key`, valueOf(turn++))
+  }
+  await Promise.all(Array.from({ length: 8 }, (_, client) => runClient(client)))
+}
+
 async function measureCase(
-  context: BenchContext,
   central: CentralProgram,
-  etcd: Etcd3 | undefined,
-  { name, clients, pathOf }: Case,
+  servers: readonly Server[],
+  { name, clients, pathOf, goals }: Case,
 ): Promise<Figure[]> {
-  const put: Write = async (client, turn) => {
-    const path = `/api/v1/config${pathOf(client)}/key-${client}`
-    expectStatus(await central.http.send('PUT', path, { value: `value-${turn}` }), 202)
-  }
-  const etcdPut: Write = async (client, turn) => {
-    await etcd?.put(`bench/key-${client}`).value(`value-${turn}`)
-  }
-  const ours: Rate[] = []
-  const theirs: Rate[] = []
-  await writeFor(WARMUP_MS, clients, put)
+  const rounds = new Map<string, Rate[]>(servers.map(server => [server.name, []]))
+  const beforeMs = await processorMs(central.program.pid)
+  let turn = 0
   for (let round = 0; round < ROUNDS; round++) {
-    ours.push(await writeFor(ROUND_MS, clients, put))
-    await untilIdle(central)
-    if (etcd !== undefined) theirs.push(await writeFor(ROUND_MS, clients, etcdPut))
+    for (const server of servers) {
+      const write: Write = client => server.put(`${pathOf(client)}/key-${client}`, valueOf(turn++))
+      rounds.get(server.name)?.push(await writeFor(ROUND_MS, clients, write))
+      await untilIdle(central)
+    }
   }
-  const rate = summary(ours)
-  const peer = theirs.length === 0 ? undefined : summary(theirs)
-  context.say(`${name}: ${Math.round(rate.perSecond.value)}/s`)
+  const usedMs = (await processorMs(central.program.pid)) - beforeMs
+  const [ours, bare, etcd] = [...rounds.values()].map(summary)
+  if (ours === undefined || bare === undefined) return []
+  const beside = (of: 'perSecond' | 'latencyMs') => etcd && { beside: { name: 'etcd put', ...etcd[of] } }
   return [
-    {
-      name: `accepted jobs, ${name}`,
-      unit: '/s',
-      ours: rate.perSecond,
-      ...(peer === undefined ? {} : { beside: { name: 'etcd put', ...peer.perSecond } }),
-    },
-    {
-      name: `until accepted, ${name}`,
-      unit: 'ms',
-      ours: rate.latencyMs,
-      ...(peer === undefined ? {} : { beside: { name: 'etcd put', ...peer.latencyMs } }),
-    },
+    { name: `accepted jobs, ${name}`, unit: '/s', ours: ours.perSecond, ...beside('perSecond'), goals },
+    { name: `until accepted, ${name}`, unit: 'ms', ours: ours.latencyMs, ...beside('latencyMs') },
+    { name: `central's processor for a job, ${name}`, unit: 'ms', ours: { value: usedMs / ours.writes } },
+    { name: `Node that only syncs, ${name}`, unit: '/s', ours: bare.perSecond, ...beside('perSecond') },
   ]
 }
 
@@ -93,21 +132,26 @@ async function writeFor(durationMs: number, clients: number, write: Write): Prom
   const startMs = performance.now()
   const untilMs = startMs + durationMs
   const runClient = async (client: number): Promise<void> => {
-    for (let turn = 0; performance.now() < untilMs; turn++) {
+    while (performance.now() < untilMs) {
       const beforeMs = performance.now()
-      await write(client, turn)
+      await write(client)
       timesMs.push(performance.now() - beforeMs)
     }
   }
   await Promise.all(Array.from({ length: clients }, (_, client) => runClient(client)))
   const seconds = (performance.now() - startMs) / 1_000
-  return { perSecond: { value: timesMs.length / seconds }, latencyMs: spreadOf(timesMs) }
+  return {
+    writes: timesMs.length,
+    perSecond: { value: timesMs.length / seconds },
+    latencyMs: spreadOf(timesMs),
+  }
 }
 
 /** The median round for the rate and for the time of one write. */
 function summary(rounds: readonly Rate[]): Rate {
   const middle = (pick: (rate: Rate) => number): number => quantile(rounds.map(pick), 0.5)
   return {
+    writes: rounds.reduce((sum, rate) => sum + rate.writes, 0),
     perSecond: { value: middle(rate => rate.perSecond.value) },
     latencyMs: { value: middle(rate => rate.latencyMs.value), p99: middle(rate => rate.latencyMs.p99) },
   }
