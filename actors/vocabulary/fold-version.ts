@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 9
+export const FOLD_VERSION = 10
 
 /**
  * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
@@ -92,6 +92,8 @@ export const SINCE = {
   // Version 9: references between deployments, quotas, rules and sources.
   /** The only namespace above a deployment is not deleted without force, also before it has outputs. */
   onlyNamespaceOfStackStays: 9,
+
+  // Version 10: groups that take nodes by labels, nodes that may end, alerts for people.
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */
