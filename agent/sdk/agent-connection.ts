@@ -15,6 +15,9 @@ export const REQUESTS_WAITING_MAX = 64
 /** How long an answer may take. */
 export const REQUEST_TIMEOUT_MS = 10_000
 
+/** Of all that is sent with `tell`; requests count from 1. */
+const TOLD_ID = 0
+
 export type Fields = Readonly<Record<string, CborValue>>
 
 export interface AgentConnectionOptions {
@@ -24,6 +27,8 @@ export interface AgentConnectionOptions {
   readonly dial?: DialLocal
   /** Called for every push, in order. */
   readonly onEvent: (event: string, fields: Fields) => void
+  /** Called when the agent refuses what was sent with `tell`. */
+  readonly onRefused?: (reason: KonorError) => void
   /** Called once, with what ended the connection. */
   readonly onClosed: (reason: KonorError) => void
 }
@@ -111,6 +116,12 @@ export class AgentConnection {
     })
   }
 
+  /** Sends an operation and awaits no answer. If the agent refuses it, `onRefused` hears. */
+  tell(op: string, fields: Readonly<Record<string, CborValue>>): void {
+    if (this.#closed === undefined)
+      this.#socket.write(frameOf(encodeCanonical({ id: TOLD_ID, op, ...fields, quiet: true })))
+  }
+
   /** Breaks the connection off because of `reason`. */
   fail(reason: KonorError): void {
     this.#broken ??= reason
@@ -141,6 +152,7 @@ export class AgentConnection {
       this.#broken ??= errorOf(fields)
       return
     }
+    if (id === TOLD_ID && fields['ok'] !== true) return this.#options.onRefused?.(errorOf(fields))
     const waiting = this.#waiting.get(id)
     if (waiting === undefined) return
     this.#waiting.delete(id)

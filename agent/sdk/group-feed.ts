@@ -43,7 +43,8 @@ export interface GroupFeedOptions {
   readonly process: string
   readonly instance: string
   readonly pid: number
-  readonly prepare: boolean
+  /** Left out: asked for as long as the program has a listener for it. */
+  readonly prepare: boolean | undefined
   readonly clock: Clock
   readonly random: Random
   readonly faults: Faults
@@ -78,6 +79,8 @@ export class GroupFeed {
   #turnMs: (spreadMs: number) => number = () => 0
   #deadlineMs: number | undefined
   #hasWarned = false
+  /** The agent was told, on this connection, that nobody here listens to `prepare`. */
+  #isExcused = false
   /** When this program last could hear of changes, on the monotonic clock. */
   #ranMs = 0
   #status: ProgramStatus | undefined
@@ -109,13 +112,19 @@ export class GroupFeed {
   acknowledge(outcome: ProcessAnswer): void {
     const connection = this.#connection
     if (connection === undefined) return
-    const { faults, group } = this.#options
+    const { faults, group, prepare, core } = this.#options
     faults.hit('process.before-ack')
-    connection.request('ack', { group, ...outcome }).catch((error: unknown) => {
-      // What is no longer awaited needs no acknowledgement; a loss is made good after the next hello.
-      if (!isKonorError(error, 'KONOR_SOCKET_STALE_ACK')) connection.destroy()
-    })
+    const isLast = outcome.phase === 'prepare' && prepare === undefined && !core.preparing
+    this.#isExcused ||= isLast
+    connection.tell('ack', { group, ...outcome, ...(isLast && { again: false }) })
     faults.hit('process.after-ack')
+  }
+
+  /** The program has added a listener for `prepare`. An older agent refuses this, and never stopped asking. */
+  listensToPrepare(): void {
+    if (!this.#isExcused) return
+    this.#isExcused = false
+    this.#connection?.request('prepare', { group: this.#options.group }).catch(() => undefined)
   }
 
   /** Says what is so of the program, now and after each reconnect. An agent that is older does not take it. */
@@ -186,6 +195,10 @@ export class GroupFeed {
         clock,
         ...(dial === undefined ? {} : { dial }),
         onEvent: (event, fields) => this.#queue(() => this.#take(event, fields)),
+        // What is no longer awaited needs no acknowledgement; a loss is made good after the next hello.
+        onRefused: error => {
+          if (error.code !== 'KONOR_SOCKET_STALE_ACK') this.#connection?.destroy()
+        },
         onClosed: closed => parted(closed),
       })
       if (this.#ended) return connection.destroy()
@@ -207,6 +220,7 @@ export class GroupFeed {
     this.#connection = connection
     this.#ranMs = this.#options.clock.monotonicMs()
     this.#takesNoReports = false
+    this.#isExcused = false
     this.#work = Promise.resolve()
     this.#waitingEvents = 0
     // Queued before the answer can arrive: events that follow it wait until it is taken.
@@ -216,7 +230,7 @@ export class GroupFeed {
   }
 
   async #hello(connection: AgentConnection): Promise<void> {
-    const { group, process, instance, pid, prepare, core } = this.#options
+    const { group, process, instance, pid, prepare = true, core } = this.#options
     const held = core.snapshot.activation
     const answer = await connection.request('hello', {
       protocol: [1, 1],

@@ -47,7 +47,12 @@ export type SocketRequest =
       readonly phase: 'prepare' | 'applied'
       readonly outcome: 'ok' | 'rejected'
       readonly reason: string | undefined
+      /** The process wants no answer, unless it is an error. */
+      readonly quiet: boolean
+      /** False: the process wants no `prepare` from now on. */
+      readonly again: boolean
     }
+  | { readonly op: 'prepare'; readonly id: RequestId; readonly group: string }
   | {
       readonly op: 'report'
       readonly id: RequestId
@@ -101,7 +106,11 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         phase: oneOf(fields, 'phase', ['prepare', 'applied']),
         outcome: oneOf(fields, 'outcome', ['ok', 'rejected']),
         reason: optional(fields, 'reason', reasonOf),
+        quiet: optional(fields, 'quiet', flagOf) ?? false,
+        again: optional(fields, 'again', flagOf) ?? true,
       }
+    case 'prepare':
+      return { op, id, group: nameOf(fields, 'group') }
     case 'status':
       return {
         op,
