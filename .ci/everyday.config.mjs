@@ -53,6 +53,9 @@ export default function everyday({ projectDir }) {
     concurrency: 4,
     files: ['build/together/*.test.js', ...files.alone.map(file => slashed(relative(projectDir, file)))],
     sortTestFiles: (one, other) => rankOf(one) - rankOf(other) || (one < other ? -1 : 1),
+    // Node reads these certificates at every start, which takes longer than the start itself. Tests stay on loopback.
+    environmentVariables: { NODE_EXTRA_CA_CERTS: '' },
+    require: ['./.ci/no-source-maps.mjs'],
     timeout: '3m',
     workerThreads: false,
   }
