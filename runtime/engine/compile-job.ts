@@ -185,7 +185,7 @@ export function observe(
     const resolved = Object.hasOwn(policies, name) ? undefined : policyNamed(view, name, soon)
     if (resolved !== undefined) policies[name] = resolved
   }
-  // A document may make a group of a policy that an earlier job declared. The built-in ones are hints for a misspelt one.
+  // A document may name a policy that an earlier job declared. The built-in ones are hints for a misspelt name.
   for (const name of named.size === 0 ? [] : [...builtInPolicies.keys(), ...named]) notePolicy(name)
   for (const path of [...paths, ...listed]) noteHead(path)
   const unpinned = new Set(listed)
