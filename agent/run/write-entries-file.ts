@@ -14,15 +14,20 @@ const IN_PLACE = new Set(['EACCES', 'EBUSY', 'ENOTSUP', 'EPERM', 'EROFS', 'EXDEV
  * Gives a file a new text so that a reader sees the old one or the new, whole, also after a crash: written beside it,
  * synced, renamed, and the folder synced. What the file was it stays: its mode, owner and group, and the place that a
  * link leads to. Where that cannot be kept, as for a file that is mounted into a container, it is written in place. A
- * new one can be read by its owner alone. Resolves with whether the text was another. Throws `KONOR_RUN_FILE_FAILED`.
+ * new one gets `newMode`: for its owner alone, unless given. Resolves with whether the text was another. Throws
+ * `KONOR_RUN_FILE_FAILED`.
  */
-export async function writeEntriesFile(path: string, text: string | Buffer): Promise<boolean> {
+export async function writeEntriesFile(
+  path: string,
+  text: string | Buffer,
+  newMode = NEW_FILE_MODE,
+): Promise<boolean> {
   try {
     const target = await behindLinks(path)
     const there = await unlessMissing(stat(target))
     if (there?.isFile() && (await readsAs(target, text))) return false
     if (there !== undefined && (!there.isFile() || there.nlink > 1)) await writeInPlace(target, text)
-    else await replaceOrWrite(target, text, there)
+    else await replaceOrWrite(target, text, there, newMode)
     return true
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
@@ -48,9 +53,10 @@ async function replaceOrWrite(
   path: string,
   text: string | Buffer,
   there: Belonging | undefined,
+  newMode: number,
 ): Promise<void> {
   try {
-    await replace(path, text, there)
+    await replace(path, text, there, newMode)
   } catch (cause) {
     if (there === undefined || !IN_PLACE.has(codeOf(cause))) throw cause
     await writeInPlace(path, text)
@@ -63,10 +69,15 @@ interface Belonging {
   readonly gid: number
 }
 
-async function replace(path: string, text: string | Buffer, there: Belonging | undefined): Promise<void> {
+async function replace(
+  path: string,
+  text: string | Buffer,
+  there: Belonging | undefined,
+  newMode: number,
+): Promise<void> {
   const beside = `${path}.${process.pid}.new`
   try {
-    const file = await open(beside, 'w', NEW_FILE_MODE)
+    const file = await open(beside, 'w', there === undefined ? newMode : NEW_FILE_MODE)
     try {
       if (there !== undefined) await takeOver(file, there)
       await file.writeFile(text)
