@@ -16,6 +16,8 @@ export const CONNECTIONS_MAX = 32
 /** A connection that says nothing for so long is closed. */
 export const SILENCE_MS_MAX = 10_000
 
+const PATHS = ['/metrics', '/health', '/health/ready']
+
 export interface MetricsOptions {
   /** `HOST:PORT`; port 0 takes a free one. */
   readonly address: string
@@ -32,8 +34,9 @@ export interface MetricsServer {
 }
 
 /**
- * Serves `GET /metrics` for as long as the process lives, and does not keep it alive. It is opened before the agent
- * starts, so that a wrong address uses up no token. Throws `KONOR_CLI_USAGE`, `KONOR_API_LISTEN_FAILED`.
+ * Serves `GET /metrics`, `/health` and `/health/ready` while the process lives, and does not keep it alive. It is
+ * opened before the agent starts, so that a wrong address uses up no token. Throws `KONOR_CLI_USAGE`,
+ * `KONOR_API_LISTEN_FAILED`.
  */
 export async function serveMetrics(options: MetricsOptions): Promise<MetricsServer> {
   const { address, logger } = options
@@ -73,9 +76,12 @@ async function answer(
   agent: RunningAgent | undefined,
   { dataDir, version, clock }: MetricsOptions,
 ): Promise<readonly [status: number, text: string]> {
-  if (url.split('?', 1)[0] !== '/metrics' || (method !== 'GET' && method !== 'HEAD'))
-    return [404, 'there is only GET /metrics\n']
+  const [path = ''] = url.split('?', 1)
+  if (!PATHS.includes(path) || (method !== 'GET' && method !== 'HEAD'))
+    return [404, `there is only GET ${PATHS.join(', ')}\n`]
+  if (path === '/health') return [200, 'alive\n']
   if (agent === undefined) return [503, 'the agent is starting\n']
+  if (path === '/health/ready') return readiness(agent)
   const machine = {
     version,
     wallMs: clock.wallMs(),
@@ -84,6 +90,22 @@ async function answer(
     disk: diskSpace(dataDir),
   }
   return [200, await agentMetrics(agent, machine)]
+}
+
+/**
+ * Ready when a program that starts now gets values of every group. Central need not be there for that: the agent serves
+ * what it has, and an outage of central must not take pods out of service.
+ */
+function readiness({ groups, link }: RunningAgent): readonly [status: number, text: string] {
+  const served = [...groups.groups()].map(group => ({ group, state: groups.state(group) }))
+  const lines = served.map(({ group, state }) =>
+    state === undefined
+      ? `group ${group}: nothing to serve yet\n`
+      : `group ${group}: revision ${state.revision}${state.stale ? ', stale' : ''}\n`,
+  )
+  // Without a group only central can say that there is none to wait for.
+  const isReady = served.length === 0 ? link === 'up' : served.every(({ state }) => state !== undefined)
+  return [isReady ? 200 : 503, `link: ${link}\n${lines.join('')}`]
 }
 
 function addressIn(text: string): LinkAddress {

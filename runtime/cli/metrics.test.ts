@@ -21,6 +21,8 @@ test('an agent tells its revisions, programs and staleness, and central its disk
   spawnKonor(t, run, { cwd: home })
   await shows('programs{group="payments",program="sleep",state="running"} 1')
   t.is((await fetch(new URL('/', metricsUrl))).status, 404)
+  const ready = await fetch(new URL('/health/ready', metricsUrl))
+  t.deepEqual([ready.status, await ready.text()], [200, 'link: up\ngroup payments: revision 1\n'])
 
   const second = ['agent', '--data', 'n2', '--socket', join(home, 'n2.sock'), '--metrics']
   const taken = await konor([...second, new URL(metricsUrl).host])

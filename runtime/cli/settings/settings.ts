@@ -333,7 +333,7 @@ export const SETTINGS: readonly Setting[] = [
     section: 'agent',
     type: 'text',
     value: 'host:port',
-    help: 'Where Prometheus can ask for /metrics, without a key: names of groups and programs, never values. Off unless given.',
+    help: 'Where Prometheus can ask for /metrics, and probes for /health and /health/ready, without a key: names of groups and programs, never values. Off unless given.',
   },
   {
     name: 'engine',
