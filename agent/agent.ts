@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import { isName, NAME_LENGTH_MAX } from '../actors/vocabulary/names.ts'
-import { decodeToken } from '../actors/vocabulary/token.ts'
+import { decodeToken, type Token } from '../actors/vocabulary/token.ts'
 import { parseGossipAddress } from '../runtime/gossip/udp/gossip-address.ts'
 import type { LinkTransport } from '../runtime/links/link.ts'
 import type { Backoff } from '../runtime/ports/backoff.ts'
@@ -123,7 +123,8 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
       begun(withTokens(state, tokens), name, options.name !== undefined, options.labels)
     // Looked at before anything is served, so that a mistake of the person who starts it is told at once.
     mustHaveToken(startOf(store.state))
-    const agent = new Agent({ ...options, host }, name, store, release)
+    const rejoinWith = tokens.filter(({ ephemeral }) => ephemeral)
+    const agent = new Agent({ ...options, host, rejoinWith }, name, store, release)
     await agent.start(startOf)
     return agent
   } catch (error) {
@@ -132,7 +133,7 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
   }
 }
 
-type HostedOptions = AgentOptions & { readonly host: AgentHost }
+type HostedOptions = AgentOptions & { readonly host: AgentHost; readonly rejoinWith: readonly Token[] }
 
 class Agent implements RunningAgent {
   readonly socketPath: string
@@ -209,14 +210,14 @@ class Agent implements RunningAgent {
       ...options.peers,
     })
     const parts = { store, groups, membership, transport, clock, random, logger, faults, version }
-    const onHopeless = (error: Error): void => this.#end(error)
     this.#central = new CentralLink({
       ...parts,
       ...backoff,
       ...(options.apps === undefined ? {} : { apps: options.apps }),
       ...(options.runner === undefined ? {} : { runner: options.runner }),
       platform,
-      onHopeless,
+      rejoinWith: options.rejoinWith,
+      onHopeless: error => this.#end(error),
       onUp: () => this.#linkUp(),
       onDown: () => this.#linkDown(),
     })

@@ -9,6 +9,8 @@ export interface NodeContext {
   readonly name: string
   /** Public key in hexadecimal: the identity. */
   readonly key: string
+  /** It joined with an ephemeral token, and is forgotten when it has ended. */
+  readonly ephemeral?: true
   readonly labels: Readonly<Record<string, string>>
   readonly platform: Readonly<Record<string, string>>
   readonly version: string

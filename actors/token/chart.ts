@@ -10,6 +10,8 @@ export interface TokenContext {
   /** Only the digest of the secret is kept. */
   readonly secretDigest: string
   readonly uses: number
+  /** Its nodes are meant to end, and give their use back then: `uses` is how many there may be at a time. */
+  readonly ephemeral?: true
   /** Keys that redeemed it, in hexadecimal: the same key again takes no further use. */
   readonly redeemedBy: readonly string[]
   readonly expiresAtMs: number
@@ -45,12 +47,16 @@ export const tokenChart = defineChart<TokenContext>({
             { guard: 'isLastUse', target: 'exhausted', actions: 'count' },
             { actions: 'count' },
           ],
+          RELEASE: { actions: 'release' },
           REVOKE: { target: 'revoked', actions: 'announceRevoked' },
         },
       },
       exhausted: {
         description: 'No use is left; keys that redeemed it may repeat that.',
-        on: { REVOKE: { target: 'revoked', actions: 'announceRevoked' } },
+        on: {
+          RELEASE: { target: 'active', actions: 'release' },
+          REVOKE: { target: 'revoked', actions: 'announceRevoked' },
+        },
       },
       revoked: { type: 'final' },
     },
@@ -61,9 +67,14 @@ export const tokenChart = defineChart<TokenContext>({
   },
   updates: {
     count: ({ redeemedBy }, event: Redeem) => ({ redeemedBy: [...redeemedBy, event.key] }),
+    release: ({ redeemedBy }, { keys }: { readonly keys: readonly string[] }) => ({
+      redeemedBy: redeemedBy.filter(key => !keys.includes(key)),
+    }),
   },
   instructions: {
-    announceCreated: ({ id, group, uses }) => emit('token.created', { token: id, group, uses }),
+    // A token that got a use back is active again, and is not new.
+    announceCreated: ({ id, group, uses }, { type }: { readonly type: string }) =>
+      type === 'RELEASE' ? [] : emit('token.created', { token: id, group, uses }),
     announceRevoked: ({ id, group }) => [
       { do: 'reply', body: null },
       emit('token.revoked', { token: id, group }),

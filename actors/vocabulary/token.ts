@@ -19,6 +19,8 @@ export interface Token {
   readonly id: string
   /** Proves the right to join; shown once and never logged. */
   readonly secret: string
+  /** Central forgets the node when it is gone: an agent that still runs then joins again with this token. */
+  readonly ephemeral?: true
 }
 
 /** Longest token as text. */
@@ -36,7 +38,17 @@ const NEWER = 'is of a newer version of Konorkestra than this agent: upgrade the
 export function encodeToken(token: Token): string {
   const { address, cluster, key, bundleKey, group, id, secret } = token
   const optional = bundleKey === undefined ? {} : { bundleKey }
-  const bytes = encodeCanonical({ v: VERSION, address, cluster, key, group, id, secret, ...optional })
+  const bytes = encodeCanonical({
+    v: VERSION,
+    address,
+    cluster,
+    key,
+    group,
+    id,
+    secret,
+    ...optional,
+    ...lifeOf(token),
+  })
   return PREFIX + Buffer.from(bytes).toString('base64url')
 }
 
@@ -76,7 +88,20 @@ function readToken(word: string): Token | string {
   if (version !== VERSION || !isKey(key) || !(bundleKey === undefined || isKey(bundleKey))) return ALTERED
   if (!isText(address) || !isText(cluster) || !isText(id) || !isText(secret)) return ALTERED
   if (!isText(group) || !isName(group)) return ALTERED
-  return { address, cluster, key, group, id, secret, ...(bundleKey === undefined ? {} : { bundleKey }) }
+  return {
+    address,
+    cluster,
+    key,
+    group,
+    id,
+    secret,
+    ...(bundleKey === undefined ? {} : { bundleKey }),
+    ...lifeOf(fields),
+  }
+}
+
+function lifeOf({ ephemeral }: { readonly ephemeral?: unknown }): Pick<Token, 'ephemeral'> {
+  return ephemeral === true ? { ephemeral } : {}
 }
 
 function faultOfWord(word: string): string | undefined {

@@ -1,3 +1,4 @@
+import type { Token } from '../../actors/vocabulary/token.ts'
 import type { LinkTransport } from '../../runtime/links/link.ts'
 import { LongMessages } from '../../runtime/links/long-messages.ts'
 import type { AppReport, SteerMessage } from '../../runtime/links/protocol.ts'
@@ -32,6 +33,8 @@ export interface LinkedRunner {
 }
 
 export interface CentralLinkOptions {
+  /** The ephemeral tokens of this start: the node joins with them again when central has forgotten it. */
+  readonly rejoinWith?: readonly Token[]
   readonly store: AgentStore
   readonly groups: GroupHost
   readonly membership: LinkedMembership

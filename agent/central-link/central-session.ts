@@ -23,7 +23,7 @@ import {
 } from '../../runtime/links/protocol.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import type { FollowedHistory } from './followed-history.ts'
-import { tellKeptName, withCentrals, withTokenSettled } from './joining.ts'
+import { tellKeptName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyAsks } from './value-key-asks.ts'
 
@@ -262,12 +262,18 @@ export class CentralSession implements LinkHandler {
   }
 
   async #refused(message: Refused): Promise<void> {
-    const { fetcher, store, membership, logger } = this.#options
+    const { fetcher, store, membership, logger, rejoinWith = [] } = this.#options
     if (fetcher.onRefused(message)) return
     const { code, about, final } = message
     this.#options.history.refused(message, this.#options.address)
     const fields = { code, about, final, reason: message.message }
-    if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') membership.expelled()
+    if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') {
+      membership.expelled()
+      if (rejoinWith.length > 0) {
+        logger.info({}, 'central has forgotten this ephemeral node: it joins again')
+        await store.update(state => withTokensAgain(state, rejoinWith))
+      }
+    }
     if (code === 'KONOR_LINK_DUPLICATE') membership.displaced()
     if (about === undefined || !this.#unsettled.has(about)) {
       if (!final) return logger.error(fields, 'central refused')

@@ -20,6 +20,12 @@ export function withTokens(state: NodeState, tokens: readonly Token[]): NodeStat
   return tokens.reduce(withToken, first === undefined ? state : withoutFalseStart(state, first))
 }
 
+/** The state of a node that central has forgotten: these tokens are to be redeemed once more. */
+export function withTokensAgain(state: NodeState, tokens: readonly Token[]): NodeState {
+  const others = state.tokens.filter(held => !tokens.some(({ id }) => id === held.id))
+  return tokens.reduce(withToken, { ...state, tokens: others })
+}
+
 /** A token that never let the node in does not tie its data directory to that cluster. */
 function withoutFalseStart(state: NodeState, token: Token): NodeState {
   const hasJoined = state.epoch > 0 || state.tokens.some(one => one.state === 'redeemed')

@@ -256,6 +256,8 @@ export interface NodeView {
   readonly since: string
   readonly labels: Readonly<Record<string, string>>
   readonly platform: Readonly<Record<string, string>>
+  /** It is forgotten when it ends. */
+  readonly ephemeral?: true
   /** Of its agent, when it last said hello; left out before the first. */
   readonly version?: string
   /** How that stands to the version of the central that answers; left out for the same, and in a past state. */
@@ -276,6 +278,8 @@ export interface TokenView {
   readonly state: 'active' | 'exhausted' | 'revoked' | 'expired'
   readonly uses: number
   readonly used: number
+  /** Its nodes are forgotten when they end, and `used` counts those that are there. */
+  readonly ephemeral?: true
   /** The nodes that joined with it last and are still there, the newest first; left out for none. */
   readonly nodes?: readonly string[]
   readonly expiresAt: string

@@ -94,7 +94,7 @@ export interface SealWrites {
 export interface AccessWrites {
   createToken(
     group: string,
-    request: { readonly uses?: number; readonly expiresInMs?: number },
+    request: { readonly uses?: number; readonly expiresInMs?: number; readonly ephemeral?: boolean },
     caller: Caller,
   ): Promise<{
     readonly id: string

@@ -68,7 +68,7 @@ export function checkRecord(
 }
 
 /** Inputs that tell of many nodes at once. */
-const SEVERAL: ReadonlySet<string> = new Set(['liveness', 'absence'])
+const SEVERAL: ReadonlySet<string> = new Set(['liveness', 'absence', 'forget'])
 
 function checkGroups(state: KernelState, outputs: readonly Output[], memory: Memory['groups']): void {
   const told = outputs

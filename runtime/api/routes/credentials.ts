@@ -111,6 +111,7 @@ export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
 
 interface TokenBody {
   readonly uses?: number
+  readonly ephemeral?: boolean
   readonly expires?: string
 }
 
@@ -124,6 +125,10 @@ export function tokenRoutes(app: FastifyInstance, { control }: ApiContext): void
         {},
         {
           uses: { type: 'integer', minimum: 1, maximum: 1_000_000 },
+          ephemeral: {
+            type: 'boolean',
+            description: 'its nodes are forgotten when they end; `uses` counts those at a time',
+          },
           expires: expiresSchema,
         },
       ),
@@ -139,9 +144,10 @@ export function tokenRoutes(app: FastifyInstance, { control }: ApiContext): void
     '/api/v1/groups/:name/tokens',
     { schema },
     async (request, reply) => {
-      const { uses, expires } = request.body ?? {}
+      const { uses, expires, ephemeral } = request.body ?? {}
       const wanted = {
         ...(uses === undefined ? {} : { uses }),
+        ...(ephemeral === undefined ? {} : { ephemeral }),
         ...(expires === undefined ? {} : { expiresInMs: expiryMs(expires) }),
       }
       const created = await control.createToken(request.params.name, wanted, callerOf(request))

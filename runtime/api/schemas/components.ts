@@ -139,6 +139,7 @@ const node = object(
     processes: array(object({ group: text(), ...processFields }, processSaid)),
   },
   {
+    ephemeral: { ...boolean, description: 'it is forgotten when it ends' },
     version: text('of its agent'),
     versionSkew: {
       ...oneOf('behind', 'ahead', 'differs'),
@@ -190,7 +191,10 @@ const token = object(
     createdAt: time,
     by: text(),
   },
-  { nodes: array(text('one of the last nodes that joined with it, the newest first')) },
+  {
+    nodes: array(text('one of the last nodes that joined with it, the newest first')),
+    ephemeral: { ...boolean, description: 'its nodes are forgotten when they end, and give their use back' },
+  },
 )
 
 const apiKey = object(

@@ -5,14 +5,19 @@ import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { groupNamed } from '../../engine/lookups.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { type Absence, hasLeft, mayBeAbsent, wasOffered } from '../../engine/routes/absence.ts'
+import { mayBeForgotten } from '../../engine/routes/ephemeral.ts'
+import type { Input } from '../../kernel/input.ts'
 import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
-import { absenceInput } from './inputs.ts'
+import { absenceInput, forgetInput } from './inputs.ts'
 import { ABSENCE_LOOK_INTERVAL_MS, ABSENCES_PER_INPUT_MAX } from './link-host-options.ts'
 
 /** An agent that is updated says farewell, and goes on with its part of a rollout when it is back. */
 export const RESTARTED_WITHIN_MS = 60_000
+
+/** An ephemeral node that is offline for so long was killed. It can be short: one that was only cut off joins again. */
+export const FORGOTTEN_AFTER_MS = 60_000
 
 export interface AbsenceWatchOptions {
   readonly leader: Leader
@@ -23,6 +28,7 @@ export interface AbsenceWatchOptions {
 /**
  * Tells the journal which nodes their groups are to do without: those that said farewell, and those that have been
  * offline for longer than their group waits. Since when is in the journal, so a change of leader begins no new wait.
+ * Ephemeral nodes are forgotten altogether.
  */
 export class AbsenceWatch {
   readonly #options: AbsenceWatchOptions
@@ -59,16 +65,34 @@ export class AbsenceWatch {
     if (this.#isRecording) return
     const nowMs = this.#options.clock.monotonicMs()
     const absent: Absence[] = []
+    const ended: string[] = []
+    /** A node that is forgotten costs the fold as much as one absence for each of its groups. */
+    let endedCount = 0
     for (const [node, dueMs] of this.#gone) {
       if (dueMs > nowMs || (!mayAccuse && this.#inherited.has(node))) continue
-      if (absent.length >= ABSENCES_PER_INPUT_MAX) break
+      if (absent.length + endedCount >= ABSENCES_PER_INPUT_MAX) break
       const counting = this.#groupsCounting(node)
+      const isEphemeral = contextAt(this.#options.leader.view, nodeAddress(node))?.ephemeral === true
       // A node that no group counts needs no further look: its actor changes when it returns.
-      if (counting.length === 0) this.#gone.delete(node)
+      if (counting.length === 0 && !isEphemeral) this.#gone.delete(node)
       else this.#gone.set(node, nowMs + ABSENCE_LOOK_INTERVAL_MS)
-      absent.push(...this.#absencesOf(node, counting))
+      if (isEphemeral && this.#hasEnded(node)) {
+        ended.push(node)
+        endedCount += 1 + counting.length
+      } else absent.push(...this.#absencesOf(node, counting))
     }
-    if (absent.length > 0) this.#record(absent)
+    const inputs = [
+      ...(absent.length > 0 ? [absenceInput(absent)] : []),
+      ...(ended.length > 0 ? [forgetInput(ended)] : []),
+    ]
+    if (inputs.length > 0) this.#record(inputs)
+  }
+
+  #hasEnded(node: string): boolean {
+    const { leader, clock } = this.#options
+    const record = leader.view.get(nodeAddress(node))
+    if (record === undefined || !mayBeForgotten(leader.view, node)) return false
+    return hasLeft(record) || clock.wallMs() - contextOf(record).sinceMs >= FORGOTTEN_AFTER_MS
   }
 
   #groupsCounting(node: string): readonly string[] {
@@ -99,14 +123,11 @@ export class AbsenceWatch {
       .filter(one => mayBeAbsent(leader.view, one))
   }
 
-  #record(absent: readonly Absence[]): void {
+  #record(inputs: readonly Input[]): void {
     const { leader, logger } = this.#options
     this.#isRecording = true
-    leader
-      .submitFact(absenceInput(absent))
-      .catch((err: unknown) =>
-        logger.warn({ err, absent: absent.length }, 'absent nodes were not recorded; it is said again'),
-      )
+    Promise.all(inputs.map(input => leader.submitFact(input)))
+      .catch((err: unknown) => logger.warn({ err }, 'absent nodes were not recorded; it is said again'))
       .finally(() => (this.#isRecording = false))
   }
 }

@@ -43,6 +43,11 @@ export function absenceInput(absent: readonly Absence[]): Input {
   return { route: 'absence', by: 'system', scopes: ['system'], body }
 }
 
+/** Ephemeral nodes that have ended, as an input. */
+export function forgetInput(nodes: readonly string[]): Input {
+  return { route: 'forget', by: 'system', scopes: ['system'], body: { nodes: [...nodes] } }
+}
+
 function nodeInput(route: string, node: string, body: CborValue): Input {
   return { route, by: `node/${node}`, scopes: ['node'], body }
 }

@@ -114,7 +114,7 @@ export class TestHost {
   }
 
   /** A token of a group: its id, and its secret is the id with `-secret`. */
-  async token(group: string, uses = 100): Promise<string> {
+  async token(group: string, uses = 100, more: { readonly ephemeral?: true } = {}): Promise<string> {
     const id = `token-${++this.#tokens}`
     const secretDigest = digestOfBytes(Buffer.from(`${id}-secret`))
     const expiresAtMs = this.engine.clock.wallMs() + 86_400_000
@@ -125,6 +125,7 @@ export class TestHost {
       expiresAtMs,
       secretDigest,
       idempotency: null,
+      ...more,
     })
     return id
   }

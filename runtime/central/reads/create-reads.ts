@@ -134,7 +134,7 @@ const TOKEN_NODES_MAX = 20
 
 /** A subscription token, never its secret. That it expired is a matter of the wall clock at `wallMs`. */
 function tokenView(view: StateView, record: ActorRecord<'token'>, wallMs: number): TokenView {
-  const { id, group, uses, redeemedBy, expiresAtMs, createdAtMs, by } = contextOf(record)
+  const { id, group, uses, redeemedBy, expiresAtMs, createdAtMs, by, ephemeral } = contextOf(record)
   const state = stateText(record) as TokenView['state']
   const nodes = redeemedBy
     .slice(-TOKEN_NODES_MAX)
@@ -145,6 +145,7 @@ function tokenView(view: StateView, record: ActorRecord<'token'>, wallMs: number
     state: state === 'active' && wallMs >= expiresAtMs ? 'expired' : state,
     uses,
     used: redeemedBy.length,
+    ...(ephemeral && { ephemeral }),
     ...(nodes.length > 0 && { nodes: nodes.toReversed() }),
     expiresAt: isoTime(expiresAtMs),
     createdAt: isoTime(createdAtMs),

@@ -27,6 +27,7 @@ export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVe
     since: isoTime(node.sinceMs),
     labels: node.labels,
     platform: node.platform,
+    ...(node.ephemeral && { ephemeral: true }),
     ...(node.version === '' ? {} : { version: node.version }),
     ...(skew === undefined ? {} : { versionSkew: skew }),
     groups: subscriptions.map(sub => {

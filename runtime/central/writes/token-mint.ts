@@ -19,7 +19,7 @@ export interface TokenMintOptions {
  */
 export interface TokenMint {
   secretOf(id: string): string
-  textOf(id: string, group: string): string
+  textOf(id: string, group: string, ephemeral?: true): string
   /** The API key of this serial. */
   apiKeyOf(serial: string): string
 }
@@ -35,7 +35,7 @@ export function createTokenMint(options: TokenMintOptions): TokenMint {
   return {
     secretOf,
     apiKeyOf: serial => apiKeyOf(secret, serial),
-    textOf: (id, group) =>
+    textOf: (id, group, ephemeral) =>
       encodeToken({
         address: address(),
         cluster,
@@ -44,6 +44,7 @@ export function createTokenMint(options: TokenMintOptions): TokenMint {
         group,
         id,
         secret: secretOf(id),
+        ...(ephemeral && { ephemeral }),
       }),
   }
 }

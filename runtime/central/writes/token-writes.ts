@@ -10,18 +10,26 @@ import type { ControlWrites } from '../../control/writes.ts'
 
 /** How long a token may be redeemed when nothing else is said. */
 export const TOKEN_EXPIRES_MS = 24 * 60 * 60 * 1_000
+/** Pods join for as long as their workload runs, so an ephemeral token is for many and for long, unless told. */
+const EPHEMERAL = { uses: 1_000, expiresInMs: 365 * TOKEN_EXPIRES_MS }
+const ORDINARY = { uses: 1, expiresInMs: TOKEN_EXPIRES_MS }
 const EXPIRES_LEAST_MS = 1_000
 
 export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'createToken' | 'revokeToken'> {
   const { leader, clock, random, tokens } = context
   return {
-    async createToken(group, { uses = 1, expiresInMs = TOKEN_EXPIRES_MS }, caller) {
+    async createToken(group, request, caller) {
+      const { uses, expiresInMs, ephemeral } = {
+        ...(request.ephemeral === true ? EPHEMERAL : ORDINARY),
+        ...request,
+      }
       refuseOutOfBounds(uses, expiresInMs)
       const fresh = newId(clock, random)
       const { body } = await submitPlain(context, caller, 'create-token', {
         id: fresh,
         group,
         uses,
+        ...(ephemeral === true && { ephemeral }),
         expiresAtMs: clock.wallMs() + expiresInMs,
         secretDigest: digestOfBytes(Buffer.from(tokens.secretOf(fresh))),
         idempotency: idempotencyOf(caller),
@@ -37,7 +45,7 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
       }
       const made = contextOf(record)
       const expiresAt = new Date(made.expiresAtMs).toISOString()
-      const token = tokens.textOf(id, made.group)
+      const token = tokens.textOf(id, made.group, made.ephemeral)
       return { id, token, address: decodeToken(token).address, uses: made.uses, expiresAt }
     },
     async revokeToken(id, caller) {

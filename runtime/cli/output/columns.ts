@@ -81,7 +81,7 @@ export const tokenColumns: readonly Column<TokenView>[] = [
   { title: 'ID', cell: token => token.id },
   { title: 'GROUP', cell: token => token.group },
   { title: 'STATE', cell: token => token.state },
-  { title: 'USED', cell: token => `${token.used}/${token.uses}` },
+  { title: 'USED', cell: token => `${token.used}/${token.uses}${token.ephemeral ? ' at a time' : ''}` },
   { title: 'BY', cell: token => token.by, wide: true },
   { title: 'EXPIRES', cell: token => token.expiresAt },
 ]

@@ -57,15 +57,20 @@ function declareCreate(token: Command): void {
     .argument('<group>', 'the group that it adds to the node')
     .option('--uses <count>', 'how many nodes may join with it')
     .option('--expires <duration>', 'how long it is good, as in 30m, 24h or 7d')
+    .option(
+      '--ephemeral',
+      'for pods and other nodes that are meant to end: they are forgotten then, and give their use back; 1000 at a time for 365d, unless given',
+    )
     .action(
       async (
         group: string,
-        options: { readonly uses?: string; readonly expires?: string },
+        options: { readonly uses?: string; readonly expires?: string; readonly ephemeral?: true },
         command: Command,
       ) => {
         const session = await openSession(command)
         const body = jsonBody({
           ...usesOf(options.uses),
+          ...(options.ephemeral && { ephemeral: true }),
           ...(options.expires === undefined ? {} : { expires: options.expires }),
         })
         const route = `/api/v1/groups/${encodeURIComponent(group)}/tokens`
@@ -76,7 +81,9 @@ function declareCreate(token: Command): void {
           text: () => `${created.token}\n`,
         })
         const uses = created.uses === 1 ? 'one node' : `${created.uses} nodes`
-        session.io.note(`token ${created.id}: ${uses} may join ${group} with it until ${created.expiresAt}`)
+        session.io.note(
+          `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${group} with it until ${created.expiresAt}`,
+        )
         session.io.note('it is not shown again; on the node: konor agent --token-file FILE')
       },
     )
@@ -84,6 +91,7 @@ function declareCreate(token: Command): void {
     examples: [
       ['konor token create payments-prod > token', 'for one node'],
       ['konor token create payments-prod --uses 50 --expires 1h', 'for an autoscaling group'],
+      ['konor token create payments-prod --ephemeral', 'for the pods of a workload'],
     ],
     next: 'konor agent --token-file FILE on the node, then konor get nodes.',
   })

@@ -12,6 +12,7 @@ import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../lookups.ts'
+import { releaseTokens } from './ephemeral.ts'
 import { oweRotation } from './keyring.ts'
 import { notFound, refuse } from './refusals.ts'
 
@@ -76,9 +77,10 @@ export const undrainNodeRoute: Route = nodeRoute('node.undrain', 'UNDRAIN')
 /** Takes a node away. Its key of gossip is the cluster's, so with `rotate` a rotation is owed that shuts it out. */
 export const removeNodeRoute: Route = (view, input, at, position) => {
   const removed = removeRoute(view, input, at, position)
-  const { rotate } = input.body as { readonly rotate?: boolean }
-  if (rotate !== true || !('instructions' in removed)) return removed
-  return { ...removed, instructions: [...removed.instructions, ...oweRotation(view)] }
+  const { node, rotate } = input.body as { readonly node: string; readonly rotate?: boolean }
+  if (!('instructions' in removed)) return removed
+  const rotation = rotate === true ? oweRotation(view) : []
+  return { ...removed, instructions: [...removed.instructions, ...releaseTokens(view, [node]), ...rotation] }
 }
 
 const removeRoute: Route = nodeRoute('node.remove', 'REMOVE')

@@ -23,6 +23,7 @@ import {
 } from './cluster.ts'
 import { declareRoute } from './declare.ts'
 import { deleteGroupRoute, deletePolicyRoute } from './deletions.ts'
+import { forgetRoute } from './ephemeral.ts'
 import { gate } from './gate.ts'
 import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
 import { createKeyRoute, revokeKeyRoute, rotateFirstKeyRoute } from './keys.ts'
@@ -65,6 +66,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     'delete-policy': deletePolicyRoute,
     'drain-node': drainNodeRoute,
     effect: effectRoute,
+    forget: forgetRoute,
     freeze: freezeRoute,
     'hand-over': handOverRoute,
     hello: helloRoute,

@@ -26,10 +26,11 @@ export const TOKENS_SPENT_KEPT_MAX = 1_000
 export const createTokenRoute: Route = (view, input, at, position) => {
   const token = input.body as unknown as Omit<TokenContext, 'redeemedBy' | 'createdAtMs' | 'by'>
   const { id, group, uses, expiresAtMs, secretDigest } = token
+  const life = lifeOf(token)
   const audit: Audit = {
     action: 'token.create',
     resource: tokenAddress(id),
-    detail: { group, uses, expiresAtMs },
+    detail: { group, uses, expiresAtMs, ...life },
   }
   const settled = settledBefore(view, input, position)
   if (settled !== undefined) return settled
@@ -48,9 +49,14 @@ export const createTokenRoute: Route = (view, input, at, position) => {
     instructions: [
       ...spent.slice(0, -TOKENS_SPENT_KEPT_MAX).map(address => ({ do: 'stop', address }) as const),
       ...remember(view, input, position, { token: id }),
-      spawn(tokenAddress(id), { id, group, secretDigest, uses, expiresAtMs, by: input.by }),
+      spawn(tokenAddress(id), { id, group, secretDigest, uses, expiresAtMs, by: input.by, ...life }),
     ],
   }
+}
+
+/** Nothing for an ordinary token, whose records stay as they always were. */
+function lifeOf({ ephemeral }: Pick<TokenContext, 'ephemeral'>): Pick<TokenContext, 'ephemeral'> {
+  return ephemeral === true ? { ephemeral } : {}
 }
 
 /** Tokens that let nobody new in any more, those that were used last at the end. */
@@ -58,7 +64,11 @@ function spentTokens(view: StateView, at: Stamp): readonly Address[] {
   return view
     .list('token')
     .filter(record => !isDone(record))
-    .filter(record => isIn(record, 'exhausted') || contextOf(record).expiresAtMs < at.wallMs)
+    .filter(
+      record =>
+        (isIn(record, 'exhausted') && contextOf(record).ephemeral !== true) ||
+        contextOf(record).expiresAtMs < at.wallMs,
+    )
     .sort((a, b) => a.changedSeq - b.changedSeq)
     .map(({ address }) => address)
 }
@@ -119,7 +129,7 @@ export const redeemRoute: Route = (view, input, at) => {
     reply: { node, group: token.group },
     instructions: [
       ...(known === undefined ? [spawn(identityAddress(body.key), { key: body.key, node })] : []),
-      ...(lives ? [] : [spawn(nodeAddress(node), { name: node, key: body.key })]),
+      ...(lives ? [] : [spawn(nodeAddress(node), { name: node, key: body.key, ...lifeOf(token) })]),
       tell(tokenAddress(body.token), { type: 'REDEEM', key: body.key }),
       // It may have been in a group of this name that was deleted since: then it joins anew.
       ...(isSubscribed(view, token.group, node)
