@@ -31,6 +31,8 @@ export interface AlertContext extends AlertWords {
   readonly reason: string | null
   /** How often it was raised again before the word of its end was delivered. */
   readonly again: number
+  /** When it was last raised again; from fold version 10. */
+  readonly raisedAgain?: { readonly seq: number; readonly atMs: number }
   /** Deliveries that have no result yet, by effect key. */
   readonly pending: readonly string[]
   readonly delivered: number
@@ -39,7 +41,7 @@ export interface AlertContext extends AlertWords {
 
 /** `targets` names the webhooks to notify: an opaque id for each webhook, never its address. */
 export type AlertEvent =
-  | ({ readonly type: 'RAISE'; readonly targets: readonly string[] } & Pick<
+  | ({ readonly type: 'RAISE'; readonly isDated?: true; readonly targets: readonly string[] } & Pick<
       AlertWords,
       'severity' | 'summary' | 'evidence'
     >)
@@ -117,11 +119,23 @@ export const alertChart = defineChart<AlertContext & { readonly targets: readonl
       targets,
       pending: [...context.pending, ...targets.map(target => effectKey(context, 'alert.cleared', target))],
     }),
-    noteRaisedAgain: (context, { severity, summary, evidence, targets }: On<AlertEvent, 'RAISE'>) => {
+    noteRaisedAgain: (context, event: On<AlertEvent, 'RAISE'>) => {
+      const { severity, summary, evidence, targets, isDated, at } = event
+      const dated = isDated && { raisedAgain: { seq: at.seq, atMs: at.wallMs } }
       const again = context.again + 1
       const keys = targets.map(target => effectKey({ ...context, again }, 'alert.raised', target))
       const pending = [...context.pending, ...keys]
-      return { severity, summary, evidence, targets, again, pending, clearedAtMs: null, reason: null }
+      return {
+        severity,
+        summary,
+        evidence,
+        targets,
+        again,
+        pending,
+        clearedAtMs: null,
+        reason: null,
+        ...dated,
+      }
     },
     noteDelivered: ({ pending, delivered }, event: Settled) => ({
       pending: without(pending, event.effectKey),

@@ -27,6 +27,8 @@ export interface VersionEntry extends Pin {
   readonly atMs: number
   readonly by: string
   readonly job: string
+  /** Its `--message`. It is kept here, too, since a version outlives its job. */
+  readonly message?: string
 }
 
 export interface ConfigSetContext {
@@ -48,6 +50,7 @@ interface Declared {
   readonly labels: Readonly<Record<string, string>>
   readonly by: string
   readonly job: string
+  readonly message?: string
 }
 
 interface At {
@@ -84,21 +87,11 @@ export const configSetChart = defineChart<ConfigSetContext>({
       labels: event.labels,
       ...pushed(context, entryOf(context.head.version + 1, event, event.at.wallMs), event.at),
     }),
-    bury: (context, event: { readonly by: string; readonly job: string } & At) =>
-      pushed(
-        context,
-        {
-          ...context.head,
-          version: context.head.version + 1,
-          keys: 0,
-          sizeBytes: 0,
-          deleted: true,
-          atMs: event.at.wallMs,
-          by: event.by,
-          job: event.job,
-        },
-        event.at,
-      ),
+    bury(context, event: Pick<Declared, 'by' | 'job' | 'message'> & At) {
+      const { version, digest, versions } = context.head
+      const empty = { ...event, digest, versions, keys: 0, sizeBytes: 0, labels: {} }
+      return pushed(context, { ...entryOf(version + 1, empty, event.at.wallMs), deleted: true }, event.at)
+    },
   },
   instructions: {
     announce: ({ path, head }) =>
@@ -113,10 +106,11 @@ export const configSetChart = defineChart<ConfigSetContext>({
 
 function entryOf(
   version: number,
-  { digest, versions, keys, sizeBytes, by, job }: Declared,
+  { digest, versions, keys, sizeBytes, by, job, message }: Declared,
   atMs: number,
 ): VersionEntry {
-  return { version, digest, versions, keys, sizeBytes, deleted: false, atMs, by, job }
+  const entry = { version, digest, versions, keys, sizeBytes, deleted: false, atMs, by, job }
+  return message === undefined ? entry : { ...entry, message }
 }
 
 function pushed(

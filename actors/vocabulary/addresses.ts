@@ -36,3 +36,4 @@ export const receiptsOf = (principal: string, generation?: number): string =>
 /** `subject` is itself an address: `alert/flapping/node/n7`. */
 export const alertAddress = (kind: string, subject: string): Address<'alert'> =>
   addressOf('alert', kind, subject)
+export const receiverAddress = (name: string): Address<'receiver'> => addressOf('receiver', name)

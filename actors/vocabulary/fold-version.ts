@@ -94,6 +94,10 @@ export const SINCE = {
   onlyNamespaceOfStackStays: 9,
 
   // Version 10: groups that take nodes by labels, nodes that may end, alerts for people.
+  /** Receivers remember what they were told, and an alert notes when it was raised again. */
+  alertsForPeople: 10,
+  /** A version of a ConfigSet keeps the `--message` of its job. */
+  versionsKeepMessage: 10,
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

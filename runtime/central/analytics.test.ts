@@ -70,7 +70,7 @@ async function start(
     journal,
     reads: started.reads,
     sink: opened.sink,
-    step: opened.webhookStep,
+    step: opened.postingFor(engine.leader).webhook,
     started,
     hear,
     raised,
@@ -373,7 +373,7 @@ test('an alert survives a restart: it is neither raised again nor forgotten, and
   const started = opened.start(after.leader, 'c1', 0)
   const runner = startStepRunner({
     leader: after.leader,
-    executors: { webhook: opened.webhookStep },
+    executors: { webhook: opened.postingFor(after.leader).webhook },
     clock: after.clock,
     random: new SeededRandom('webhooks'),
     logger: silentLogger,

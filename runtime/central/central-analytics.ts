@@ -15,6 +15,7 @@ export interface AnalyticsSettings {
   readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
   /** Of what namespaces send. */
   readonly notices?: NonNullable<CentralAnalyticsOptions['notices']>
+  readonly people?: NonNullable<CentralAnalyticsOptions['people']>
   /** Default: `ANOMALIES`. */
   readonly anomalies?: AnomalyConfig
 }

@@ -54,8 +54,8 @@ export async function composeLeader(
   const analytics = openAnalytics(options)
   const checks = openChecks(options, analytics.store)
   closers.push(() => checks.close())
-  const { sink, webhookStep, noticeStepFor } = analytics
-  const leadership = await takeLead({ options, opened, checks, webhookStep, noticeStepFor, closers, shared })
+  const { sink, postingFor } = analytics
+  const leadership = await takeLead({ options, opened, checks, postingFor, closers, shared })
   const { leader, clusterId, member, boundMs } = leadership
   const history = openHistory(options, leadership)
   const gossip =
@@ -105,6 +105,7 @@ export async function composeLeader(
     ...reads,
     ...writes,
     ...health.reads,
+    testAlerts: health.testAlerts,
     ...history.reads,
     ...sources,
     ...gossipControl({ leader, gossip, rotation }),

@@ -86,5 +86,6 @@ export function followerControl(
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
   const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
   const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse, syncSource: refuse, wakeSources: refuse }
-  return { ...reads, ...writes, ...health, ...gossip, ...apps, ...sourceReads(follower), ...ofLeader }
+  const own = { ...reads, ...health, ...gossip, ...sourceReads(follower) }
+  return { ...own, ...writes, ...apps, ...ofLeader, testAlerts: refuse }
 }

@@ -10,9 +10,15 @@ import { type PostDelivery, postOverHttp } from '../webhooks/delivery.ts'
 import type { Webhook } from '../webhooks/webhook.ts'
 import { createNoticeStep, type NoticeStepOptions } from '../webhooks/notice-step.ts'
 import type { WebhookStep } from '../webhooks/posting-step.ts'
-import { createWebhookStep } from '../webhooks/webhook-step.ts'
+import { createWebhookStep, testWebhooks } from '../webhooks/webhook-step.ts'
+import { type BulletinStepOptions, createBulletinStep } from '../webhooks/people/bulletin-step.ts'
+import { tellPeople } from '../webhooks/people/tell-people.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Caller } from '../control/caller.ts'
+import type { Control } from '../control/control.ts'
+import { inputOf } from '../engine/input-of.ts'
 import type { Leader, SealingLeader } from '../engine/leader.ts'
-import type { AnalyticsReads } from '../control/analytics-views.ts'
+import type { AlertTestView, AnalyticsReads } from '../control/analytics-views.ts'
 import type { HeartbeatSink } from '../analytics/health-fleet.ts'
 import { createAnalyticsReads } from './reads/analytics-reads.ts'
 
@@ -23,6 +29,8 @@ export interface CentralAnalyticsOptions {
   readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
   /** Of what namespaces send. */
   readonly notices?: Pick<NoticeStepOptions, 'publicUrl' | 'hosts'>
+  /** Where people hear of alerts. */
+  readonly people?: Pick<BulletinStepOptions, 'receivers' | 'label' | 'publicUrl'>
   readonly post?: PostDelivery
   readonly anomalies?: AnomalyConfig
   /** Answers what is to be done when this central stops following the nodes. */
@@ -34,15 +42,17 @@ export interface CentralAnalyticsOptions {
 /** Follows, and answers. */
 export interface StartedAnalytics {
   readonly reads: AnalyticsReads
+  readonly testAlerts: Control['testAlerts']
   stop(): Promise<void>
 }
 
 /** What hears of nodes before there is a leader, and delivers what an earlier one left. */
 export interface OpenAnalytics {
   readonly sink: HeartbeatSink
-  readonly webhookStep: WebhookStep
-  /** The same for what namespaces want to hear of requests. */
-  noticeStepFor(leader: Pick<SealingLeader, 'view' | 'seals'>): WebhookStep
+  /** The steps that tell others, by the kind of their effects. */
+  postingFor(
+    leader: Pick<SealingLeader, 'view' | 'seals'>,
+  ): Readonly<Record<'webhook' | 'notice' | 'bulletin', WebhookStep>>
   readonly store: HealthStore
   start(
     leader: Leader,
@@ -62,7 +72,7 @@ export function openAnalytics({
   readonly analytics?: CentralAnalyticsOptions
 }): OpenAnalytics {
   const { webhooks, notices, onStarted, onAttempt, onLost, anomalies, post = postOverHttp } = analytics
-  const { store = createMemoryHealthStore() } = analytics
+  const { store = createMemoryHealthStore(), people } = analytics
   const fleet = new HealthFleet(clock)
   let cluster = ''
   const posting = {
@@ -72,11 +82,17 @@ export function openAnalytics({
     post,
     ...(onAttempt === undefined ? {} : { onAttempt }),
   }
-  const webhookStep = createWebhookStep({ ...posting, webhooks: webhooks?.targets ?? [] })
+  const signed = { ...posting, webhooks: webhooks?.targets ?? [] }
+  const bulletin = createBulletinStep({ ...posting, receivers: () => [], ...people, logger })
+  const test = async (summary: string) =>
+    (await Promise.all([bulletin.test(summary), testWebhooks(signed, summary)])).flat()
   return {
     sink: fleet,
-    webhookStep,
-    noticeStepFor: ({ view, seals }) => createNoticeStep({ ...posting, ...notices, logger, view, seals }),
+    postingFor: ({ view, seals }) => ({
+      webhook: createWebhookStep(signed),
+      notice: createNoticeStep({ ...posting, ...notices, logger, view, seals }),
+      bulletin,
+    }),
     store,
     start(leader, clusterId, detectionBoundMs, conditions = []) {
       cluster = clusterId
@@ -93,13 +109,29 @@ export function openAnalytics({
         ...(onLost === undefined ? {} : { onLost }),
       })
       const onStopped = onStarted?.(fleet, started)
+      const stopTelling = people && tellPeople({ leader, receivers: people.receivers, clock, logger })
       return {
+        testAlerts: caller => testAlerts(leader, caller, test),
         reads: createAnalyticsReads({ leader, fleet, store, clock }),
         async stop() {
+          stopTelling?.()
           onStopped?.()
           await started.stop()
         },
       }
     },
   }
+}
+
+async function testAlerts(
+  leader: Leader,
+  caller: Caller,
+  send: (summary: string) => Promise<readonly AlertTestView[]>,
+): Promise<readonly AlertTestView[]> {
+  await leader.submit(() => ({ input: inputOf(caller, 'test-alerts', {}) }))
+  const why = caller.message === undefined ? '' : `: “${caller.message}”`
+  const answers = await send(`${caller.principal} ran konor alert test${why}`)
+  if (answers.length > 0) return answers
+  const message = 'this central has no receiver of alerts: start it with --alert-receivers FILE'
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message)
 }

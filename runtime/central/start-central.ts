@@ -1,3 +1,4 @@
+import { offlineNodes } from '../analytics/offline-nodes.ts'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -146,7 +147,7 @@ async function open(
       faults,
       ...checkAskers(options, clock),
       gossip: gossipDoor(options, addresses),
-      conditions,
+      conditions: [...conditions, offlineNodes(clock)],
       analytics: await centralAnalytics(options, keys, metrics, closers),
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
       onAppended: appended => writes.appended(appended),

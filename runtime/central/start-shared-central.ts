@@ -1,3 +1,4 @@
+import { offlineNodes } from '../analytics/offline-nodes.ts'
 import { createHmac } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -267,7 +268,7 @@ class SharedCentral {
       ...checkAskers(this.#options, clock),
       gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
       analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
-      conditions: [...this.#log.conditions, ...this.#operations.conditions],
+      conditions: [...this.#log.conditions, ...this.#operations.conditions, offlineNodes(clock)],
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
       leaderForPeople: leader => this.#forPeople(leader),

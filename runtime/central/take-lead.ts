@@ -39,8 +39,7 @@ export interface SharedLease {
 export interface TakeLeadOptions {
   readonly options: ComposeOptions
   readonly opened: OpenedKernel
-  readonly webhookStep: WebhookStep
-  noticeStepFor(leader: Pick<SealingLeader, 'view' | 'seals'>): WebhookStep
+  postingFor(leader: Pick<SealingLeader, 'view' | 'seals'>): Readonly<Record<string, WebhookStep>>
   readonly checks: OpenChecks
   readonly closers: Closers
   readonly shared: SharedLease | undefined
@@ -64,7 +63,7 @@ type Role = WhyLooking | 'take-over'
  * still.
  */
 export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
-  const { options, opened, webhookStep, noticeStepFor, checks, closers, shared } = parts
+  const { options, opened, postingFor, checks, closers, shared } = parts
   const { kernel, replayed } = opened
   const { journal, clock, random, logger, faults, onAppended, onRefused } = options
   const { timeline, role, isLooking } = await beginningOf(options, kernel)
@@ -118,7 +117,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   logger.info({ cluster: clusterId, ...leader.position, replayed }, role ? 'takes over' : 'leads')
   const member = shared === undefined ? early : await openMember(options, boot, closers)
   if (hasLost()) throw new KonorError('KONOR_ENGINE_NO_LEADER', 'another central has claimed already')
-  const posting = { webhook: webhookStep, notice: noticeStepFor(leader) }
+  const posting = postingFor(leader)
   const stopRunner = runSteps(options, leader, posting, checks.stepFor(leader.view))
   stops.push(stopRunner)
   closers.push(stopRunner)

@@ -7,6 +7,7 @@ import { thingsOf } from './things/things.ts'
 import { declareAgent } from './verbs/agent.ts'
 import { declareApply } from './verbs/apply.ts'
 import { declareBackup } from './verbs/backup.ts'
+import { declareAlert } from './verbs/alert.ts'
 import { declareApp } from './verbs/app.ts'
 import { declareCentrals } from './verbs/centrals.ts'
 import { declareClusterKey } from './verbs/cluster-key.ts'
@@ -76,6 +77,7 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareCentrals,
     declareClusterKey,
     declareGossip,
+    declareAlert,
     declareBackup,
     declareJournal,
     declareReplay,

@@ -95,6 +95,14 @@ export interface AlertView {
   readonly deliveries: { readonly waiting: number; readonly delivered: number; readonly undelivered: number }
 }
 
+/** What one receiver or webhook made of a test. */
+export interface AlertTestView {
+  readonly receiver: string
+  readonly type: string
+  readonly taken: boolean
+  readonly answer: string
+}
+
 export type FleetOrder = 'name' | 'round-trip' | 'loss' | 'lag' | 'load' | 'memory' | 'heard'
 
 export interface HealthRange {

@@ -1,5 +1,5 @@
 import type { AppAction } from '../links/protocol.ts'
-import type { AnalyticsReads } from './analytics-views.ts'
+import type { AlertTestView, AnalyticsReads } from './analytics-views.ts'
 import type { Caller } from './caller.ts'
 import type { AppView, FleetDiffView, GossipView } from './fleet-views.ts'
 import type { ControlReads } from './reads.ts'
@@ -11,7 +11,10 @@ import type { ControlWrites } from './writes.ts'
  * All that REST, the command line and tests may ask of a central. Every member throws `KonorError`. Code that needs a
  * part takes that part: `StateReads` serves a moment of the past as well as the present.
  */
-export interface Control extends ControlReads, ControlWrites, FleetControl, SourceControl, AnalyticsReads {}
+export interface Control extends ControlReads, ControlWrites, FleetControl, SourceControl, AnalyticsReads {
+  /** Sends a test to each receiver of alerts, once. `KONOR_ENGINE_NOT_POSSIBLE` where there is none. */
+  testAlerts(caller: Caller): Promise<readonly AlertTestView[]>
+}
 
 /** What is known of the nodes by their links and by gossip, and is in no journal. */
 export interface FleetControl {

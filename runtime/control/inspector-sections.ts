@@ -23,3 +23,20 @@ export const INSPECTOR_SECTIONS = [
 ] as const
 
 export type InspectorSection = (typeof INSPECTOR_SECTIONS)[number]
+
+const SECTION_OF: Readonly<Record<string, string>> = {
+  node: 'nodes',
+  group: 'groups',
+  rollout: 'groups',
+  source: 'sources',
+}
+
+/** The page of what an alert is about, and the name of that thing where it has one. */
+export function pageOfSubject(
+  subject: string,
+): { readonly name?: string; readonly path: string } | undefined {
+  const [what = '', name = ''] = subject.split('/')
+  if (what === 'outage') return { path: '/nodes?state=offline' }
+  const section = SECTION_OF[what]
+  return section === undefined ? undefined : { name, path: `/${section}/${encodeURIComponent(name)}` }
+}

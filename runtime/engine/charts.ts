@@ -15,6 +15,7 @@ import { personChart } from '../../actors/person/chart.ts'
 import { policyChart } from '../../actors/policy/chart.ts'
 import { requestChart } from '../../actors/request/chart.ts'
 import { receiptChart, timedReceiptChart } from '../../actors/receipt/chart.ts'
+import { receiverChart } from '../../actors/receiver/chart.ts'
 import { rolloutChart } from '../../actors/rollout/chart.ts'
 import { stackChart } from '../../actors/stack/chart.ts'
 import { subscriptionChart } from '../../actors/subscription/chart.ts'
@@ -45,6 +46,7 @@ export const charts: readonly AnyChart[] = [
   requestChart,
   timedReceiptChart,
   receiptChart,
+  receiverChart,
   rolloutChart,
   stackChart,
   subscriptionChart,

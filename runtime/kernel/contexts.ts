@@ -14,6 +14,7 @@ import type { PersonContext } from '../../actors/person/chart.ts'
 import type { DeclaredPolicyContext } from '../../actors/policy/chart.ts'
 import type { RequestContext } from '../../actors/request/chart.ts'
 import type { ReceiptContext } from '../../actors/receipt/chart.ts'
+import type { ReceiverContext } from '../../actors/receiver/chart.ts'
 import type { RolloutContext } from '../../actors/rollout/context.ts'
 import type { StackContext } from '../../actors/stack/context.ts'
 import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
@@ -39,6 +40,7 @@ export interface Contexts {
   readonly person: PersonContext
   readonly policy: DeclaredPolicyContext
   readonly 'policy-run': PolicyRunContext
+  readonly receiver: ReceiverContext
   // Two kinds are stored under other words than the glossary has for them.
   readonly proposal: RequestContext
   readonly request: ReceiptContext

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
-import { chatBody } from '../webhooks/notice-body.ts'
+import { chatBody } from '../webhooks/chat-body.ts'
 import { postOverHttp, signedHeaders } from '../webhooks/delivery.ts'
 import type { StepsDone } from './do-steps.ts'
 import type { Step } from './plan-pass.ts'

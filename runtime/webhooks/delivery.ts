@@ -1,4 +1,10 @@
 import { createHmac } from 'node:crypto'
+import type { Clock } from '../ports/clock.ts'
+
+/** How long a receiver may take to answer. */
+export const DELIVERY_TIMEOUT_MS = 10_000
+/** A receiver may ask for more time than we would give it, up to this. */
+export const RETRY_AFTER_MS_MAX = 3_600_000
 
 /** One attempt to hand a body to a receiver. */
 export interface DeliveryPost {
@@ -26,6 +32,58 @@ export const postOverHttp: PostDelivery = async ({ url, headers, body, signal })
   await response.body?.cancel()
   const retryAfter = response.headers.get('retry-after')
   return { status: response.status, ...(retryAfter === null ? {} : { retryAfter }) }
+}
+
+/** What came of one attempt. */
+export interface Answer {
+  readonly isTaken: boolean
+  /** For people and logs: it holds no address, and no words of the receiver. */
+  readonly said: string
+  readonly status?: number
+  /** How long the receiver asked to be left alone. */
+  readonly retryAfterMs?: number
+}
+
+/** One attempt to post JSON. Never throws. */
+export async function postJson(post: PostDelivery, delivery: DeliveryPost, clock: Clock): Promise<Answer> {
+  const headers = { 'content-type': 'application/json', 'user-agent': 'konorkestra', ...delivery.headers }
+  try {
+    const { status, retryAfter } = await post({ ...delivery, headers })
+    const retryAfterMs = waitAsked(retryAfter, clock.wallMs())
+    const wait = retryAfterMs === undefined ? {} : { retryAfterMs }
+    return { isTaken: status >= 200 && status <= 299, said: `it answered ${status}`, status, ...wait }
+  } catch (thrown) {
+    if (delivery.signal.aborted) return { isTaken: false, said: 'it did not answer in time' }
+    // The message of a failed request may quote the address; its code does not.
+    const code = (thrown as { readonly cause?: { readonly code?: unknown } }).cause?.code
+    return { isTaken: false, said: `it did not answer${typeof code === 'string' ? ` (${code})` : ''}` }
+  }
+}
+
+/** Runs an attempt with a signal that is aborted when its time is up, or central closes. */
+export async function withinDeliveryTime(
+  clock: Clock,
+  closing: AbortSignal,
+  attempt: (signal: AbortSignal) => Promise<Answer>,
+): Promise<Answer> {
+  const ending = new AbortController()
+  const abort = (): void => ending.abort()
+  if (closing.aborted) abort()
+  closing.addEventListener('abort', abort)
+  const cancel = clock.startTimer(DELIVERY_TIMEOUT_MS, abort)
+  try {
+    return await attempt(ending.signal)
+  } finally {
+    cancel()
+    closing.removeEventListener('abort', abort)
+  }
+}
+
+/** `Retry-After`: seconds, or a date. */
+function waitAsked(retryAfter: string | undefined, wallMs: number): number | undefined {
+  if (retryAfter === undefined) return undefined
+  const askedMs = /^\d{1,9}$/.test(retryAfter) ? Number(retryAfter) * 1_000 : Date.parse(retryAfter) - wallMs
+  return askedMs > 0 ? Math.min(askedMs, RETRY_AFTER_MS_MAX) : undefined
 }
 
 /** The header that proves where a delivery comes from, in the form of the first release. */

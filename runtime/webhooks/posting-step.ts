@@ -1,19 +1,16 @@
 import { createHash } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { StepExecutor } from '../engine/step-runner.ts'
 import type { Effect } from '../kernel/kernel-state.ts'
 import type { Clock } from '../ports/clock.ts'
-import { type PostDelivery, signedHeaders } from './delivery.ts'
+import { type Answer, type PostDelivery, postJson, signedHeaders, withinDeliveryTime } from './delivery.ts'
 import type { Webhook } from './webhook.ts'
 
-/** How long a receiver may take to answer. */
-export const DELIVERY_TIMEOUT_MS = 10_000
 /** Attempts at one delivery; with waits of up to five minutes it is given up after an hour and a half on average. */
 export const DELIVERY_ATTEMPTS_MAX = 45
-/** A receiver may ask for more time than we would give it, up to this. */
-export const RETRY_AFTER_MS_MAX = 3_600_000
 const DELIVERY_BACKOFF = { minMs: 500, maxMs: 300_000 }
-/** Deliveries under way at once: a receiver that is slow to answer holds up others, not central. */
+/** Deliveries under way at once to one webhook: one that is slow to answer holds up only its own. */
 export const DELIVERIES_AT_ONCE_MAX = 4
 
 /** One delivery, ready to be sent: the same bytes whenever it is asked for. */
@@ -38,28 +35,64 @@ export interface WebhookStep extends StepExecutor {
   close(): void
 }
 
+/** How all deliveries are repeated, and how the actor hears that one was given up. */
+export const DELIVERY_OUTCOMES: Omit<StepExecutor, 'perform'> = {
+  class: 'keyed-once',
+  retry: { attemptsMax: DELIVERY_ATTEMPTS_MAX, ...DELIVERY_BACKOFF },
+  failed: (_, cause) => ({
+    type: 'UNDELIVERED',
+    reason: isKonorError(cause) ? `${cause.code}: ${cause.message}` : 'the delivery failed',
+  }),
+}
+
+/** Ends the attempts of a step. Each of them listens to it, and their own bounds say how many there are. */
+export function createClosing(): AbortController {
+  const closing = new AbortController()
+  setMaxListeners(0, closing.signal)
+  return closing
+}
+
 /**
  * Delivers to webhooks: at least once each, the same bytes and the same delivery id at every attempt. A delivery
  * succeeds when the receiver answers 2xx.
  */
 export function createPostingStep(options: PostingOptions): WebhookStep {
-  const closing = new AbortController()
-  const gate = new Gate(DELIVERIES_AT_ONCE_MAX)
+  const closing = createClosing()
+  const gates = new Map<string, Gate>()
   /** Webhooks that want no more, until the next start: then somebody has looked at them. */
   const ended = new Set<string>()
   return {
-    class: 'keyed-once',
-    retry: { attemptsMax: DELIVERY_ATTEMPTS_MAX, ...DELIVERY_BACKOFF },
+    ...DELIVERY_OUTCOMES,
     async perform(effect) {
-      await gate.pass(() => deliver(options, ended, effect, closing.signal))
+      const { target } = effect.data as { readonly target: string }
+      const gate = gates.get(target) ?? new Gate(DELIVERIES_AT_ONCE_MAX)
+      gates.set(target, gate)
+      try {
+        await gate.pass(() => deliver(options, ended, effect, closing.signal))
+      } finally {
+        if (gate.isIdle) gates.delete(target)
+      }
       return () => ({ event: { type: 'DELIVERED' } })
     },
-    failed: (_, cause) => ({
-      type: 'UNDELIVERED',
-      reason: isKonorError(cause) ? `${cause.code}: ${cause.message}` : 'the delivery failed',
-    }),
     close: () => closing.abort(),
   }
+}
+
+/** One signed attempt. */
+export function postSigned(
+  { secrets, clock, post }: Omit<PostingOptions, 'letterFor'>,
+  { webhook, body }: Delivery,
+  deliveryId: string,
+  closing: AbortSignal,
+): Promise<Answer> {
+  const headers = signedHeaders(secrets(), deliveryId, body, clock.wallMs())
+  return withinDeliveryTime(clock, closing, signal =>
+    postJson(post, { url: webhook.url, headers, body, signal }, clock),
+  )
+}
+
+export function deliveryIdOf(key: string): string {
+  return createHash('sha256').update(key).digest('hex').slice(0, 32)
 }
 
 async function deliver(
@@ -68,49 +101,23 @@ async function deliver(
   effect: Effect,
   closing: AbortSignal,
 ): Promise<void> {
-  const { secrets, clock, post, onAttempt } = options
-  const deliveryId = createHash('sha256').update(effect.key).digest('hex').slice(0, 32)
-  const { webhook, body } = options.letterFor(effect, deliveryId)
+  const deliveryId = deliveryIdOf(effect.key)
+  const letter = options.letterFor(effect, deliveryId)
+  const { webhook } = letter
   if (ended.has(webhook.id)) throw unwanted(webhook)
-  const attempt = new AbortController()
-  const abort = (): void => attempt.abort()
-  closing.addEventListener('abort', abort)
-  const cancel = clock.startTimer(DELIVERY_TIMEOUT_MS, abort)
-  try {
-    const headers = {
-      'content-type': 'application/json',
-      'user-agent': 'konorkestra',
-      ...signedHeaders(secrets(), deliveryId, body, clock.wallMs()),
-    }
-    const { status, retryAfter } = await post({ url: webhook.url, headers, body, signal: attempt.signal })
-    if (status === 410) {
-      ended.add(webhook.id)
-      throw unwanted(webhook)
-    }
-    if (status < 200 || status > 299)
-      throw refused(webhook, `it answered ${status}`, { retryAfterMs: waitAsked(retryAfter, clock.wallMs()) })
-    onAttempt?.('delivered')
-  } catch (cause) {
-    onAttempt?.('failed')
-    throw isKonorError(cause) ? cause : refused(webhook, 'it did not answer', { cause })
-  } finally {
-    cancel()
-    closing.removeEventListener('abort', abort)
-  }
+  const answer = await postSigned(options, letter, deliveryId, closing)
+  options.onAttempt?.(answer.isTaken ? 'delivered' : 'failed')
+  if (answer.isTaken) return
+  if (answer.status !== 410) throw refused(webhook, answer)
+  ended.add(webhook.id)
+  throw unwanted(webhook)
 }
 
 /** The path and query of a webhook's URL are its secret: only its host is told. */
-function refused(
-  { id, url }: Webhook,
-  why: string,
-  { cause, retryAfterMs }: { readonly cause?: unknown; readonly retryAfterMs?: number | undefined },
-): KonorError {
-  const message = `webhook ${id} at ${url.host} took no delivery: ${why}`
+function refused({ id, url }: Webhook, { said, retryAfterMs }: Answer): KonorError {
+  const message = `webhook ${id} at ${url.host} took no delivery: ${said}`
   const details = retryAfterMs === undefined ? {} : { retryAfterMs }
-  return new KonorError('KONOR_ANALYTICS_WEBHOOK', message, {
-    details,
-    ...(cause === undefined ? {} : { cause }),
-  })
+  return new KonorError('KONOR_ANALYTICS_WEBHOOK', message, { details })
 }
 
 function unwanted({ id, url }: Webhook): KonorError {
@@ -118,20 +125,19 @@ function unwanted({ id, url }: Webhook): KonorError {
   return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
 }
 
-/** `Retry-After`: seconds, or a date. */
-function waitAsked(retryAfter: string | undefined, wallMs: number): number | undefined {
-  if (retryAfter === undefined) return undefined
-  const askedMs = /^\d{1,9}$/.test(retryAfter) ? Number(retryAfter) * 1_000 : Date.parse(retryAfter) - wallMs
-  return askedMs > 0 ? Math.min(askedMs, RETRY_AFTER_MS_MAX) : undefined
-}
-
 /** Lets so many through at once; others wait in their order. The deliveries that the state may hold bound them. */
 class Gate {
   readonly #waiting: (() => void)[] = []
+  readonly #width: number
   #free: number
 
   constructor(width: number) {
+    this.#width = width
     this.#free = width
+  }
+
+  get isIdle(): boolean {
+    return this.#free === this.#width
   }
 
   async pass<T>(work: () => Promise<T>): Promise<T> {

@@ -2,7 +2,16 @@ import type { Delivery } from '../../actors/alert/chart.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { createPostingStep, type PostingOptions, type WebhookStep } from './posting-step.ts'
+import { CLUSTER } from '../../actors/vocabulary/addresses.ts'
+import type { AlertTestView } from '../control/analytics-views.ts'
+import {
+  createClosing,
+  createPostingStep,
+  deliveryIdOf,
+  postSigned,
+  type PostingOptions,
+  type WebhookStep,
+} from './posting-step.ts'
 import type { Webhook } from './webhook.ts'
 
 export interface WebhookStepOptions extends Omit<PostingOptions, 'letterFor'> {
@@ -27,7 +36,38 @@ export function createWebhookStep({ webhooks, cluster, ...options }: WebhookStep
   })
 }
 
-function bodyOf(delivery: Delivery, deliveryId: string, cluster: string): string {
+/** Sends each webhook one `alert.test`, in the form of an alert. */
+export function testWebhooks(
+  options: WebhookStepOptions,
+  summary: string,
+): Promise<readonly AlertTestView[]> {
+  const atMs = options.clock.wallMs()
+  const words = {
+    id: `test/${CLUSTER}`,
+    kind: 'test',
+    subject: CLUSTER,
+    severity: 'warning',
+    summary,
+  } as const
+  const test = { ...words, evidence: {}, atMs, raisedAtMs: atMs, raisedSeq: 0, reason: null }
+  return Promise.all(
+    options.webhooks.map(async webhook => {
+      const id = deliveryIdOf(`test/${atMs}/${webhook.id}`)
+      const body = bodyOf({ ...test, event: 'alert.test' }, id, options.cluster())
+      const { isTaken, said } = await postSigned(options, { webhook, body }, id, createClosing().signal)
+      return {
+        receiver: `${webhook.id} at ${webhook.url.host}`,
+        type: 'webhook',
+        taken: isTaken,
+        answer: said,
+      }
+    }),
+  )
+}
+
+type Told = Omit<Delivery, 'target' | 'event'> & { readonly event: Delivery['event'] | 'alert.test' }
+
+function bodyOf(delivery: Told, deliveryId: string, cluster: string): string {
   const { event, kind, subject, severity, summary, evidence, atMs, raisedAtMs, raisedSeq, reason } = delivery
   return JSON.stringify({
     delivery: deliveryId,

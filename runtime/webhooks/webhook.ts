@@ -14,15 +14,18 @@ export interface Webhook {
   readonly url: URL
 }
 
+/** Judged by the text alone: a name other than localhost may mean another address tomorrow. */
+export function staysHere(host: string): boolean {
+  return host === 'localhost' || host === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
+}
+
 /** The address of a receiver, or what is wrong with it: TLS unless it stays on this machine, and no credentials. */
 export function webhookUrl(text: string): URL | string {
   if (isStandIn(text)) return 'this only stands for an address that central has: give the address itself'
   if (!URL.canParse(text)) return 'expected https://HOST/PATH'
   const url = new URL(text)
   const host = url.hostname.replaceAll(/^\[|\]$/g, '')
-  // Judged by the text alone: a name other than localhost may mean another address tomorrow.
-  const staysHere = host === 'localhost' || host === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
-  if (url.protocol !== 'https:' && !(url.protocol === 'http:' && staysHere))
+  if (url.protocol !== 'https:' && !(url.protocol === 'http:' && staysHere(host)))
     return `${url.protocol}//${url.host} must be https, unless it is on this machine`
   if (url.username !== '' || url.password !== '')
     return 'no user or password in the URL; receivers check the signature'

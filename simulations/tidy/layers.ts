@@ -115,6 +115,7 @@ export const DOORS: Readonly<Record<string, string>> = {
   hyperdht: 'runtime/links/swarm',
   hyperswarm: 'runtime/links/swarm',
   jose: 'runtime/identity',
+  nodemailer: 'runtime/webhooks/people',
   'openid-client': 'runtime/identity',
   pino: 'runtime/ports/node',
   sqlite3: 'runtime/journal',

@@ -14,7 +14,7 @@ const SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024] as const
 /** The one declaration of every metric: the registry and `docs/reference/metrics.md` are made from it. */
 export const COUNTERS = table({
   konor_alert_deliveries_total: {
-    help: 'Attempts to deliver an alert to a webhook, by outcome (delivered or failed).',
+    help: 'Attempts to deliver an alert to a webhook or a receiver, by outcome (delivered or failed).',
     labels: ['outcome'],
   },
   konor_alerts_undelivered_total: {

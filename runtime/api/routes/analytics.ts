@@ -1,10 +1,11 @@
 import type { FastifyInstance } from 'fastify'
 import type { FleetOrder, HealthRange } from '../../control/analytics-views.ts'
 import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
-import { oneOf, ref, type Schema, text } from '../../manifest/json-schema.ts'
+import { array, boolean, object, oneOf, ref, type Schema, text } from '../../manifest/json-schema.ts'
 
 const tag = 'analytics'
 
@@ -29,6 +30,7 @@ export function analyticsRoutes(app: FastifyInstance, context: ApiContext): void
   healthRoutes(app, context)
   shareRoutes(app, context)
   alertRoutes(app, context)
+  testRoute(app, context)
 }
 
 function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
@@ -134,4 +136,24 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
         return sealPage(list, control.alerts(pageRequest(list, page), filter))
       },
     )
+}
+
+function testRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const answer = object({
+    receiver: text('its name; of a webhook its id and host'),
+    type: oneOf('slack', 'teams', 'pagerduty', 'mail', 'webhook'),
+    taken: boolean,
+    answer: text('what it answered, or why it did not'),
+  })
+  app.post(
+    '/api/v1/alerts/test',
+    {
+      schema: routeSchema({
+        tag,
+        summary: 'Send a test to each receiver of alerts, and tell what each answered',
+        answers: { 200: object({ items: array(answer) }) },
+      }),
+    },
+    async request => ({ items: await control.testAlerts(callerOf(request)) }),
+  )
 }

@@ -205,7 +205,7 @@ function historyOf({ path, versions }: ConfigSetContext, page: PageRequest): Pag
       items: versions,
       newestFirst: true,
       keyOf: ({ version }) => numberKey(version),
-      view: ({ version, digest, keys, sizeBytes, deleted, atMs, by, job }) => ({
+      view: ({ version, digest, keys, sizeBytes, deleted, atMs, by, job, message }) => ({
         path,
         version,
         digest,
@@ -215,6 +215,7 @@ function historyOf({ path, versions }: ConfigSetContext, page: PageRequest): Pag
         at: isoTime(atMs),
         by,
         job,
+        ...(message === undefined ? {} : { message }),
       }),
     },
     page,

@@ -114,6 +114,7 @@ export const auditColumns: readonly Column<AuditView>[] = [
   { title: 'CODE', cell: record => record.code, wide: true },
   { title: 'DETAIL', cell: record => JSON.stringify(record.detail), wide: true },
   { title: 'AT', cell: record => record.at },
+  { title: 'MESSAGE', cell: record => record.message },
 ]
 
 /** A key with its value. */

@@ -21,10 +21,13 @@ const columns: readonly Column<Row>[] = [
   { title: 'DIGEST', cell: ({ version }) => version.digest, wide: true },
 ]
 
+const messageColumn: Column<Row> = { title: 'MESSAGE', cell: ({ version }) => version.message }
+
 /** The versions of a path for a person: who changed which key from what to what, and what became of it. */
 export function renderHistory(versions: readonly HistoryView[], isWide: boolean, io: Io): string {
   const rows = versions.flatMap(version => rowsOf(version, isWide, io))
-  return renderTable(rows, columns, isWide, ({ below }) => below.map(line => `    ${line}`))
+  const shown = versions.some(({ message }) => message !== undefined) ? [...columns, messageColumn] : columns
+  return renderTable(rows, shown, isWide, ({ below }) => below.map(line => `    ${line}`))
 }
 
 function rowsOf(version: HistoryView, isWide: boolean, { paint, covered }: Io): readonly Row[] {

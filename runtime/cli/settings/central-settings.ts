@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { accessSync, constants, readFileSync, statSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPrefix } from '../../api/below-path.ts'
 import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
@@ -13,6 +13,7 @@ import type { OidcSettings } from '../../identity/identity-provider.ts'
 import { readText, readWord } from '../text-file.ts'
 import { RETENTION_MS } from '../../analytics/health-store.ts'
 import { type Webhook, webhookOf, WEBHOOKS_MAX, webhookSecrets } from '../../webhooks/webhook.ts'
+import { parseReceivers } from '../../webhooks/people/receivers.ts'
 import type { AnalyticsSettings } from '../../central/central-analytics.ts'
 import { PROBE_NAME_PATTERN } from '../../../policies/kit/check-options.ts'
 import type { CheckSettings } from '../../central/open-checks.ts'
@@ -101,9 +102,9 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
     '1h': settings.durationMs('analytics-keep-hours') ?? RETENTION_MS['1h'],
   }
   const targets = webhooksIn(settings.list('alert-webhook'))
-  const notices = noticeSettings(settings)
+  const told = { notices: noticeSettings(settings), ...peopleSettings(settings, reloads) }
   const file = settings.text('alert-webhook-secret-file')
-  if (targets.length === 0 && file === undefined) return { retention, notices }
+  if (targets.length === 0 && file === undefined) return { retention, ...told }
   if (file === undefined)
     throw new KonorError(
       'KONOR_CLI_USAGE',
@@ -112,7 +113,20 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
   const secrets = reloadedSecret(reloads, 'the secrets of webhooks', () =>
     webhookSecrets(readText(file, 'the secret'), file),
   )
-  return { retention, notices, webhooks: { targets, secrets } }
+  return { retention, ...told, webhooks: { targets, secrets } }
+}
+
+function peopleSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsSettings, 'people'> {
+  const file = settings.text('alert-receivers')
+  if (file === undefined) return {}
+  const readCa = (name: string): string =>
+    readText(resolve(dirname(file), name), 'the authority of a mail server')
+  const receivers = reloadedSecret(reloads, 'the receivers of alerts', () =>
+    parseReceivers(readText(file, 'the receivers of alerts'), file, readCa),
+  )
+  const [label] = settings.text('label')?.split('=') ?? []
+  const { url } = publicAddress(settings)
+  return { people: { receivers, ...(label && { label }), ...(url && { publicUrl: url }) } }
 }
 
 export function publicAddress(settings: Settings): { readonly url?: string; readonly path?: string } {

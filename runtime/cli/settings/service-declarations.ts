@@ -141,3 +141,35 @@ export const CHECK_SETTINGS: readonly Setting[] = [
     help: 'A program that policies may check as `{ program: NAME }`; repeatable. They can run no other. It runs as the user of central, without arguments.',
   },
 ]
+
+/** When alerts are raised, and where they are sent. */
+export const ALERT_SETTINGS: readonly Setting[] = [
+  {
+    name: 'alert-backup-age',
+    section: 'up',
+    type: 'duration',
+    value: 'duration',
+    help: 'How old the last backup may be before it is an alert: 8d, unless given. There is no alert while no backup is known.',
+  },
+  {
+    name: 'alert-receivers',
+    section: 'up',
+    type: 'text',
+    value: 'file',
+    help: 'A YAML file that says where people hear of alerts: Slack, Teams, PagerDuty, mail. It holds secrets; SIGHUP reads it anew.',
+  },
+  {
+    name: 'alert-webhook',
+    section: 'up',
+    type: 'list',
+    value: 'url',
+    help: 'Where alerts are sent, signed: https, or http on this machine. Repeatable.',
+  },
+  {
+    name: 'alert-webhook-secret-file',
+    section: 'up',
+    type: 'text',
+    value: 'file',
+    help: 'A file with the secret that webhooks are signed with, 16 characters or more; needed with --alert-webhook. Several lines are several secrets, and all of them sign. Without one, what namespaces send is signed with `webhook.secret` of the data directory.',
+  },
+]

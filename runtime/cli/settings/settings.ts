@@ -1,4 +1,9 @@
-import { CHECK_SETTINGS, IDENTITY_SETTINGS, JOURNAL_SETTINGS } from './service-declarations.ts'
+import {
+  ALERT_SETTINGS,
+  CHECK_SETTINGS,
+  IDENTITY_SETTINGS,
+  JOURNAL_SETTINGS,
+} from './service-declarations.ts'
 import type { Setting } from './setting.ts'
 
 export const OUTPUT_FORMATS = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name', 'svg', 'xstate'] as const
@@ -220,27 +225,7 @@ export const SETTINGS: readonly Setting[] = [
     fallback: '30d',
     help: 'How long it is kept in hours.',
   },
-  {
-    name: 'alert-backup-age',
-    section: 'up',
-    type: 'duration',
-    value: 'duration',
-    help: 'How old the last backup may be before it is an alert: 8d, unless given. There is no alert while no backup is known.',
-  },
-  {
-    name: 'alert-webhook',
-    section: 'up',
-    type: 'list',
-    value: 'url',
-    help: 'Where alerts are sent, signed: https, or http on this machine. Repeatable.',
-  },
-  {
-    name: 'alert-webhook-secret-file',
-    section: 'up',
-    type: 'text',
-    value: 'file',
-    help: 'A file with the secret that webhooks are signed with, 16 characters or more; needed with --alert-webhook. Several lines are several secrets, and all of them sign. Without one, what namespaces send is signed with `webhook.secret` of the data directory.',
-  },
+  ...ALERT_SETTINGS,
   {
     name: 'notify-host',
     section: 'up',

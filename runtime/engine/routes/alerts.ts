@@ -1,8 +1,9 @@
-import { alertAddress } from '../../../actors/vocabulary/addresses.ts'
+import { alertAddress, CLUSTER, receiverAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { emit, type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { AlertWords, Delivery } from '../../../actors/alert/chart.ts'
+import type { Bulletin } from '../../../actors/receiver/chart.ts'
 import { isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -41,11 +42,37 @@ export const alertRoute: Route = (view, input, _, { foldVersion }) => {
   const refused = isOpen ? undefined : tooMany(view, kind, foldVersion)
   if (refused !== undefined) return refused
   const { severity, summary, evidence } = body
+  const dated = foldVersion >= SINCE.alertsForPeople && { isDated: true }
   const raise = isOpen
-    ? tell(address, { type: 'RAISE', severity, summary, evidence: evidence as CborValue, targets })
+    ? tell(address, { type: 'RAISE', severity, summary, evidence: evidence as CborValue, targets, ...dated })
     : spawn(address, { kind, subject, severity, summary, evidence, targets } as CborValue)
   return { audit, reply: null, instructions: [raise, ...dropped.map(lost(body))] }
 }
+
+export type ReceiverChange = { readonly name: string } & (
+  | { readonly change: 'add' | 'forget' }
+  | { readonly change: 'tell'; readonly bulletin: Bulletin }
+)
+
+/** What the leader has for a receiver of alerts for people. */
+export const receiverRoute: Route = (view, input) => {
+  const body = input.body as unknown as ReceiverChange
+  const address = receiverAddress(body.name)
+  const isKnown = view.get(address) !== undefined
+  if (isKnown === (body.change === 'add')) return { reply: null, instructions: [] }
+  if (body.change === 'tell') {
+    const bulletin = body.bulletin as unknown as CborValue
+    return { reply: null, instructions: [tell(address, { type: 'TELL', bulletin })] }
+  }
+  return { reply: null, instructions: [isKnown ? { do: 'stop', address } : spawn(address, null)] }
+}
+
+/** A test may wake people, so the fold says who may send one, and the audit who did. */
+export const testAlertsRoute: Route = () => ({
+  audit: { action: 'alert.test', resource: CLUSTER, detail: {} },
+  reply: null,
+  instructions: [],
+})
 
 function tooMany(view: StateView, kind: string, foldVersion: number): Routed | undefined {
   const open = view.count('alert') - view.ended('alert').length

@@ -82,7 +82,9 @@ export const declareRoute: Route = (view, input, _, position) => {
       ),
       ...documents.map(change => declareDocument(view, change, input.by, body.job.id)),
       ...releaseDocuments(view, body),
-      ...body.sets.map(change => declareSet(view, change, input.by, body.job.id)),
+      ...body.sets.map(change =>
+        declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
+      ),
       ...body.groups.map(group => declareGroup(view, group)),
       ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
       ...remember(view, input, position, { job: body.job.id }),
@@ -197,10 +199,19 @@ function declareGroup(view: StateView, group: DeclareBody['groups'][number]): In
   return spawn(groupAddress(group.name), { ...group, lastRevision })
 }
 
-function declareSet(view: StateView, { path, declare }: SetChange, by: string, job: string): Instruction {
+function authorOf(by: string, { id, message }: DeclareBody['job'], foldVersion: number) {
+  const isKept = message !== undefined && foldVersion >= SINCE.versionsKeepMessage
+  return { by, job: id, ...(isKept && { message }) }
+}
+
+function declareSet(
+  view: StateView,
+  { path, declare }: SetChange,
+  author: ReturnType<typeof authorOf>,
+): Instruction {
   const address = configSetAddress(path)
-  if (declare === null) return tell(address, { type: 'DELETE', by, job })
-  const body = { ...declare, by, job }
+  if (declare === null) return tell(address, { type: 'DELETE', ...author })
+  const body = { ...declare, ...author }
   return view.get(address) === undefined
     ? spawn(address, { path, ...body })
     : tell(address, { type: 'DECLARE', ...body })

@@ -90,6 +90,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'allow-person': operatorsOnly,
   'rotate-keyring': operatorsOnly,
   'seal-key': operatorsOnly,
+  'test-alerts': operatorsOnly,
   'hand-over': operatorsOnly,
 }
 

@@ -8,7 +8,7 @@ import type { Input, Route } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { absenceRoute } from './absence.ts'
 import { adoptRoute } from './adopt.ts'
-import { alertRoute } from './alerts.ts'
+import { alertRoute, receiverRoute, testAlertsRoute } from './alerts.ts'
 import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import {
   barrierRoute,
@@ -73,6 +73,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     liveness: livenessRoute,
     meet: meetRoute,
     propose: requestRoute,
+    receiver: receiverRoute,
     redeem: redeemRoute,
     'remove-node': removeNodeRoute,
     report: reportRoute,
@@ -88,6 +89,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     'steer-app': steerAppRoute,
     'steer-stack': steerStackRoute,
     sync: syncRoute,
+    'test-alerts': testAlertsRoute,
     thaw: thawRoute,
     timer: timerRoute,
     'undrain-node': undrainNodeRoute,
@@ -146,6 +148,7 @@ const NEEDED: Readonly<Record<string, Scope>> = {
   'seal-key': 'admin',
   freeze: 'admin',
   thaw: 'admin',
+  'test-alerts': 'admin',
   'hand-over': 'admin',
   barrier: 'admin',
   redeem: 'node',

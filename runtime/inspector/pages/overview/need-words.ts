@@ -1,3 +1,4 @@
+import { pageOfSubject } from '../../../control/inspector-sections.ts'
 import type { CaseView, NeedKind } from '../../../control/overview-views.ts'
 import { deploymentHref } from '../../parts/words.ts'
 
@@ -84,8 +85,7 @@ export function subjectOf(kind: NeedKind, { name, reason }: CaseView): { text: s
     return { text: `Source ${name}`, href: `/sources/${encodeURIComponent(name)}` }
   if (kind === 'frozen') return { text: 'The cluster' }
   if (!kind.endsWith('alert')) return { text: name, href: `/groups/${encodeURIComponent(name)}` }
-  const [what = '', own = ''] = name.split('/')
-  const section = { node: 'nodes', group: 'groups', rollout: 'groups', source: 'sources' }[what]
-  if (section === undefined) return { text: what === 'cluster' ? 'The cluster' : name }
-  return { text: own, href: `/${section}/${encodeURIComponent(own)}` }
+  const page = pageOfSubject(name)
+  if (page === undefined) return { text: name.startsWith('cluster/') ? 'The cluster' : name }
+  return { text: page.name ?? 'The fleet', href: page.path }
 }

@@ -1,0 +1,81 @@
+import type { Bulletin } from '../../../actors/receiver/chart.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { AlertTestView } from '../../control/analytics-views.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { Answer } from '../delivery.ts'
+import { createClosing, DELIVERY_OUTCOMES, type PostingOptions, type WebhookStep } from '../posting-step.ts'
+import type { Receiver } from './receivers.ts'
+import { sendBulletin } from './send-bulletin.ts'
+
+export interface BulletinStepOptions extends Pick<PostingOptions, 'clock' | 'post' | 'onAttempt'> {
+  /** Asked at each attempt, since a reload may have mended an address. */
+  readonly receivers: () => readonly Receiver[]
+  readonly cluster: () => string
+  readonly label?: string
+  readonly publicUrl?: string
+  readonly logger: Logger
+}
+
+export interface BulletinStep extends WebhookStep {
+  /** Sends a test to each receiver, once and all at the same time. */
+  test(summary: string): Promise<readonly AlertTestView[]>
+}
+
+/** Delivers bulletins. Each receiver is owed one at a time, so one that is dead or slow holds up only its own. */
+export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
+  const { receivers, cluster, label, publicUrl, clock, post, logger, onAttempt } = options
+  const closing = createClosing()
+  const send = (receiver: Receiver, bulletin: Bulletin): Promise<Answer> => {
+    const sender = { name: label ?? `konor ${cluster()}`, ...(publicUrl === undefined ? {} : { publicUrl }) }
+    return sendBulletin(receiver, bulletin, {
+      clusterId: cluster(),
+      sender,
+      clock,
+      post,
+      closing: closing.signal,
+    })
+  }
+  return {
+    ...DELIVERY_OUTCOMES,
+    async perform({ data }) {
+      const bulletin = data as unknown as Bulletin
+      const receiver = receivers().find(({ name }) => name === bulletin.receiver)
+      if (receiver === undefined)
+        throw new KonorError(
+          'KONOR_ANALYTICS_WEBHOOK_GONE',
+          `no receiver ${bulletin.receiver} is configured any more`,
+        )
+      const { isTaken, said, retryAfterMs } = await send(receiver, bulletin)
+      onAttempt?.(isTaken ? 'delivered' : 'failed')
+      const about = { receiver: receiver.name, kind: bulletin.kind, answer: said }
+      if (isTaken) {
+        logger.info({ ...about, event: bulletin.event, alerts: bulletin.count }, 'a receiver took an alert')
+        return () => ({ event: { type: 'DELIVERED' } })
+      }
+      logger.warn(about, `receiver ${receiver.name} took no alert; it is tried again`)
+      const details = retryAfterMs === undefined ? {} : { retryAfterMs }
+      throw new KonorError('KONOR_ANALYTICS_WEBHOOK', `receiver ${receiver.name} took no alert: ${said}`, {
+        details,
+      })
+    },
+    test: summary =>
+      Promise.all(
+        receivers().map(async receiver => {
+          const bulletin = testBulletin(receiver.name, summary, clock.wallMs())
+          const view = { receiver: receiver.name, type: receiver.type }
+          const { isTaken, said } = await send(receiver, bulletin)
+          if (receiver.type !== 'pagerduty' || !isTaken) return { ...view, taken: isTaken, answer: said }
+          // A test must leave no incident open.
+          const end = await send(receiver, { ...bulletin, event: 'over' })
+          return { ...view, taken: end.isTaken, answer: `trigger: ${said}; resolve: ${end.said}` }
+        }),
+      ),
+    close: () => closing.abort(),
+  }
+}
+
+function testBulletin(receiver: string, summary: string, atMs: number): Bulletin {
+  const incident = { kind: 'test', fromSeq: 0, toSeq: 0, raisedAtMs: atMs, count: 1, subjects: [] }
+  const words = { severity: 'warning', summaries: [summary], changes: [], reason: null } as const
+  return { ...incident, ...words, receiver, event: 'raised', atMs }
+}

@@ -1,0 +1,31 @@
+import test from 'ava'
+import { parseReceivers } from './receivers.ts'
+
+const parse = (text: string) => parseReceivers(text, 'r.yaml', () => '')
+const mail = (more: string) => `m: { type: mail, from: a@x.invalid, to: b@x.invalid, ${more} }`
+
+test('a bad file of receivers is refused with its cause, and no value of it is quoted', t => {
+  for (const [text, cause] of [
+    ['https://chat.invalid/SECRET', /expected names/],
+    ['SECRET: { type: slack }', /receiver 1: expected a name/],
+    ['a: { type: SECRET }', /a: type: expected one of slack/],
+    ['a: { type: slack, url: http://SECRET.invalid/SECRET }', /a: url: expected https/],
+    ['a: { type: slack, SECRET }', /the fields of slack are/],
+    ['a: { type: slack, url: "SECRET }', /line 1 is not YAML/],
+    ['a: { type: slack, url: *SECRET }', /needs quotes/],
+    ['a: { type: slack, url: !SECRET }', /not YAML/],
+    ['a: { type: pagerduty, routingKey: SECRET }', /32 characters/],
+    [mail('server: SECRET'), /HOST:PORT/],
+    [mail('server: "x.invalid:25", password: SECRET'), /user is missing/],
+    [mail('server: "x.invalid:25", tls: none, user: u, password: SECRET'), /password in clear/],
+    ['m: { type: mail, server: "x.invalid:25", from: a@x.invalid, to: "b@x.invalid\\nBcc: SECRET" }', /to: /],
+  ] as const)
+    t.notRegex(t.throws(() => parse(text), { code: 'KONOR_CLI_USAGE', message: cause }).message, /secret/i)
+})
+
+test('mail is encrypted unless the file says otherwise, and a password stays as it was written', t => {
+  t.like(parse(mail('server: "x.invalid:587", user: u, password: 007')), [
+    { tls: 'starttls', login: { pass: '007' } },
+  ])
+  t.like(parse(mail('server: "x.invalid:465"')), [{ tls: 'tls' }])
+})

@@ -1,0 +1,54 @@
+import { selfSigned } from '../../../simulations/kit/self-signed.ts'
+import { testWith } from '../../../simulations/kit/test-with.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { PASSWORD, startMailServer } from './mail-server.test.kit.ts'
+import type { MailWay } from './receivers.ts'
+import { sendMail } from './send-mail.ts'
+
+const testWithOpenssl = await testWith('openssl')
+const MAIL = { id: 'two', follows: 'one', subject: 'a\r\nBcc: c@x.invalid', text: 'b\n.\nQUIT\n', atMs: 0 }
+
+function send(port: number, way: Partial<MailWay>) {
+  const login = { user: 'konor', pass: PASSWORD }
+  const usual = { host: '127.0.0.1', port, login, from: 'konor@x.invalid', to: ['ops@x.invalid'] }
+  return sendMail({ type: 'mail', tls: 'starttls', ...usual, ...way }, MAIL, new AbortController().signal)
+}
+
+testWithOpenssl('mail goes by STARTTLS or TLS, and its words add no header', async (t, openssl) => {
+  const { cert, key } = selfSigned(openssl, tempDir(t))
+  const story = async (tls: MailWay['tls']) => {
+    const { port, mails, logins } = await startMailServer(t, { cert, key, secure: tls === 'tls' })
+    t.like(await send(port, { tls, ca: String(cert) }), { isTaken: true })
+    t.deepEqual(logins, [{ isSecure: true }])
+    t.regex(mails[0] ?? '', /^In-Reply-To: <one@x.invalid>/m)
+    t.regex(mails[0] ?? '', /QUIT/)
+    t.notRegex(mails[0] ?? '', /^Bcc/m)
+  }
+  await Promise.all([story('starttls'), story('tls')])
+})
+
+testWithOpenssl(
+  'no password leaves without trusted TLS, and a refusal quotes nothing',
+  async (t, openssl) => {
+    const { cert, key } = selfSigned(openssl, tempDir(t))
+    const ca = String(cert)
+    const plain = await startMailServer(t, { cert, key, disabledCommands: ['STARTTLS'] })
+    const untrusted = await startMailServer(t, { cert, key })
+    const { port } = await startMailServer(t, { cert, key })
+    const answers = await Promise.all([
+      send(plain.port, { ca }),
+      send(untrusted.port, {}),
+      send(port, { ca, login: { user: 'konor', pass: 'another' } }),
+      send(port, { ca, to: ['nobody@x.invalid'] }),
+      send(port, { ca, to: ['nobody@x.invalid', 'ops@x.invalid'] }),
+    ])
+    t.deepEqual(answers, [
+      { isTaken: false, said: 'it offers no STARTTLS (500), so nothing was sent' },
+      { isTaken: false, said: 'its certificate is not trusted for this host: see caFile' },
+      { isTaken: false, said: 'it refused the user or the password (535)' },
+      { isTaken: false, said: 'it refused the recipients (550)' },
+      { isTaken: true, said: 'it took the mail, but refused 1 of the 2 recipients' },
+    ])
+    t.deepEqual([...plain.logins, ...untrusted.logins], [])
+  },
+)

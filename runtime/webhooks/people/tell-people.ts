@@ -1,0 +1,69 @@
+import { receiverAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Leader } from '../../engine/leader.ts'
+import type { ReceiverChange } from '../../engine/routes/alerts.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import type { CancelTimer, Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import { nextBulletin } from './next-bulletin.ts'
+import type { Receiver } from './receivers.ts'
+
+/** The time between two bulletins to one receiver, at least. Slack takes one message a second. */
+export const BULLETIN_EVERY_MS = 2_000
+/** Receivers that the state remembers. One that a central's file lacks for a while goes on where it was. */
+const RECEIVERS_KEPT_MAX = 64
+
+export interface TellPeopleOptions {
+  readonly leader: Leader
+  readonly receivers: () => readonly Receiver[]
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/**
+ * Keeps each receiver up to date: what the alerts say and it has not been told becomes its next bulletin. All of that
+ * is read from the state, so a new leader goes on where the last one ended. Answers how to stop.
+ */
+export function tellPeople({ leader, receivers, clock, logger }: TellPeopleOptions): () => void {
+  let cancel: CancelTimer | undefined
+  let isStopped = false
+  const record = (change: ReceiverChange) =>
+    leader.submitFact({
+      route: 'receiver',
+      by: 'system',
+      scopes: ['system'],
+      body: change as unknown as CborValue,
+    })
+  const look = async (): Promise<void> => {
+    try {
+      await Promise.all(changesFor(leader.view, receivers(), clock.wallMs()).map(record))
+    } catch (err) {
+      if (!isStopped) logger.warn({ err }, 'an alert for people was not recorded; it is tried again')
+    }
+    if (!isStopped) cancel = clock.startTimer(BULLETIN_EVERY_MS, () => void look())
+  }
+  void look()
+  return () => {
+    isStopped = true
+    cancel?.()
+  }
+}
+
+function changesFor(view: StateView, receivers: readonly Receiver[], nowMs: number): ReceiverChange[] {
+  const alerts = view.list('alert').map(record => contextOf(record))
+  const news = receivers.flatMap(({ name, severity }): ReceiverChange[] => {
+    const told = contextAt(view, receiverAddress(name))
+    if (told === undefined) return [{ change: 'add', name }]
+    if (told.owed !== null) return []
+    const wanted = severity === 'warning' ? alerts : alerts.filter(alert => alert.severity === severity)
+    const bulletin = nextBulletin(view, told, wanted, nowMs)
+    return bulletin === undefined ? [] : [{ change: 'tell', name, bulletin }]
+  })
+  if (view.count('receiver') <= RECEIVERS_KEPT_MAX) return news
+  const unused = view
+    .list('receiver')
+    .map(record => contextOf(record))
+    .filter(({ name, owed }) => owed === null && !receivers.some(one => one.name === name))
+  return [...news, ...unused.map(({ name }) => ({ change: 'forget' as const, name }))]
+}
