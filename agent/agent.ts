@@ -15,7 +15,7 @@ import type { Random } from '../runtime/ports/random.ts'
 import { type AgentHost, nodeAgentHost } from './agent-host.ts'
 import type { AppsHost, LinkedRunner } from './central-link/central-link-options.ts'
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
-import { mustHaveToken, tellKeptName, withTokens } from './central-link/joining.ts'
+import { mustHaveToken, refusalOfName, withTokens } from './central-link/joining.ts'
 import type { News } from './groups/group-views.ts'
 import { createBundleSource, openBundles } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
@@ -43,7 +43,7 @@ export interface AgentOptions {
   readonly tokens: readonly string[]
   /**
    * The name that the node wishes for; default: its host name. A node that has joined keeps its name until it was
-   * removed and joins again.
+   * removed and joins again, and another one is refused.
    */
   readonly name?: string
   /** Default: those of the last start. */
@@ -122,7 +122,10 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
     const startOf = (state: NodeState): NodeState =>
       begun(withTokens(state, tokens), name, options.name !== undefined, options.labels)
     // Looked at before anything is served, so that a mistake of the person who starts it is told at once.
-    mustHaveToken(startOf(store.state))
+    const started = startOf(store.state)
+    mustHaveToken(started)
+    const misnamed = refusalOfName(options.name, started.name)
+    if (misnamed !== undefined) throw misnamed
     const rejoinWith = tokens.filter(({ ephemeral }) => ephemeral)
     const agent = new Agent({ ...options, host, rejoinWith }, name, store, release)
     await agent.start(startOf)
@@ -209,14 +212,14 @@ class Agent implements RunningAgent {
       logger,
       ...options.peers,
     })
-    const parts = { store, groups, membership, transport, clock, random, logger, faults, version }
+    const parts = { store, groups, membership, transport, clock, random, logger, faults, version, platform }
     this.#central = new CentralLink({
       ...parts,
       ...backoff,
       ...(options.apps === undefined ? {} : { apps: options.apps }),
       ...(options.runner === undefined ? {} : { runner: options.runner }),
-      platform,
       rejoinWith: options.rejoinWith,
+      chosenName: options.name,
       onHopeless: error => this.#end(error),
       onUp: () => this.#linkUp(),
       onDown: () => this.#linkDown(),
@@ -300,7 +303,6 @@ class Agent implements RunningAgent {
       try {
         await this.#store.update(startOf)
         if (this.#stopping !== undefined) return
-        tellKeptName(logger, this.#options.name, this.node)
         this.#membership.start()
         this.#linkDown()
         return this.#central.start()

@@ -34,7 +34,7 @@ export const groupChart = defineChart<GroupContext>({
     // A group that is made again goes on counting where the deleted one stopped: revisions are never reused.
     const spec = input as unknown as Pick<
       GroupContext,
-      'name' | 'sets' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'lastRevision'
+      'name' | 'sets' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector' | 'lastRevision'
     >
     return {
       ...spec,
@@ -200,12 +200,13 @@ export const groupChart = defineChart<GroupContext>({
     isAheadOfCommitted: (context, event: SubEvent) => context.committed !== null && isAhead(context, event),
   },
   updates: {
-    respec: (_, { sets, policy, labels, absentAfter, processes }: On<GroupEvent, 'RESPEC'>) => ({
+    respec: (_, { sets, policy, labels, absentAfter, processes, selector }: On<GroupEvent, 'RESPEC'>) => ({
       sets,
       policy,
       labels,
       absentAfter,
       processes,
+      selector,
     }),
     countRetry: ({ retry }) => ({ retry: retry + 1 }),
     countNodes: (context, { before, after }: SubEvent) => ({

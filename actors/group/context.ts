@@ -1,3 +1,4 @@
+import type { NodeLabels } from '../vocabulary/node-labels.ts'
 import type { CountedNode } from '../vocabulary/counts.ts'
 import type { Content, GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
@@ -60,6 +61,8 @@ export interface GroupContext {
   readonly absentAfter?: string | undefined
   /** Programs that each node should run, by the names that they register with. */
   readonly processes?: readonly string[] | undefined
+  /** Takes the nodes to which tokens bound these labels, beside those that have a token of the group. */
+  readonly selector?: NodeLabels | undefined
   /** Highest revision ever used, or seen at an agent: the next one is above it. */
   readonly lastRevision: Revision
   /** The newest revision that a node has shown as committed at a take-over: older ones are never adopted. */
@@ -111,6 +114,7 @@ export type GroupEvent =
       readonly labels: Readonly<Record<string, string>>
       readonly absentAfter?: string
       readonly processes?: readonly string[]
+      readonly selector?: NodeLabels
     }
   | { readonly type: 'ROLL'; readonly job: string; readonly kind: RevisionKind; readonly plan: GroupPlan }
   | {

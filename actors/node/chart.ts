@@ -1,3 +1,4 @@
+import type { NodeLabels } from '../vocabulary/node-labels.ts'
 import { identityAddress, subscriptionAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { type ActorEvent, emit, type Instruction, spawn, tell } from '../vocabulary/instruction.ts'
@@ -11,7 +12,10 @@ export interface NodeContext {
   readonly key: string
   /** It joined with an ephemeral token, and is forgotten when it has ended. */
   readonly ephemeral?: true
+  /** What its agent claims, and over that what tokens bound. */
   readonly labels: Readonly<Record<string, string>>
+  /** What tokens bound: groups select by these alone. Left out where no token had labels. */
+  readonly bound?: NodeLabels
   readonly platform: Readonly<Record<string, string>>
   readonly version: string
   /** Group → phase of its subscription, as the subscription tells it. */
@@ -23,7 +27,14 @@ export interface NodeContext {
 }
 
 export type NodeEvent =
-  | { readonly type: 'JOIN_GROUP'; readonly group: string }
+  | {
+      readonly type: 'JOIN_GROUP'
+      readonly group: string
+      /** How the node stands when a selector takes it; left out when a token adds the group. */
+      readonly selected?: { readonly offline: boolean; readonly draining: boolean }
+    }
+  | { readonly type: 'LEAVE_GROUP'; readonly group: string }
+  | { readonly type: 'BIND'; readonly bound: NodeLabels }
   | {
       readonly type: 'HELLO'
       readonly labels: Readonly<Record<string, string>>
@@ -72,6 +83,8 @@ export const nodeChart = defineChart<NodeContext>({
       REPORT: { guard: 'isNewReport', actions: ['noteReport', 'passReport'] },
       GROUP_PHASE: { actions: 'notePhase' },
       JOIN_GROUP: { actions: ['noteGroup', 'spawnSubscription'] },
+      LEAVE_GROUP: { actions: ['forgetGroup', 'removeSubscription'] },
+      BIND: { actions: 'noteBound' },
     },
     states: {
       lifecycle: {
@@ -137,8 +150,8 @@ export const nodeChart = defineChart<NodeContext>({
     isTo: (_, event: Liveness, { to: wanted }: { readonly to: string }) => event.to === wanted,
   },
   updates: {
-    noteHello: ({ groups }, { labels, platform, version, groups: known }: On<NodeEvent, 'HELLO'>) => ({
-      labels,
+    noteHello: ({ groups, bound }, { labels, platform, version, groups: known }: On<NodeEvent, 'HELLO'>) => ({
+      labels: bound === undefined ? labels : { ...labels, ...bound.labels },
       platform,
       version,
       // A deleted group told nobody: what it left here would keep the node busy for ever.
@@ -151,6 +164,13 @@ export const nodeChart = defineChart<NodeContext>({
     noteGroup: ({ groups }, { group }: On<NodeEvent, 'JOIN_GROUP'>) => ({
       groups: { ...groups, [group]: 'waiting' },
     }),
+    forgetGroup: ({ groups }, { group }: On<NodeEvent, 'LEAVE_GROUP'>) => ({
+      groups: Object.fromEntries(Object.entries(groups).filter(([name]) => name !== group)),
+    }),
+    noteBound: ({ labels }, { bound }: On<NodeEvent, 'BIND'>) => ({
+      bound,
+      labels: { ...labels, ...bound.labels },
+    }),
     noteSince: (_, { at }: Liveness) => ({ sinceMs: at.wallMs }),
   },
   instructions: {
@@ -159,8 +179,16 @@ export const nodeChart = defineChart<NodeContext>({
       report.groups.map(one =>
         tell(subscriptionAddress(one.group, name), { type: 'REPORT', report: one as never }),
       ),
-    spawnSubscription: ({ name }, { group }: On<NodeEvent, 'JOIN_GROUP'>) =>
-      spawn(subscriptionAddress(group, name), { group, node: name }),
+    spawnSubscription: ({ name }, { group, selected }: On<NodeEvent, 'JOIN_GROUP'>) => [
+      spawn(subscriptionAddress(group, name), {
+        group,
+        node: name,
+        ...(selected && { via: 'labels', offline: selected.offline }),
+      }),
+      ...(selected?.draining === true ? [tell(subscriptionAddress(group, name), { type: 'DRAIN' })] : []),
+    ],
+    removeSubscription: ({ name }, { group }: On<NodeEvent, 'LEAVE_GROUP'>) =>
+      tell(subscriptionAddress(group, name), { type: 'REMOVE' }),
     announce: ({ name }, { to: now }: Liveness) => emit('node.liveness', { node: name, liveness: now }),
     announceAlive: ({ name }) => emit('node.liveness', { node: name, liveness: 'alive' }),
     tellOffline: context => tellSubscriptions(context, { type: 'LIVENESS', offline: true }),

@@ -8,6 +8,8 @@ import type { GroupReport, ProgramReport } from '../vocabulary/report.ts'
 export interface SubscriptionContext extends CountedNode {
   readonly group: string
   readonly node: string
+  /** Set while only the selector of the group holds the node; left out once a token does. */
+  readonly via?: 'labels' | undefined
   /** The standing that the group was last told, so that it hears of changes only. */
   readonly told: CountedNode
   readonly activation: number
@@ -22,12 +24,15 @@ export interface SubscriptionContext extends CountedNode {
 export type SubscriptionEvent =
   | { readonly type: 'REPORT'; readonly report: GroupReport }
   | { readonly type: 'LIVENESS'; readonly offline: boolean }
+  | { readonly type: 'REDEEMED' }
   | { readonly type: 'ABSENT' }
   | { readonly type: 'DRAIN' }
   | { readonly type: 'UNDRAIN' }
   | { readonly type: 'REMOVE' }
 
 type Report = On<SubscriptionEvent, 'REPORT'>
+
+type Birth = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & { readonly offline?: boolean }
 
 const NOWHERE: CountedNode = { offline: false, active: null, digest: null, progress: null }
 
@@ -39,9 +44,9 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
   kind: 'sub',
   name: 'sub@1',
   initialContext: (input, at) => ({
-    ...(input as { readonly group: string; readonly node: string }),
     ...NOWHERE,
-    told: NOWHERE,
+    ...(input as unknown as Birth),
+    told: { ...NOWHERE, offline: (input as unknown as Birth).offline ?? false },
     activation: 0,
     fallback: null,
     processes: 0,
@@ -49,6 +54,7 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
   }),
   config: {
     initial: 'following',
+    on: { REDEEMED: { actions: 'noteToken' } },
     states: {
       following: {
         entry: ['announceJoined', 'tellGroupJoined'],
@@ -123,6 +129,7 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
           }),
     }),
     noteLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
+    noteToken: () => ({ via: undefined }),
     noteTold: context => ({ told: standingOf(context) }),
   },
   instructions: {

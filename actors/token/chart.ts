@@ -1,3 +1,4 @@
+import type { NodeLabels } from '../vocabulary/node-labels.ts'
 import { defineChart } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
@@ -6,7 +7,9 @@ export const TOKEN_USES_MAX = 10_000
 
 export interface TokenContext {
   readonly id: string
-  readonly group: string
+  /** The group that it adds to a node, the labels that it binds to it, or both. */
+  readonly group?: string
+  readonly binds?: NodeLabels
   /** Only the digest of the secret is kept. */
   readonly secretDigest: string
   readonly uses: number
@@ -73,11 +76,18 @@ export const tokenChart = defineChart<TokenContext>({
   },
   instructions: {
     // A token that got a use back is active again, and is not new.
-    announceCreated: ({ id, group, uses }, { type }: { readonly type: string }) =>
-      type === 'RELEASE' ? [] : emit('token.created', { token: id, group, uses }),
-    announceRevoked: ({ id, group }) => [
+    announceCreated: (context, { type }: { readonly type: string }) =>
+      type === 'RELEASE'
+        ? []
+        : emit('token.created', { token: context.id, ...grantOf(context), uses: context.uses }),
+    announceRevoked: context => [
       { do: 'reply', body: null },
-      emit('token.revoked', { token: id, group }),
+      emit('token.revoked', { token: context.id, ...grantOf(context) }),
     ],
   },
 })
+
+/** What a token gives, without the part that it does not have. */
+export function grantOf({ group, binds }: Pick<TokenContext, 'group' | 'binds'>) {
+  return { ...(group !== undefined && { group }), ...(binds && { binds }) }
+}

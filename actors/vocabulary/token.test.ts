@@ -75,7 +75,7 @@ test('a token is taken in quotes, behind a byte-order mark, and wrapped as mail 
 
 test('what is wrong with a token is named as just that', t => {
   const text = encodeToken(token)
-  const newer = `konor1.${Buffer.from(encodeCanonical({ ...token, v: 2 })).toString('base64url')}`
+  const newer = `konor1.${Buffer.from(encodeCanonical({ ...token, v: 3 })).toString('base64url')}`
   for (let length = 1; length < text.length; length++)
     t.throws(() => decodeToken(text.slice(0, length)), { message: /^the token is cut/ })
   const named: readonly (readonly [string, RegExp])[] = [
@@ -95,7 +95,7 @@ test('what is wrong with a token is named as just that', t => {
 test('a well-formed map with wrong fields is refused', t => {
   const base = { v: 1, ...token, bundleKey: new Uint8Array(32) }
   const wrongs = [
-    { v: 2 },
+    { v: 3 },
     { key: new Uint8Array(31) },
     { key: 'text' },
     { bundleKey: 1 },

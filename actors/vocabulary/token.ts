@@ -4,7 +4,7 @@ import { encodeCanonical } from './canonical/encode-canonical.ts'
 import { KonorError } from './errors/konor-error.ts'
 import { isName } from './names.ts'
 
-/** What a subscription token carries: all that a fresh machine needs to join one group, and to know its central. */
+/** What a subscription token carries: all that a fresh machine needs to join, and to know its central. */
 export interface Token {
   /** `host:port` of central's link. */
   readonly address: string
@@ -14,7 +14,8 @@ export interface Token {
   readonly key: Uint8Array
   /** The key of bundles that are passed on between agents; absent while the cluster has none. */
   readonly bundleKey?: Uint8Array
-  readonly group: string
+  /** Absent from a token that only binds labels. The labels themselves are at central, where no holder can alter them. */
+  readonly group?: string
   /** Names the token; may be shown and logged. */
   readonly id: string
   /** Proves the right to join; shown once and never logged. */
@@ -27,6 +28,8 @@ export interface Token {
 export const TOKEN_LENGTH_MAX = 2_048
 const PREFIX = 'konor1.'
 const VERSION = 1
+/** Of a token without a group: an older agent cannot keep one, and so says that it needs an upgrade. */
+const VERSION_WITHOUT_GROUP = 2
 const KEY_BYTES = 32
 const TEXT_LENGTH_MAX = 256
 const CUT = 'is cut: a part of it is missing. Copy it whole, with all its lines'
@@ -38,12 +41,12 @@ const NEWER = 'is of a newer version of Konorkestra than this agent: upgrade the
 export function encodeToken(token: Token): string {
   const { address, cluster, key, bundleKey, group, id, secret } = token
   const optional = bundleKey === undefined ? {} : { bundleKey }
+  const versioned = group === undefined ? { v: VERSION_WITHOUT_GROUP } : { v: VERSION, group }
   const bytes = encodeCanonical({
-    v: VERSION,
+    ...versioned,
     address,
     cluster,
     key,
-    group,
     id,
     secret,
     ...optional,
@@ -84,20 +87,13 @@ function readToken(word: string): Token | string {
   const fields = faultOfWord(word) ?? readFields(word.slice(PREFIX.length))
   if (typeof fields === 'string') return fields
   const { v: version, address, cluster, key, bundleKey, group, id, secret } = fields
-  if (typeof version === 'number' && version > VERSION) return NEWER
-  if (version !== VERSION || !isKey(key) || !(bundleKey === undefined || isKey(bundleKey))) return ALTERED
+  if (typeof version === 'number' && version > VERSION_WITHOUT_GROUP) return NEWER
+  if (!isKey(key) || !(bundleKey === undefined || isKey(bundleKey))) return ALTERED
   if (!isText(address) || !isText(cluster) || !isText(id) || !isText(secret)) return ALTERED
-  if (!isText(group) || !isName(group)) return ALTERED
-  return {
-    address,
-    cluster,
-    key,
-    group,
-    id,
-    secret,
-    ...(bundleKey === undefined ? {} : { bundleKey }),
-    ...lifeOf(fields),
-  }
+  const common = { address, cluster, key, id, secret, ...lifeOf(fields) }
+  if (version === VERSION_WITHOUT_GROUP && group === undefined) return common
+  if (version !== VERSION || !isText(group) || !isName(group)) return ALTERED
+  return { ...common, group, ...(bundleKey === undefined ? {} : { bundleKey }) }
 }
 
 function lifeOf({ ephemeral }: { readonly ephemeral?: unknown }): Pick<Token, 'ephemeral'> {

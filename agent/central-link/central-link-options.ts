@@ -46,12 +46,14 @@ export interface CentralLinkOptions {
   readonly platform: Readonly<Record<string, string>>
   /** The program's version. */
   readonly version: string
+  /** The name that the operator asked for, if any. */
+  readonly chosenName?: string | undefined
   readonly backoff?: Backoff
   readonly apps?: AppsHost
   readonly runner?: LinkedRunner
   /** Central welcomed the node; the link on which it did is down. */
   readonly onUp: () => void
   readonly onDown: () => void
-  /** Central refused every token, and the node was never a member: nothing will come of this agent. */
+  /** Central refused every token, or knows the node by another name than the chosen one: nothing will come of this agent. */
   readonly onHopeless: (error: Error) => void
 }

@@ -12,6 +12,7 @@ import {
   type CentralMessage,
   type CentralsMessage,
   type DesireMessage,
+  type GroupsMessage,
   LINK_PROTOCOL,
   type MeasuredMessage,
   type PingMessage,
@@ -23,7 +24,7 @@ import {
 } from '../../runtime/links/protocol.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import type { FollowedHistory } from './followed-history.ts'
-import { tellKeptName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
+import { refusalOfName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyAsks } from './value-key-asks.ts'
 
@@ -126,6 +127,8 @@ export class CentralSession implements LinkHandler {
         return this.#redeemed(message)
       case 'welcome':
         return this.#welcomed(message)
+      case 'groups':
+        return this.#regrouped(message)
       case 'gossip':
         return this.#options.membership.invited(message.gossip)
       case 'centrals':
@@ -161,11 +164,10 @@ export class CentralSession implements LinkHandler {
 
   async #redeemed({ token, group, name }: Redeemed): Promise<void> {
     const { store, groups, logger } = this.#options
-    tellKeptName(logger, store.state.name ?? undefined, name)
     // Durable before hello: a token is redeemed again until this agent knows that it was.
     await store.update(state => ({ ...withTokenSettled(state, token, 'redeemed'), name }))
-    logger.info({ tokenId: token, group, node: name }, 'joined a group')
-    groups.joined(group)
+    logger.info({ tokenId: token, group, node: name }, group === undefined ? 'joined' : 'joined a group')
+    if (group !== undefined) groups.joined(group)
     this.#settled(token)
   }
 
@@ -178,6 +180,13 @@ export class CentralSession implements LinkHandler {
         new KonorError('KONOR_LINK_MALFORMED', `central chose protocol ${protocol}, this agent has ${range}`),
       )
       return
+    }
+    const { store, chosenName, onHopeless } = this.#options
+    // Beside a new token the chosen name was stored as a wish, since the node might have been removed.
+    const misnamed = refusalOfName(chosenName, welcome.node)
+    if (misnamed !== undefined) {
+      await store.update(state => ({ ...state, name: welcome.node }))
+      return onHopeless(misnamed)
     }
     this.#heartbeat.stop()
     this.#heartbeat = this.#watch(heartbeatMs)
@@ -194,6 +203,13 @@ export class CentralSession implements LinkHandler {
     membership.welcomed(welcome)
     onWelcomed()
     this.#options.runner?.linked(this.#long)
+  }
+
+  async #regrouped(message: GroupsMessage): Promise<void> {
+    const { store, groups, membership } = this.#options
+    const orphaned = store.state.orphaned.filter(group => !message.groups.includes(group))
+    await this.#fenced(() => groups.welcomed({ ...message, orphaned }))
+    if (!this.#ended) membership.welcomed(message)
   }
 
   #surveyed(): void {
@@ -321,6 +337,7 @@ export class CentralSession implements LinkHandler {
       platform,
       version,
       opens: true,
+      regroups: true,
       run: this.#options.run,
       ...this.#options.history.inHello,
     })

@@ -5,7 +5,6 @@ import { emptyNodeState, withRecord } from '../store/node-state.ts'
 import { createMemoryTransport } from '../../runtime/links/memory-link.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { TestCentral } from '../testing/test-central.ts'
-import { silentLogger } from '../../runtime/ports/logger.ts'
 import { TOKENS_MAX, withTokenSettled, withTokens } from './joining.ts'
 import { agentStarter } from './linked-agent.test.kit.ts'
 
@@ -112,20 +111,14 @@ test('an agent follows a central that moves twice, and finds it where it still i
   await central.close()
 })
 
-test('a new name is spoken of, and taken by a node that was removed and joins again', async t => {
+test('a new name is refused, and taken by a node that was removed and joins again', async t => {
   const transport = createMemoryTransport()
   const central = new TestCentral()
   await central.listen(transport)
   t.teardown(() => central.close())
-  const warnings: string[] = []
-  const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) }
   const start = agentStarter(t, transport, [central.token('web')])
-  await (await start({ logger })).stop()
-  t.deepEqual(warnings, [])
-  const renamed = await start({ name: 'n2', logger })
-  t.is(renamed.node, 'n1')
-  t.regex(warnings[0] ?? '', /stays n1.*konor node remove n1.*--name n2/)
-  await renamed.stop()
+  await (await start()).stop()
+  await t.throwsAsync(start({ name: 'n2' }), { code: 'KONOR_AGENT_BAD_NAME', message: /joined as n1/ })
   const joined = await start({ name: 'n2', tokens: [central.token('web', 'token-of-web-2')] })
   t.is(joined.node, 'n2')
 })

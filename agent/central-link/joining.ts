@@ -3,7 +3,6 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Token } from '../../actors/vocabulary/token.ts'
 import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'
-import type { Logger } from '../../runtime/ports/logger.ts'
 
 /** Tokens that one agent keeps. */
 export const TOKENS_MAX = 1_024
@@ -51,7 +50,7 @@ function withToken(state: NodeState, token: Token): NodeState {
       'KONOR_AGENT_OTHER_CLUSTER',
       `token ${id} is of cluster ${token.cluster}, but this data directory belongs to ${state.cluster.id}`,
     )
-  const held: HeldToken = { id, group, secret, state: 'pending' }
+  const held: HeldToken = { id, ...(group !== undefined && { group }), secret, state: 'pending' }
   const before = state.tokens.find(one => one.id === id)
   const others = withRoom(
     state,
@@ -80,7 +79,8 @@ function withRoom({ groups }: NodeState, tokens: readonly HeldToken[]): readonly
   if (tokens.length < TOKENS_MAX) return tokens
   const left = new Set(groups.filter(({ member }) => !member).map(({ group }) => group))
   const oldest = tokens.findIndex(
-    ({ state, group }) => state === 'refused' || (state === 'redeemed' && left.has(group)),
+    ({ state, group }) =>
+      state === 'refused' || (state === 'redeemed' && group !== undefined && left.has(group)),
   )
   if (oldest >= 0) return tokens.toSpliced(oldest, 1)
   throw new KonorError('KONOR_AGENT_TOO_MANY_GROUPS', `this agent holds ${TOKENS_MAX} tokens already`)
@@ -88,7 +88,7 @@ function withRoom({ groups }: NodeState, tokens: readonly HeldToken[]): readonly
 
 /** The key of its group that a token brings; the next welcome says which groups, and so which keys, the node has. */
 function withBundleKey({ bundleKeys }: NodeState, { group, bundleKey: key }: Token): readonly BundleKey[] {
-  if (key === undefined) return bundleKeys
+  if (key === undefined || group === undefined) return bundleKeys
   return [...bundleKeys.filter(one => one.group !== group), { group, key }]
 }
 
@@ -129,13 +129,17 @@ export function centralAddresses({ cluster }: NodeState): string {
   return [...new Set([...(cluster?.address ?? '').split(','), ...(cluster?.centrals ?? [])])].join(',')
 }
 
-/** A machine was renamed, and its node was not: somebody who asked for the new name hears what gives it. */
-export function tellKeptName(logger: Logger, wish: string | undefined, name: string): void {
-  if (wish === undefined || wish === name) return
-  logger.warn(
-    { node: name, wish },
-    `this node stays ${name}, as central knows it: to call it ${wish}, run "konor node remove ${name}", and start the agent ` +
-      `with --name ${wish} and a new token`,
+/** The refusal of `--name` for a node that has another name; undefined when none was chosen, or that one. */
+export function refusalOfName(chosen: string | undefined, name: string | null): KonorError | undefined {
+  if (chosen === undefined || name === null || chosen === name) return undefined
+  return new KonorError(
+    'KONOR_AGENT_BAD_NAME',
+    `this node has joined as ${name} and cannot become ${chosen}: rollouts, alerts and the audit know it by its name`,
+    {
+      help:
+        `Start the agent without --name. Or run "konor node remove ${name}", and start it with --name ${chosen} ` +
+        'and a new token.',
+    },
   )
 }
 
@@ -148,7 +152,8 @@ export function whyUnserved(
   { group, isMember }: { readonly group: string; readonly isMember: boolean },
   trouble: Error | undefined,
 ): string | undefined {
-  const tokens = state.tokens.filter(token => token.group === group)
+  // Any group may take a node by the labels of its token.
+  const tokens = state.tokens.filter(token => (token.group ?? group) === group)
   // The first welcome raises the epoch.
   const isNew = state.epoch === 0
   if (isMember && !isNew) return undefined

@@ -89,7 +89,8 @@ export class GroupHost implements GroupService {
       if (fallback !== null)
         logger.info({ group, revision, activation, fallback }, 'serves what it went back to')
     }
-    for (const token of store.state.tokens) if (token.state === 'redeemed') this.joined(token.group)
+    for (const { state, group } of store.state.tokens)
+      if (state === 'redeemed' && group !== undefined) this.joined(group)
     const booted = { type: 'BOOTED', recovered: store.recovered, restarted: true } as const
     for (const cell of this.#cells.values()) cell.take(booted)
     // A group whose way back cannot be written is not waited for: the others are, until they are served.

@@ -39,7 +39,8 @@ export interface HeldValueKey extends ValueKey {
 /** A token given to this agent. Its secret is kept until it is redeemed: redemption is repeated until it succeeded. */
 export interface HeldToken {
   readonly id: string
-  readonly group: string
+  /** Absent from a token that only binds labels. */
+  readonly group?: string
   readonly secret: string | null
   readonly state: 'pending' | 'redeemed' | 'refused'
   /** Why central refused it, in its words. */

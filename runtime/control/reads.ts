@@ -219,6 +219,12 @@ export interface DiffView {
   readonly sets: readonly { readonly path: string; readonly changes: readonly EntryDiff[] }[]
   /** Policies, groups and plain documents that are new, or other than before. */
   readonly documents?: readonly { readonly address: string; readonly changes: readonly EntryDiff[] }[]
+  /** Nodes that come to a group, or lose it, because its selector changes. */
+  readonly nodes?: readonly {
+    readonly group: string
+    readonly joining: readonly string[]
+    readonly leaving: readonly string[]
+  }[]
   /** The engines' own plans for the Deployments among the manifests. */
   readonly deployments?: readonly EnginePreview[]
   /** Groups that are left out, since they layer paths that the caller may not see. */

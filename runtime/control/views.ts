@@ -1,3 +1,4 @@
+import type { NodeLabels } from '../../actors/vocabulary/node-labels.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
@@ -181,6 +182,8 @@ export interface GroupView {
   }
   /** How long a node may be offline before it is absent. */
   readonly absentAfter?: string
+  /** `spec.nodes` and `spec.nodesOf`. */
+  readonly selector?: NodeLabels
   /** Programs that each node should run. */
   readonly processes?: readonly string[]
 }
@@ -227,6 +230,8 @@ export type Liveness = 'alive' | 'suspect' | 'offline' | 'left'
 
 export interface GroupNodeView {
   readonly node: string
+  /** How it came to the group. With a token of the group it stays, whatever the selector says. */
+  readonly via?: 'token' | 'labels'
   readonly liveness: Liveness
   readonly staged: Revision | null
   readonly active: Revision | null
@@ -255,6 +260,8 @@ export interface NodeView {
   readonly liveness: Liveness
   readonly since: string
   readonly labels: Readonly<Record<string, string>>
+  /** Those of `labels` that tokens bound, and that groups select by; the others its agent claims. */
+  readonly bound?: NodeLabels
   readonly platform: Readonly<Record<string, string>>
   /** It is forgotten when it ends. */
   readonly ephemeral?: true
@@ -264,6 +271,7 @@ export interface NodeView {
   readonly versionSkew?: VersionSkew
   readonly groups: readonly {
     readonly group: string
+    readonly via?: GroupNodeView['via']
     readonly staged: Revision | null
     readonly active: Revision | null
     readonly digest: Digest | null
@@ -274,7 +282,8 @@ export interface NodeView {
 
 export interface TokenView {
   readonly id: string
-  readonly group: string
+  readonly group?: string
+  readonly binds?: NodeLabels
   readonly state: 'active' | 'exhausted' | 'revoked' | 'expired'
   readonly uses: number
   readonly used: number

@@ -1,3 +1,4 @@
+import type { NodeLabels } from '../../actors/vocabulary/node-labels.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Vouched } from '../identity/identity-provider.ts'
@@ -92,9 +93,15 @@ export interface SealWrites {
 
 /** Tokens of nodes, API keys and people. */
 export interface AccessWrites {
+  /** A token adds a group, binds labels, or does both. */
   createToken(
-    group: string,
-    request: { readonly uses?: number; readonly expiresInMs?: number; readonly ephemeral?: boolean },
+    group: string | undefined,
+    request: {
+      readonly uses?: number
+      readonly expiresInMs?: number
+      readonly ephemeral?: boolean
+      readonly binds?: NodeLabels
+    },
     caller: Caller,
   ): Promise<{
     readonly id: string

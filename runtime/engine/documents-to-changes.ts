@@ -1,3 +1,4 @@
+import type { NodeLabels } from '../../actors/vocabulary/node-labels.ts'
 import type { DocumentContext } from '../../actors/document/chart.ts'
 import type { JobDocument } from '../../actors/job/context.ts'
 import { type Address, configSetAddress, documentAddress } from '../../actors/vocabulary/address.ts'
@@ -21,6 +22,7 @@ import {
 import { sameValue } from '../planner/resolve-bundle.ts'
 import type { Preparation } from './leader.ts'
 import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
+import { selectorOf } from './selection.ts'
 import { liveVersions } from './baseline.ts'
 
 /** The declared head of a path with its content, or nothing when it was never declared. */
@@ -262,12 +264,13 @@ export function sealedPlain(
 
 export function declaredGroups(documents: readonly ManifestDocument[]): DeclareBody['groups'] {
   const groups = documents.filter(document => document.kind === 'Group')
-  return groups.map(({ name, sets, policy, labels, absentAfter, processes }) => ({
+  return groups.map(({ name, sets, policy, labels, absentAfter, processes, ...spec }) => ({
     name,
     sets,
     policy,
     labels,
     ...(absentAfter === undefined ? {} : { absentAfter }),
     ...(processes === undefined ? {} : { processes }),
+    ...(spec.nodes && { selector: selectorOf(spec) as NodeLabels }),
   }))
 }

@@ -103,6 +103,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     platform: fields.texts('platform', LINK_TEXT_LENGTH_MAX),
     version: fields.text('version', LINK_TEXT_LENGTH_MAX),
     ...(fields.has('opens') ? { opens: fields.boolean('opens') } : {}),
+    ...(fields.has('regroups') ? { regroups: fields.boolean('regroups') } : {}),
     ...(fields.has('run') ? { run: fields.text('run', LINK_TEXT_LENGTH_MAX) } : {}),
     ...decodeFollowed(fields),
   }),
@@ -152,7 +153,7 @@ const centralDecoders: Decoders<CentralMessage> = {
   redeemed: fields => ({
     t: 'redeemed',
     token: fields.text('token', LINK_TEXT_LENGTH_MAX),
-    group: fields.name('group'),
+    ...(fields.has('group') ? { group: fields.name('group') } : {}),
     name: fields.name('name'),
   }),
   welcome: fields => ({
@@ -167,16 +168,16 @@ const centralDecoders: Decoders<CentralMessage> = {
     heartbeatMs: fields.integer('heartbeatMs', 1),
     ...(fields.has('reportSeq') ? { reportSeq: fields.integer('reportSeq') } : {}),
     ...(fields.has('gossip') ? { gossip: fields.map('gossip', decodeInvitation) } : {}),
-    ...(fields.has('bundleKeys')
-      ? {
-          bundleKeys: fields.list('bundleKeys', LINK_GROUPS_MAX, (item, path) => {
-            const one = new MessageFields(item, path)
-            return { group: one.name('group'), key: decodeKey(one, 'key') }
-          }),
-        }
-      : {}),
+    ...decodeBundleKeys(fields),
   }),
   gossip: fields => ({ t: 'gossip', gossip: fields.map('gossip', decodeInvitation) }),
+  groups: fields => ({
+    t: 'groups',
+    timeline: fields.integer('timeline'),
+    epoch: fields.integer('epoch'),
+    groups: decodeGroups(fields, 'groups'),
+    ...decodeBundleKeys(fields),
+  }),
   centrals: fields => ({
     t: 'centrals',
     addresses: fields.list('addresses', LINK_CENTRALS_MAX, (item, path) =>
@@ -316,4 +317,15 @@ function decodeTrace(fields: MessageFields): { traceparent?: string } {
   if (!fields.has('traceparent')) return {}
   const traceparent = fields.text('traceparent', LINK_TEXT_LENGTH_MAX)
   return traceIdOf(traceparent) === undefined ? {} : { traceparent }
+}
+
+function decodeBundleKeys(fields: MessageFields) {
+  return fields.has('bundleKeys')
+    ? {
+        bundleKeys: fields.list('bundleKeys', LINK_GROUPS_MAX, (item, path) => {
+          const one = new MessageFields(item, path)
+          return { group: one.name('group'), key: decodeKey(one, 'key') }
+        }),
+      }
+    : {}
 }

@@ -33,6 +33,8 @@ export interface AgentHello {
   readonly version: string
   /** It opens sealed values. An older agent does not, and is given no bundle that holds some. */
   readonly opens?: boolean
+  /** It takes `groups`. An older agent learns of a group from a welcome alone, so central ends its link for that. */
+  readonly regroups?: boolean
   /** Another one at each start of the agent: two at once are two agents with one key. An older agent says none. */
   readonly run?: string
   /** How far it has heard a history; null: no central told it. An older agent says nothing, and answers no `survey`. */
@@ -192,7 +194,8 @@ export type AgentMessage =
 export interface Redeemed {
   readonly t: 'redeemed'
   readonly token: string
-  readonly group: string
+  /** Absent for a token that only binds labels. */
+  readonly group?: string
   /** The name the node really has (its own from an earlier redemption wins). */
   readonly name: string
 }
@@ -216,6 +219,11 @@ export interface Welcome {
   readonly history?: HistoryMark
   /** Groups that the node joined in the history that this central took over from: it goes on serving them, stale. */
   readonly keeps?: readonly string[]
+}
+
+/** A selector has given the node another group while it is linked: all its groups anew, as a welcome names them. */
+export interface GroupsMessage extends Pick<Welcome, 'timeline' | 'epoch' | 'groups' | 'bundleKeys'> {
+  readonly t: 'groups'
 }
 
 /** All that a node needs to take part in gossip. The link that carries it is encrypted and of central's pinned key. */
@@ -335,6 +343,7 @@ export interface Refused {
 export type CentralMessage =
   | Redeemed
   | Welcome
+  | GroupsMessage
   | GossipNotice
   | CentralsMessage
   | DesireMessage

@@ -42,8 +42,7 @@ function viewAsDocument(read: ReadDocument): readonly ReadDocument[] {
   if (isText(value['path']) && isWhole(value)) return [configSet(read, value, value['items'] as Fields[])]
   if (isText(value['path']) && isText(value['uses']) && 'latest' in value) return [deployment(read, value)]
   if (!isText(value['name'])) return [read]
-  if (Array.isArray(value['sets']) && 'committed' in value)
-    return [named(read, 'Group', value, ['sets', 'policy', 'absentAfter', 'processes'])]
+  if (Array.isArray(value['sets']) && 'committed' in value) return [group(read, value)]
   if (!isText(value['uses']) || typeof value['builtIn'] !== 'boolean') return [read]
   if (value['builtIn']) return []
   const chart = value['uses'] === 'machine' ? 'machine' : 'uses'
@@ -65,6 +64,12 @@ function isEntry(item: ReadValue): boolean {
     isText(item['key']) &&
     'value' in item
   )
+}
+
+function group(read: ReadDocument, view: Fields): ReadDocument {
+  const { labels: nodes = null, namespace: nodesOf = null } = (view['selector'] ?? {}) as Fields
+  const fields = ['sets', 'policy', 'absentAfter', 'processes', 'nodes', 'nodesOf']
+  return named(read, 'Group', { ...view, nodes, nodesOf }, fields)
 }
 
 function configSet(read: ReadDocument, view: Fields, items: readonly Fields[]): ReadDocument {

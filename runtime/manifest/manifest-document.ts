@@ -44,6 +44,10 @@ export interface GroupDocument {
   readonly absentAfter?: string
   /** Programs that each node should run, by the names that they register with. */
   readonly processes?: readonly string[]
+  /** Takes the nodes to which tokens bound all these labels. */
+  readonly nodes?: Labels
+  /** The namespace whose machines those are; left out: the cluster's own. */
+  readonly nodesOf?: string
   readonly origin: DocumentOrigin
 }
 

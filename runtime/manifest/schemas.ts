@@ -1,3 +1,4 @@
+import { BOUND_LABELS_MAX } from '../../actors/vocabulary/node-labels.ts'
 import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../actors/vocabulary/names.ts'
 import { closed, type Schema } from './json-schema.ts'
 import { LABELS_MAX, LABEL_LENGTH_MAX } from './manifest-bounds.ts'
@@ -30,6 +31,13 @@ const labelsSchema = {
   maxProperties: LABELS_MAX,
   propertyNames: nameSchema,
   additionalProperties: { type: 'string', maxLength: LABEL_LENGTH_MAX },
+} as const
+
+/** What a token binds, and what a group selects by. */
+export const nodeLabelsSchema = {
+  ...labelsSchema,
+  minProperties: 1,
+  maxProperties: BOUND_LABELS_MAX,
 } as const
 
 /** The schema of a whole document of a kind. */

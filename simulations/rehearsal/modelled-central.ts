@@ -113,7 +113,7 @@ export class ModelledCentral {
     const executors = { ...pureSteps, calendar: OPEN, check: PASSED }
     startStepRunner({ leader, executors, clock, random, logger, faults })
     this.#time = observedTimeFor(clock, HEARTBEAT_MS)
-    this.#feed = new DesireFeed({ leader, proofs: PROOFS, faults, logger })
+    this.#feed = new DesireFeed({ leader, proofs: PROOFS, faults, logger, tellGroups: () => true })
     this.#liveness = createLivenessMonitor({
       ...TIMES,
       leader,

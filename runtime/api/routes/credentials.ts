@@ -1,4 +1,4 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import {
   array,
   boolean,
@@ -10,6 +10,7 @@ import {
   text,
   time,
 } from '../../manifest/json-schema.ts'
+import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -110,50 +111,73 @@ export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
 }
 
 interface TokenBody {
+  readonly group?: string
+  readonly labels?: Readonly<Record<string, string>>
+  readonly namespace?: string
   readonly uses?: number
   readonly ephemeral?: boolean
   readonly expires?: string
 }
 
-export function tokenRoutes(app: FastifyInstance, { control }: ApiContext): void {
-  const schema = routeSchema({
+function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
+  const fields = {
+    labels: {
+      ...nodeLabelsSchema,
+      description: 'bound to each node that joins with it: groups select by them',
+    },
+    namespace: { ...pathSchema, description: 'whose machines those are; of the cluster itself unless given' },
+    uses: { type: 'integer', minimum: 1, maximum: 1_000_000 },
+    ephemeral: {
+      type: 'boolean',
+      description: 'its nodes are forgotten when they end; `uses` counts those at a time',
+    },
+    expires: expiresSchema,
+  } as const
+  const answers = {
+    201: object(
+      { id: text(), token: text(), uses: integer, expiresAt: time },
+      { address: text('where agents look for central, as the token has it') },
+    ),
+  }
+  const create = async (body: TokenBody, request: FastifyRequest, reply: FastifyReply) => {
+    const { group, labels, namespace, uses, expires, ephemeral } = body
+    if (labels === undefined && namespace !== undefined)
+      throw invalid('/namespace', 'expected labels beside it')
+    const wanted = {
+      ...(labels && { binds: { labels, ...(namespace !== undefined && { namespace }) } }),
+      ...(uses === undefined ? {} : { uses }),
+      ...(ephemeral === undefined ? {} : { ephemeral }),
+      ...(expires === undefined ? {} : { expiresInMs: expiryMs(expires) }),
+    }
+    const created = await control.createToken(group, wanted, callerOf(request))
+    return reply.status(201).header('Location', `/api/v1/tokens/${created.id}`).send(created)
+  }
+  const ofGroup = routeSchema({
     tag: 'tokens',
     summary: 'Create a subscription token; its secret is in this answer only',
     params: nameParam,
-    body: nullable(
-      closed(
-        {},
-        {
-          uses: { type: 'integer', minimum: 1, maximum: 1_000_000 },
-          ephemeral: {
-            type: 'boolean',
-            description: 'its nodes are forgotten when they end; `uses` counts those at a time',
-          },
-          expires: expiresSchema,
-        },
-      ),
-    ),
-    answers: {
-      201: object(
-        { id: text(), token: text(), uses: integer, expiresAt: time },
-        { address: text('where agents look for central, as the token has it') },
-      ),
-    },
+    body: nullable(closed({}, fields)),
+    answers,
   })
   app.post<{ Params: { readonly name: string }; Body: TokenBody | null | undefined }>(
     '/api/v1/groups/:name/tokens',
-    { schema },
-    async (request, reply) => {
-      const { uses, expires, ephemeral } = request.body ?? {}
-      const wanted = {
-        ...(uses === undefined ? {} : { uses }),
-        ...(ephemeral === undefined ? {} : { ephemeral }),
-        ...(expires === undefined ? {} : { expiresInMs: expiryMs(expires) }),
-      }
-      const created = await control.createToken(request.params.name, wanted, callerOf(request))
-      return reply.status(201).header('Location', `/api/v1/tokens/${created.id}`).send(created)
-    },
+    { schema: ofGroup },
+    (request, reply) => create({ ...request.body, group: request.params.name }, request, reply),
   )
+  const schema = routeSchema({
+    tag: 'tokens',
+    summary: 'Create a token that binds labels, adds a group, or both; its secret is in this answer only',
+    body: closed({}, { group: nameSchema, ...fields }),
+    answers,
+  })
+  app.post<{ Body: TokenBody }>('/api/v1/tokens', { schema }, (request, reply) =>
+    create(request.body, request, reply),
+  )
+}
+
+export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  tokenCreation(app, context)
 
   app.get<{ Querystring: PageQuery }>(
     '/api/v1/tokens',
@@ -193,7 +217,11 @@ function expiryMs(text: string): number {
   const expiresInMs = parseDuration(text)
   if (expiresInMs !== undefined && expiresInMs > 0) return expiresInMs
   const message = 'expected a duration above zero, and of less than a century, such as 30m, 24h or 7d'
-  throw new KonorError('KONOR_API_INVALID_REQUEST', `/expires: ${message}`, {
-    errors: [{ pointer: '/expires', message }],
+  throw invalid('/expires', message)
+}
+
+function invalid(pointer: string, message: string): KonorError {
+  return new KonorError('KONOR_API_INVALID_REQUEST', `${pointer}: ${message}`, {
+    errors: [{ pointer, message }],
   })
 }

@@ -1,5 +1,5 @@
 import { deploymentOutcome, enginePreview } from '../../kinds/deployment/components.ts'
-import { processFields, processSaid } from '../../kinds/group/components.ts'
+import { nodeLabels, processFields, via, processSaid } from '../../kinds/group/components.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import { APP_STATES } from '../../links/protocol.ts'
 import {
@@ -128,18 +128,22 @@ const node = object(
     labels: mapOf(text()),
     platform: mapOf(text()),
     groups: array(
-      object({
-        group: text(),
-        staged: nullable(integer),
-        active: nullable(integer),
-        digest: nullable(digest),
-        stale: boolean,
-      }),
+      object(
+        {
+          group: text(),
+          staged: nullable(integer),
+          active: nullable(integer),
+          digest: nullable(digest),
+          stale: boolean,
+        },
+        { via },
+      ),
     ),
     processes: array(object({ group: text(), ...processFields }, processSaid)),
   },
   {
     ephemeral: { ...boolean, description: 'it is forgotten when it ends' },
+    bound: { ...nodeLabels, description: 'those of `labels` that tokens bound: groups select by them' },
     version: text('of its agent'),
     versionSkew: {
       ...oneOf('behind', 'ahead', 'differs'),
@@ -183,7 +187,6 @@ const gossip = object({
 const token = object(
   {
     id: text(),
-    group: text(),
     state: oneOf('active', 'exhausted', 'revoked', 'expired'),
     uses: integer,
     used: integer,
@@ -192,6 +195,8 @@ const token = object(
     by: text(),
   },
   {
+    group: text('that it adds'),
+    binds: nodeLabels,
     nodes: array(text('one of the last nodes that joined with it, the newest first')),
     ephemeral: { ...boolean, description: 'its nodes are forgotten when they end, and give their use back' },
   },
@@ -322,6 +327,10 @@ const common: Readonly<Record<string, Schema>> = {
     {
       documents: array(object({ address: text(), changes: entriesDiff })),
       deployments: array(enginePreview),
+      nodes: {
+        ...array(object({ group: text(), joining: array(text()), leaving: array(text()) })),
+        description: 'nodes that come to a group, or lose it, because its selector changes',
+      },
       hidden: array(text('a group that is left out, since it layers paths that are kept from you')),
       warnings,
     },

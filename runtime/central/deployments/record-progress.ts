@@ -1,3 +1,4 @@
+import { specOfSelector } from '../../engine/selection.ts'
 import {
   type GivenOut,
   type Order,
@@ -267,7 +268,16 @@ function relayered(view: StateView, { path, outputs }: StackContext, wanted: rea
     const sets = wants ? [path, ...group.sets] : group.sets.filter(one => one !== path)
     if (has === wants || sets.length === 0) continue
     const traits = { ...(absentAfter !== undefined && { absentAfter }), ...(processes && { processes }) }
-    groups.push({ kind: 'Group', name, labels, sets, policy, ...traits, origin: ORIGIN })
+    groups.push({
+      kind: 'Group',
+      name,
+      labels,
+      sets,
+      policy,
+      ...traits,
+      ...specOfSelector(group.selector),
+      origin: ORIGIN,
+    })
   }
   return { groups, layered }
 }

@@ -29,7 +29,7 @@ import {
 import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
 import { type ObservedTime, observedTimeFor } from './observed-time.ts'
 import { RedeemGate } from './redeem-gate.ts'
-import type { SessionHost } from './session-host.ts'
+import { type SessionHost, tellGroups } from './session-host.ts'
 import { AgentSession } from './session.ts'
 import type { HistoryGate } from './survey.ts'
 
@@ -90,7 +90,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     this.#heartbeatMs = options.options.heartbeatMs ?? HEARTBEAT_MS
     this.time = observedTimeFor(clock, this.#heartbeatMs)
     const proofs = createCommittedProofs(options.clusterId, options.keyPair.secretKey)
-    this.feed = new DesireFeed({ leader, proofs, faults, logger })
+    this.feed = new DesireFeed({ leader, proofs, faults, logger, tellGroups: one => tellGroups(this, one) })
     this.redeems = new RedeemGate(clock)
     const blobs = createBlobServer({
       getBlob: digest => leader.getBlob(digest),

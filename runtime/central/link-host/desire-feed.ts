@@ -3,6 +3,7 @@ import { subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { SentCandidate } from '../../engine/candidate-for.ts'
 import type { Leader } from '../../engine/leader.ts'
+import { heldBy } from '../../engine/selection.ts'
 import { encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link } from '../../links/link.ts'
 import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../links/message-bounds.ts'
@@ -46,6 +47,8 @@ export interface DesireReceiver {
   readonly link: Link
   readonly node: string
   readonly groups: Map<string, GroupOnLink>
+  /** As in `hello`. */
+  readonly regroups?: boolean
 }
 
 export interface DesireFeedOptions {
@@ -53,6 +56,8 @@ export interface DesireFeedOptions {
   readonly proofs: CommittedProofs
   readonly faults: Faults
   readonly logger: Logger
+  /** Comes before the first desire of a group that a selector gave; false when the link is over. */
+  readonly tellGroups: (receiver: DesireReceiver) => boolean
 }
 
 /**
@@ -65,6 +70,7 @@ export class DesireFeed {
   readonly #proofs: CommittedProofs
   readonly #faults: Faults
   readonly #logger: Logger
+  readonly #tellGroups: DesireFeedOptions['tellGroups']
   readonly #nodes = new Map<string, DesireReceiver>()
   readonly #members = new Map<string, Set<DesireReceiver>>()
   readonly #current = new Map<string, Current>()
@@ -76,7 +82,8 @@ export class DesireFeed {
   /** Desires sent since the start. */
   sent = 0
 
-  constructor({ leader, proofs, faults, logger }: DesireFeedOptions) {
+  constructor({ leader, proofs, faults, logger, tellGroups }: DesireFeedOptions) {
+    this.#tellGroups = tellGroups
     this.#leader = leader
     this.#proofs = proofs
     this.#faults = faults
@@ -168,11 +175,23 @@ export class DesireFeed {
       if (before !== undefined && this.#renew(group).key === before.key) continue
       for (const receiver of this.#members.get(group) ?? []) this.#refresh(receiver, group)
     }
+    const regrouped = new Set<DesireReceiver>()
     for (const address of subscriptions) {
       const rest = restOf(address)
       const slash = rest.indexOf('/')
       const receiver = this.#nodes.get(rest.slice(slash + 1))
-      if (receiver !== undefined) this.#refresh(receiver, rest.slice(0, slash))
+      if (receiver === undefined) continue
+      const group = rest.slice(0, slash)
+      if (!receiver.groups.has(group) && heldBy(this.#leader.view, group, receiver.node) === 'labels') {
+        if (!regrouped.has(receiver) && !this.#tellGroups(receiver)) {
+          this.remove(receiver)
+          continue
+        }
+        regrouped.add(receiver)
+        // The node has not begun with anything here, so a held rollout need not wait for its report.
+        this.#join(receiver, group).reported = true
+      }
+      this.#refresh(receiver, group)
     }
   }
 

@@ -6,6 +6,7 @@ import type { Leader } from '../../engine/leader.ts'
 import { historyField } from '../../engine/own-history.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Position } from '../../kernel/kernel-state.ts'
+import { encodeCentralMessage } from '../../links/link-codec.ts'
 import { type AgentHello, LINK_PROTOCOL, type MeasuredMessage, type Welcome } from '../../links/protocol.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
@@ -13,7 +14,7 @@ import type { Logger } from '../../ports/logger.ts'
 import type { Seals } from '../../sealing/seals.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import type { ChunkGate } from './chunk-gate.ts'
-import type { DesireFeed } from './desire-feed.ts'
+import type { DesireFeed, DesireReceiver } from './desire-feed.ts'
 import { groupsOf } from './desire-of.ts'
 import {
   type AppsListener,
@@ -106,6 +107,25 @@ export function welcomeOf(
       bundleKeys: groups.map(group => ({ group, key: membership.bundleKey(group) })),
     }),
   }
+}
+
+/**
+ * Tells a linked agent that a selector has given its node another group. Where it cannot be told, its link is ended:
+ * it comes again at once, and the welcome names the group. False then.
+ */
+export function tellGroups(
+  { leader, membership }: Pick<SessionHost<unknown>, 'leader' | 'membership'>,
+  { link, node, regroups }: DesireReceiver,
+): boolean {
+  const { timeline, epoch } = leader.position
+  const groups = groupsOf(leader.view, node)
+  const keys = membership && {
+    bundleKeys: groups.map(group => ({ group, key: membership.bundleKey(group) })),
+  }
+  if (regroups === true && link.send(encodeCentralMessage({ t: 'groups', timeline, epoch, groups, ...keys })))
+    return true
+  link.close()
+  return false
 }
 
 /** A node speaks for its own groups alone. */

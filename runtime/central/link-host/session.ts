@@ -51,6 +51,8 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   waitsSinceMs: number
   /** Number of the newest keys of gossip that the agent has said to have heard. */
   keyStage = 0
+  /** As in `hello`. */
+  regroups = false
   #isEnded = false
   /** The agent opens sealed values. */
   #opens = false
@@ -226,9 +228,9 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
         () => leader.submit(() => ({ input })),
         thrown => isKonorError(thrown) && !thrown.spec.retryable,
       )
-      const { node, group } = body as { readonly node: string; readonly group: string }
-      this.#greetWith({ t: 'redeemed', token, group, name: node })
-      logger.info({ tokenId: token, node, group, from: this.link.remoteAddress }, 'a token was redeemed')
+      const { node, ...added } = body as { readonly node: string; readonly group?: string }
+      this.#greetWith({ t: 'redeemed', token, ...added, name: node })
+      logger.info({ tokenId: token, node, ...added, from: this.link.remoteAddress }, 'a token was redeemed')
     } catch (thrown) {
       if (!isKonorError(thrown)) throw thrown
       const { code, message: why } = thrown
@@ -276,6 +278,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     if (this.#identity() !== node) return this.#refuseUnknown()
     if (!this.#host.admit(this, node)) return
     this.#opens = hello.opens === true
+    this.regroups = hello.regroups === true
     const welcome = welcomeOf(this.#host, node, keeps)
     this.#greetWith(welcome)
     if (this.#host.membership !== undefined) this.#say({ t: 'ping', n: this.#host.membership.keyStage })

@@ -1,3 +1,4 @@
+import { grantOf } from '../../../actors/token/chart.ts'
 import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResetView, ControlReads } from '../../control/reads.ts'
@@ -134,14 +135,14 @@ const TOKEN_NODES_MAX = 20
 
 /** A subscription token, never its secret. That it expired is a matter of the wall clock at `wallMs`. */
 function tokenView(view: StateView, record: ActorRecord<'token'>, wallMs: number): TokenView {
-  const { id, group, uses, redeemedBy, expiresAtMs, createdAtMs, by, ephemeral } = contextOf(record)
+  const { id, uses, redeemedBy, expiresAtMs, createdAtMs, by, ephemeral } = contextOf(record)
   const state = stateText(record) as TokenView['state']
   const nodes = redeemedBy
     .slice(-TOKEN_NODES_MAX)
     .flatMap(key => contextAt(view, identityAddress(key))?.node ?? [])
   return {
     id,
-    group,
+    ...grantOf(contextOf(record)),
     state: state === 'active' && wallMs >= expiresAtMs ? 'expired' : state,
     uses,
     used: redeemedBy.length,

@@ -96,6 +96,7 @@ function groupNodeView(
   const { fallback } = sub
   return {
     node: sub.node,
+    via: sub.via ?? 'token',
     ...standingFacts(view, record, cohort),
     staged: stagedOf(sub),
     digest: sub.digest,

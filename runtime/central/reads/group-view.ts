@@ -40,6 +40,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
     counts,
     absentAfter: group.absentAfter ?? ABSENT_AFTER_DEFAULT,
     ...(group.processes === undefined ? {} : { processes: group.processes }),
+    ...(group.selector && { selector: group.selector }),
   }
 }
 

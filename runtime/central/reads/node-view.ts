@@ -26,13 +26,14 @@ export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVe
     liveness: livenessOf(record),
     since: isoTime(node.sinceMs),
     labels: node.labels,
+    ...(node.bound && { bound: node.bound }),
     platform: node.platform,
     ...(node.ephemeral && { ephemeral: true }),
     ...(node.version === '' ? {} : { version: node.version }),
     ...(skew === undefined ? {} : { versionSkew: skew }),
     groups: subscriptions.map(sub => {
-      const { group, active, digest } = sub
-      return { group, staged: stagedOf(sub), active, digest, stale: isStale(view, sub) }
+      const { group, via = 'token', active, digest } = sub
+      return { group, via, staged: stagedOf(sub), active, digest, stale: isStale(view, sub) }
     }),
     processes: subscriptions.flatMap(sub => processViews(sub).map(one => ({ group: sub.group, ...one }))),
   }

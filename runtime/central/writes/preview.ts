@@ -13,6 +13,7 @@ import { compileJob } from '../../engine/compile-job.ts'
 import {
   changeOf,
   declaredDocument,
+  declaredGroups,
   declaredSet,
   documentChanges,
   plannedDocuments,
@@ -22,6 +23,7 @@ import { BlobsNeeded, type Preparation, type SealingLeader } from '../../engine/
 import { groupNamed } from '../../engine/lookups.ts'
 import { type OfferContent, offerIn, plainOf } from '../../engine/orders.ts'
 import type { PreparedApply } from '../../engine/prepare-apply.ts'
+import { movesOf, specOfSelector } from '../../engine/selection.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { notifyIn } from '../../governance/notify.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
@@ -79,12 +81,14 @@ function diffOf(
   const changed =
     [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
     compiled.plan.groups.length + compiled.plan.heads.length + documents.length > 0
+  const nodes = movesOf(preparation.view, declaredGroups(declared))
   const warnings = likelyMistakes(preparation.view, given)
   return {
     changed,
     groups,
     sets,
     ...(documents.length === 0 ? {} : { documents }),
+    ...(nodes.length === 0 ? {} : { nodes }),
     ...(warnings.length === 0 ? {} : { warnings }),
   }
 }
@@ -109,12 +113,12 @@ function respecified({ view }: Preparation, document: ManifestDocument): NonNull
     const changes = changesIn(address, before, after)
     return changes.length === 0 ? [] : [{ address, changes }]
   }
-  if (document.kind === 'Group')
-    return differing(
-      groupAddress(document.name),
-      groupSpec(groupNamed(view, document.name)),
-      groupSpec(document),
-    )
+  if (document.kind === 'Group') {
+    // In the state of a group, `nodes` is how many it has.
+    const { nodes: _, selector, ...before } = groupNamed(view, document.name) ?? {}
+    const spec = groupSpec({ ...before, ...specOfSelector(selector) })
+    return differing(groupAddress(document.name), spec, groupSpec(document))
+  }
   if (document.kind !== 'Policy') return []
   const address = policyAddress(document.name)
   return differing(address, policySpec(contextAt(view, address)), policySpec(document))
@@ -123,9 +127,9 @@ function respecified({ view }: Preparation, document: ManifestDocument): NonNull
 function groupSpec(
   group: { [Field in keyof GroupDocument]?: GroupDocument[Field] | undefined } = {},
 ): Entries {
-  const { sets, policy, labels, absentAfter, processes } = group
+  const { sets, policy, labels, absentAfter, processes, nodes, nodesOf } = group
   const patience = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
-  return saidOf({ sets, policy, labels, absentAfter: patience, processes })
+  return saidOf({ sets, policy, labels, absentAfter: patience, processes, nodes, nodesOf })
 }
 
 function policySpec(

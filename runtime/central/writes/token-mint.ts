@@ -19,7 +19,7 @@ export interface TokenMintOptions {
  */
 export interface TokenMint {
   secretOf(id: string): string
-  textOf(id: string, group: string, ephemeral?: true): string
+  textOf(id: string, group: string | undefined, ephemeral?: true): string
   /** The API key of this serial. */
   apiKeyOf(serial: string): string
 }
@@ -40,8 +40,7 @@ export function createTokenMint(options: TokenMintOptions): TokenMint {
         address: address(),
         cluster,
         key: publicKey,
-        bundleKey: bundleKey(group),
-        group,
+        ...(group !== undefined && { group, bundleKey: bundleKey(group) }),
         id,
         secret: secretOf(id),
         ...(ephemeral && { ephemeral }),

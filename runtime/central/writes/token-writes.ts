@@ -19,15 +19,18 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
   const { leader, clock, random, tokens } = context
   return {
     async createToken(group, request, caller) {
-      const { uses, expiresInMs, ephemeral } = {
+      const { uses, expiresInMs, ephemeral, binds } = {
         ...(request.ephemeral === true ? EPHEMERAL : ORDINARY),
         ...request,
       }
+      if (group === undefined && binds === undefined)
+        throw new KonorError('KONOR_ENGINE_INVALID', 'a token needs a group, labels, or both')
       refuseOutOfBounds(uses, expiresInMs)
       const fresh = newId(clock, random)
       const { body } = await submitPlain(context, caller, 'create-token', {
         id: fresh,
-        group,
+        ...(group !== undefined && { group }),
+        ...(binds && { binds }),
         uses,
         ...(ephemeral === true && { ephemeral }),
         expiresAtMs: clock.wallMs() + expiresInMs,

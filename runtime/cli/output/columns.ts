@@ -1,3 +1,4 @@
+import { labelsText } from '../../../actors/vocabulary/node-labels.ts'
 import { explainKind } from '../../../actors/vocabulary/address.ts'
 import type { ApiKeyView } from '../../control/access-views.ts'
 import type { ActorDetailView, ActorView } from '../../control/actor-views.ts'
@@ -22,6 +23,7 @@ export const nodeColumns: readonly Column<NodeView>[] = [
   { title: 'LABELS', cell: node => pairs(node.labels), wide: true },
   { title: 'PLATFORM', cell: ({ platform }) => platformText(platform), wide: true },
   { title: 'SINCE', cell: node => node.since },
+  { title: 'BOUND', cell: ({ bound }) => bound && labelsText(bound) },
 ]
 
 export const gossipMemberColumns: readonly Column<GossipMemberView>[] = [
@@ -84,6 +86,7 @@ export const tokenColumns: readonly Column<TokenView>[] = [
   { title: 'USED', cell: token => `${token.used}/${token.uses}${token.ephemeral ? ' at a time' : ''}` },
   { title: 'BY', cell: token => token.by, wide: true },
   { title: 'EXPIRES', cell: token => token.expiresAt },
+  { title: 'BINDS', cell: ({ binds }) => binds && labelsText(binds) },
 ]
 
 export const apiKeyColumns: readonly Column<ApiKeyView>[] = [

@@ -1,3 +1,4 @@
+import { nodeMoveLines } from './render-diff.ts'
 import type { DiffView, PlanView } from '../../control/reads.ts'
 import type { EntryDiff, GroupNodeView, Page } from '../../control/views.ts'
 import type { Plan, PlannedGroup } from '../../planner/plan.ts'
@@ -33,6 +34,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
         : [`${address} changes:`, ...linesOf(tellChanges(changes)).map(line => `  ${line}`)],
     ),
     ...groups.map(groupText),
+    ...(diff === undefined ? [] : nodeMoveLines(diff)),
     ...staying.map(group => `group/${group} stays as it is`),
   ]
   return [...lines.map(line => `${line}\n`), ...(diff?.deployments ?? []).map(previewText)].join('')

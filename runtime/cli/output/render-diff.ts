@@ -36,6 +36,7 @@ export function renderDiff(diff: DiffView, io: Io): string {
     ...(diff.documents ?? []).map(({ address, changes }) =>
       section({ title: address, changes, path: address }, io),
     ),
+    ...nodeMoveLines(diff).map(line => `${line}\n`),
     ...diff.groups.map(({ group, changes }) => groupSection(group, changes, told, io)),
     ...(diff.hidden ?? []).map(
       group => `group/${group} layers paths that are kept from you: what changes there is not shown\n`,
@@ -50,6 +51,23 @@ export function renderDiff(diff: DiffView, io: Io): string {
 /** Names that a sentence lists; JSON has all. */
 const NAMES_MAX = 10
 
+/** The nodes that a changed selector brings and takes away, a line for each. */
+export function nodeMoveLines({ nodes = [] }: DiffView): readonly string[] {
+  const line = (group: string, names: readonly string[], what: string): readonly string[] => {
+    const count = names.length === 1 ? '1 node' : `${names.length} nodes`
+    return names.length === 0 ? [] : [`group/${group} ${what} ${count}: ${namesText(names)}`]
+  }
+  return nodes.flatMap(({ group, joining, leaving }) => [
+    ...line(group, joining, 'comes to'),
+    ...line(group, leaving, 'is taken at once from'),
+  ])
+}
+
+function namesText(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
+  return `${names.slice(0, NAMES_MAX).join(', ')}${more}`
+}
+
 /** What taking over changes on the nodes, and of which nodes that is not known. */
 export function renderFleetDiff({ groups, look }: FleetDiffView, io: Io): string {
   const parts = groups.map(({ group, policy, running, changes }) => {
@@ -63,10 +81,8 @@ export function renderFleetDiff({ groups, look }: FleetDiffView, io: Io): string
     return section({ title, sides, changes }, io)
   })
   if (look === undefined) return parts.join('')
-  const listed = (names: readonly string[], what: string): string => {
-    const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
-    return names.length === 0 ? '' : `${what}: ${names.slice(0, NAMES_MAX).join(', ')}${more}\n`
-  }
+  const listed = (names: readonly string[], what: string): string =>
+    names.length === 0 ? '' : `${what}: ${namesText(names)}\n`
   const told = `${look.told} of ${look.told + look.unheard.length + look.tooOld.length} nodes have told what they run`
   return [
     ...parts,

@@ -76,3 +76,10 @@ function groupLines(group: string): string[] {
     return readFileSync('/etc/group', 'utf8').split('\n')
   }
 }
+
+/** One `--label KEY=VALUE`. */
+export function parseLabel(text: string): [string, string] {
+  const at = text.indexOf('=')
+  if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
+  throw new KonorError('KONOR_CLI_USAGE', `--label: expected KEY=VALUE, got ${JSON.stringify(text)}`)
+}

@@ -38,7 +38,23 @@ const nodeGroupColumns: readonly Column<NodeView['groups'][number]>[] = [
   { title: 'ACTIVE', cell: group => group.active },
   { title: 'STALE', cell: group => group.stale },
   { title: 'DIGEST', cell: group => group.digest, wide: true },
+  { title: 'VIA', cell: group => group.via },
 ]
+
+const labelColumns: readonly Column<ReturnType<typeof labelsOf>[number]>[] = [
+  { title: 'LABEL', cell: ({ label }) => label },
+  {
+    title: 'FROM',
+    cell: ({ isBound }) => (isBound ? 'a token: groups select by it' : 'the agent: selects no group'),
+  },
+]
+
+function labelsOf({ labels, bound }: NodeView) {
+  return Object.entries(labels).map(([key, value]) => ({
+    label: `${key}=${value}`,
+    isBound: bound?.labels[key] === value,
+  }))
+}
 
 const nodeProcessColumns: readonly Column<NodeView['processes'][number]>[] = [
   { title: 'GROUP', cell: ({ group }) => group },
@@ -50,6 +66,7 @@ const nodes: Thing = {
     {
       ...nodeShape,
       parts: [
+        tableOf('Labels', labelsOf, labelColumns),
         tableOf('Groups', (node: NodeView) => node.groups, nodeGroupColumns),
         tableOf('Programs', (node: NodeView) => node.processes ?? [], nodeProcessColumns),
       ],

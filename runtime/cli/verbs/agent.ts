@@ -1,7 +1,6 @@
 import { resolve } from 'node:path'
 import process from 'node:process'
 import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { RunningAgent } from '../../../agent/agent.ts'
 import { readCloudMetadata } from '../../ports/node/cloud-metadata.ts'
 import { platformFacts } from '../../ports/node/platform-facts.ts'
@@ -11,7 +10,7 @@ import type { Reloads } from '../../ports/reloads.ts'
 import type { Printable } from '../output/print.ts'
 import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
-import { socketAccess, withTokensOf } from '../settings/agent-settings.ts'
+import { parseLabel, socketAccess, withTokensOf } from '../settings/agent-settings.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
 import { beginReloads, SignalledReloads } from '../settings/reloads.ts'
@@ -157,10 +156,4 @@ async function cloudFacts(
   if (!settings.isOn('cloud-metadata')) return {}
   const { provider = '' } = platformFacts()
   return readCloudMetadata({ provider, clock, logger })
-}
-
-function parseLabel(text: string): [string, string] {
-  const at = text.indexOf('=')
-  if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
-  throw new KonorError('KONOR_CLI_USAGE', `--label: expected KEY=VALUE, got ${JSON.stringify(text)}`)
 }

@@ -1,3 +1,4 @@
+import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
 import { DOCUMENT_CHART } from '../../../actors/document/chart.ts'
 import {
   type JobContext,
@@ -62,6 +63,7 @@ export interface DeclareBody {
     readonly labels: Readonly<Record<string, string>>
     readonly absentAfter?: string
     readonly processes?: readonly string[]
+    readonly selector?: NodeLabels
   }[]
   readonly policies: readonly {
     readonly name: string

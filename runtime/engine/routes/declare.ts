@@ -18,6 +18,7 @@ import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instru
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { movesOf } from '../selection.ts'
 import {
   type DeclareBody,
   declareDocument,
@@ -34,6 +35,7 @@ import { refuseListedSet, refuseOnlyNamespace } from './in-use.ts'
 import { overQuota } from './quotas.ts'
 import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
+import { moveNodes, whyNotMove } from './selectors.ts'
 import { releaseDocuments } from './sources.ts'
 
 /** Jobs that may be under way at once: past it an apply is told to come back. */
@@ -73,6 +75,9 @@ export const declareRoute: Route = (view, input, _, position) => {
     overQuota(view, input.by, body, audit) ??
     tooMany(view, audit)
   if (refused !== undefined) return refused
+  const moves = movesOf(view, body.groups)
+  const unmoved = whyNotMove(view, moves)
+  if (unmoved !== undefined) return { refuse: unmoved, audit }
   return {
     audit,
     reply: { job: body.job.id },
@@ -86,6 +91,7 @@ export const declareRoute: Route = (view, input, _, position) => {
         declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
       ),
       ...body.groups.map(group => declareGroup(view, group)),
+      ...moveNodes(view, moves),
       ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
       ...remember(view, input, position, { job: body.job.id }),
       ...(body.supersede === true && position.foldVersion >= SINCE.supersedeEndsWaitingJobs

@@ -12,6 +12,8 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
+import { isSameSelector } from '../../../actors/vocabulary/node-labels.ts'
+import type { TokenContext } from '../../../actors/token/chart.ts'
 import { namedBy } from '../../../policies/resolve-policy.ts'
 import {
   approvalsIn,
@@ -38,6 +40,7 @@ import {
   rollingGroups,
   SEAL_ACTION,
 } from './declare-body.ts'
+import { boundTo, checkOwnsMachines, checkSelectsMachines } from './machine-rights.ts'
 import { quotaAt } from './quotas.ts'
 
 /**
@@ -61,7 +64,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   rollback: (view, person, { group }: { readonly group: string }) =>
     checkGroup(view, person, group) ?? checkGoingBack(view, group),
   control: checkGroupOf,
-  'create-token': checkGroupOf,
+  'create-token': checkToken,
   reveal: (view, person, { path }: { readonly path: string }) => checkPaths(view, person, [path]),
   'delete-group': checkGroupOf,
   'drain-node': checkNode,
@@ -75,7 +78,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   thaw: checkEveryGroup,
   'revoke-token': (view, person, { id }: { readonly id: string }) => {
     const record = view.get(tokenAddress(id))
-    return record === undefined ? undefined : checkGroup(view, person, contextOf(record).group)
+    return record === undefined ? undefined : checkToken(view, person, contextOf(record))
   },
   cancel: (view, person, { job }: { readonly job: string }) => {
     const { groups = [], stacks = [] } = contextAt(view, jobAddress(job)) ?? {}
@@ -234,6 +237,12 @@ function checkRelayered(
   const before = record === undefined || isDone(record) ? undefined : contextOf(record)
   // A pipeline that repeats its manifests changes nothing of the group.
   const isSame = before?.policy === group.policy && before.sets.join() === group.sets.join()
+  if (!isSameSelector(before?.selector, group.selector))
+    return (
+      checkSelectsMachines(view, person, group.selector) ??
+      checkGroup(view, person, group.name) ??
+      checkPaths(view, person, group.sets)
+    )
   if (isSame && (foldVersion < SINCE.groupTraitsNeedRights || hasSameTraits(before, group))) return undefined
   return checkGroup(view, person, group.name) ?? checkPaths(view, person, group.sets)
 }
@@ -293,7 +302,14 @@ function checkGroupOf(view: StateView, person: Person, { group }: { readonly gro
   return checkGroup(view, person, group)
 }
 
+function checkToken(view: StateView, person: Person, { group, binds }: TokenContext) {
+  const refusal = checkOwnsMachines(view, person, binds)
+  return refusal ?? (group === undefined ? undefined : checkGroup(view, person, group))
+}
+
 function checkNode(view: StateView, person: Person, { node }: { readonly node: string }) {
+  const bound = boundTo(view, node)
+  if (bound !== undefined) return checkOwnsMachines(view, person, bound)
   const record = view.get(nodeAddress(node))
   const groups = record === undefined ? [] : Object.keys(contextOf(record).groups)
   return firstOf(groups, group => checkGroup(view, person, group))

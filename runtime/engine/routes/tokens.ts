@@ -1,5 +1,4 @@
 import {
-  groupAddress,
   identityAddress,
   nodeAddress,
   subscriptionAddress,
@@ -7,13 +6,17 @@ import {
 } from '../../../actors/vocabulary/addresses.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
-import { spawn, type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
-import type { TokenContext } from '../../../actors/token/chart.ts'
+import { type Instruction, spawn, type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
+import { grantOf, type TokenContext } from '../../../actors/token/chart.ts'
+import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupNamed } from '../lookups.ts'
+import { heldBy } from '../selection.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
+import { bindLabels } from './selectors.ts'
 
 /** Tokens that may be in force at once. */
 export const TOKENS_MAX = 10_000
@@ -30,12 +33,14 @@ export const createTokenRoute: Route = (view, input, at, position) => {
   const audit: Audit = {
     action: 'token.create',
     resource: tokenAddress(id),
-    detail: { group, uses, expiresAtMs, ...life },
+    detail: { ...grantOf(token), uses, expiresAtMs, ...life },
   }
   const settled = settledBefore(view, input, position)
   if (settled !== undefined) return settled
-  const found = view.get(groupAddress(group))
-  if (found === undefined || isDone(found)) return notFound('group', group, audit)
+  if (group !== undefined && groupNamed(view, group) === undefined) return notFound('group', group, audit)
+  const namespace = token.binds?.namespace
+  if (namespace !== undefined && namespacesOf(view, namespace)[0]?.path !== namespace)
+    return notFound('namespace', namespace, audit)
   const alive = view.count('token') - view.ended('token').length
   const spent =
     alive < TOKENS_MAX || position.foldVersion < SINCE.spentTokensMakeRoom ? [] : spentTokens(view, at)
@@ -49,7 +54,15 @@ export const createTokenRoute: Route = (view, input, at, position) => {
     instructions: [
       ...spent.slice(0, -TOKENS_SPENT_KEPT_MAX).map(address => ({ do: 'stop', address }) as const),
       ...remember(view, input, position, { token: id }),
-      spawn(tokenAddress(id), { id, group, secretDigest, uses, expiresAtMs, by: input.by, ...life }),
+      spawn(tokenAddress(id), {
+        id,
+        ...grantOf(token),
+        secretDigest,
+        uses,
+        expiresAtMs,
+        by: input.by,
+        ...life,
+      }),
     ],
   }
 }
@@ -91,7 +104,7 @@ interface RedeemBody {
 }
 
 /**
- * Redeems a token for a key: a new node, or one more group of a node that is known by its key. Idempotent per
+ * Redeems a token for a key: a new node, or one more group or more labels of a node that is known by its key. Idempotent per
  * (token, key): the same key again gets the same answer, also when no use is left.
  */
 export const redeemRoute: Route = (view, input, at) => {
@@ -122,26 +135,28 @@ export const redeemRoute: Route = (view, input, at) => {
     const message = `another node is called ${node}: start this agent with another name, or remove that node`
     return refuse('KONOR_ENGINE_NAME_TAKEN', message, { node }, audit)
   }
-  const group = view.get(groupAddress(token.group))
-  if (group === undefined || isDone(group)) return notFound('group', token.group, audit)
+  const { group, binds } = token
+  if (group !== undefined && groupNamed(view, group) === undefined) return notFound('group', group, audit)
+  const binding = binds === undefined ? [] : bindLabels(view, node, binds, group)
+  if ('code' in binding) return { refuse: binding, audit }
   return {
-    audit: { ...audit, detail: { node, group: token.group } },
-    reply: { node, group: token.group },
+    audit: { ...audit, detail: { node, ...grantOf(token) } },
+    reply: { node, ...(group !== undefined && { group }) },
     instructions: [
       ...(known === undefined ? [spawn(identityAddress(body.key), { key: body.key, node })] : []),
       ...(lives ? [] : [spawn(nodeAddress(node), { name: node, key: body.key, ...lifeOf(token) })]),
       tell(tokenAddress(body.token), { type: 'REDEEM', key: body.key }),
-      // It may have been in a group of this name that was deleted since: then it joins anew.
-      ...(isSubscribed(view, token.group, node)
-        ? []
-        : [tell(nodeAddress(node), { type: 'JOIN_GROUP', group: token.group })]),
+      ...(group === undefined ? [] : addGroup(view, group, node)),
+      ...binding,
     ],
   }
 }
 
-function isSubscribed(view: StateView, group: string, node: string): boolean {
-  const record = view.get(subscriptionAddress(group, node))
-  return record !== undefined && !isDone(record)
+function addGroup(view: StateView, group: string, node: string): Instruction[] {
+  const held = heldBy(view, group, node)
+  // It may have been in a group of this name that was deleted since: then it joins anew.
+  if (held === undefined) return [tell(nodeAddress(node), { type: 'JOIN_GROUP', group })]
+  return held === 'labels' ? [tell(subscriptionAddress(group, node), { type: 'REDEEMED' })] : []
 }
 
 function refused(

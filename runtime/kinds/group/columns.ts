@@ -1,3 +1,4 @@
+import { labelsText } from '../../../actors/vocabulary/node-labels.ts'
 import type { GroupNodeView, GroupView, RevisionView } from '../../control/views.ts'
 import type { ProcessView } from '../../control/process-view.ts'
 import type { Column } from '../column.ts'
@@ -17,6 +18,7 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'COMMITTED', cell: group => group.committed?.at },
   // Last, since scripts read the others by their place.
   { title: 'HAS', cell: group => group.counts.has },
+  { title: 'SELECTS', cell: ({ selector }) => selector && labelsText(selector) },
 ]
 
 export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
@@ -29,6 +31,7 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
   { title: 'PROGRESS', cell: node => progressText(node) },
   { title: 'SINCE', cell: node => node.since },
   { title: 'PROGRAMS', cell: ({ processes }) => programsText(processes) },
+  { title: 'VIA', cell: node => node.via },
 ]
 
 /** Programs as their node knows them. */

@@ -64,6 +64,14 @@ const rollout = object(
   },
 )
 
+/** What a token binds to a node, and what a group selects by. */
+export const nodeLabels = object(
+  { labels: mapOf(text()) },
+  { namespace: text('whose machines; left out for those of the cluster itself') },
+)
+
+export const via = { ...oneOf('token', 'labels'), description: 'how the node came to the group' }
+
 const group = object(
   {
     name: text(),
@@ -92,6 +100,7 @@ const group = object(
   {
     absentAfter: text('how long a node may be offline before the group does without it'),
     processes: array(text('a program that each node should run')),
+    selector: nodeLabels,
     reason: text(),
     candidate: ref('Revision'),
     previous: ref('Revision'),
@@ -131,6 +140,7 @@ const groupNode = object(
     since: time,
   },
   {
+    via,
     absent: { ...boolean, description: 'gone, and not counted until it returns' },
     draining: { ...boolean, description: 'counted no more; it goes on with what it has' },
     offered: { ...boolean, description: 'false while a rollout has not reached it' },

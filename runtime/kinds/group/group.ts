@@ -11,13 +11,13 @@ import {
 } from '../../manifest/manifest-bounds.ts'
 import type { GroupDocument } from '../../manifest/manifest-document.ts'
 import type { Problem } from '../../manifest/problems.ts'
-import { nameSchema, pathSchema } from '../../manifest/schemas.ts'
+import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
 import { defineKind } from '../kind.ts'
 import { tableBelow, tableOf } from '../part.ts'
 import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
 import { groupComponents } from './components.ts'
 
-type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'absentAfter' | 'processes'>
+type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf'>
 
 const ABSENT_AFTER = `how long a node may be offline before the group does without it, as \`90m\`; ${ABSENT_AFTER_DEFAULT} unless given`
 
@@ -34,6 +34,15 @@ export const group = defineKind<GroupView>({
     },
     {
       absentAfter: { ...duration, description: ABSENT_AFTER },
+      nodes: {
+        ...nodeLabelsSchema,
+        description:
+          'takes the nodes to which tokens bound all these labels, beside those that have a token of the group',
+      },
+      nodesOf: {
+        ...pathSchema,
+        description: 'the Namespace whose machines `nodes` selects; those of the cluster itself unless given',
+      },
       processes: {
         type: 'array',
         maxItems: GROUP_PROCESSES_MAX,
@@ -51,7 +60,7 @@ export const group = defineKind<GroupView>({
     ...spec,
     origin,
   }),
-  check: (document: GroupDocument) => repeatedSets(document.sets),
+  check: (document: GroupDocument) => [...repeatedSets(document.sets), ...lonelyNamespace(document)],
   components: groupComponents,
   routes: {
     list: (control, page) => control.groups(page),
@@ -78,6 +87,13 @@ function repeatedSets(sets: readonly string[]): readonly Problem[] {
       ? []
       : [{ pointer: pointerOf(['spec', 'sets', index]), message: 'expected each path once' }],
   )
+}
+
+function lonelyNamespace({ nodes, nodesOf }: GroupDocument): readonly Problem[] {
+  if (nodesOf === undefined || nodes !== undefined) return []
+  return [
+    { pointer: '/spec/nodesOf', message: 'expected spec.nodes beside it, with the labels to select by' },
+  ]
 }
 
 function reasonsOf({ reason, rollout, frozen }: GroupView): readonly { readonly reason: string }[] {
