@@ -7,6 +7,7 @@ import type { Kind } from '../kinds/kind.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
+import type { Tracer } from '../tracing/tracer.ts'
 import type { StreamLimits } from './event-stream.ts'
 import type { Rehearsals } from '../rehearsals/rehearsals.ts'
 import type { PageFiles } from './page-files.ts'
@@ -43,6 +44,8 @@ export interface ApiOptions {
   readonly publicPath?: string
   /** The provider that vouches for people; left out: API keys alone let in. */
   readonly identity?: IdentityProvider
+  /** Takes the spans of writes; left out: none are made. */
+  readonly tracer?: Tracer
   /** Lets HTTP without TLS leave the machine: for a network that is encrypted by other means. */
   readonly insecureHttp?: boolean
   readonly rateLimitPerSecond?: number

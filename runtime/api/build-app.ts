@@ -9,6 +9,7 @@ import {
   URL_PATH_LENGTH_MAX,
 } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
+import { traceRequests } from './trace-requests.ts'
 import { demandApiKey } from './authenticate.ts'
 import { withoutPrefix } from './below-path.ts'
 import { keepConsistent } from './consistency.ts'
@@ -43,6 +44,7 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   answerProblems(app, context)
   answerUnknownRoutes(app)
   observeRequests(app, context)
+  if (context.options.tracer !== undefined) traceRequests(app, context, context.options.tracer)
   secureHeaders(app, tls !== undefined)
   await app.register(swagger, openApiOptions(context.control.health().version))
   countDenied(app, context)

@@ -15,6 +15,7 @@ import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
 import type { KeyRing } from '../sealing/key-ring.ts'
 import type { SourceDisk } from '../sources/source-disk.ts'
+import type { Tracer } from '../tracing/tracer.ts'
 import type { ClusterKeys } from './keys/cluster-keys.ts'
 import type { CentralMember, CentralMemberOptions } from './membership/central-member.ts'
 import type { HealthCheck } from './reads/health-view.ts'
@@ -52,6 +53,8 @@ export interface ComposeOptions {
   readonly analytics?: CentralAnalyticsOptions
   /** What this central raises alerts for while it leads, beside what analytics finds. */
   readonly conditions?: readonly Condition[]
+  /** Takes the spans of changes; left out: none are made. */
+  readonly tracer?: Tracer | undefined
   /** Where the checks of policies ask; left out: nobody. */
   readonly askPrometheus?: AskPrometheus
   readonly askProbe?: AskProbe

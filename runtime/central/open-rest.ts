@@ -18,6 +18,7 @@ import { parseManifests } from '../manifest/parse-manifests.ts'
 import type { Logger } from '../ports/logger.ts'
 import { Rehearsals } from '../rehearsals/rehearsals.ts'
 import type { Rehearser } from '../rehearsals/rehearsal-outcome.ts'
+import type { Tracer } from '../tracing/tracer.ts'
 import type { Closers } from './compose-options.ts'
 import { readIfThere, writeSecret } from './keys/secret-file.ts'
 import { newId } from './writes/writes-context.ts'
@@ -32,6 +33,8 @@ export interface RestOptions {
   readonly insecureHttp?: boolean
   /** Signs people in; left out: API keys alone let in. */
   readonly identity?: IdentityProvider
+  /** Takes the spans of changes; left out: none are made. */
+  readonly tracer?: Tracer
   /** How the inspector tells this environment from others. */
   readonly environment?: Environment
   /** The path below which people reach it behind a proxy. */
@@ -73,7 +76,7 @@ export interface OpenRest {
  */
 export async function openRest(options: RestOptions, parts: RestParts, closers: Closers): Promise<OpenRest> {
   const { logger, clock, random, kinds = KINDS } = options
-  const { insecureHttp = false, environment, publicPath, identity, rateLimitPerSecond } = options
+  const { insecureHttp = false, environment, publicPath, identity, tracer, rateLimitPerSecond } = options
   const { state, tls, ...served } = parts
   const rehearsals = state && openRehearsals(options, state, parts.control)
   if (rehearsals !== undefined) closers.push(() => rehearsals.close())
@@ -90,6 +93,7 @@ export async function openRest(options: RestOptions, parts: RestParts, closers: 
       ...(environment === undefined ? {} : { environment }),
       ...(publicPath === undefined ? {} : { publicPath }),
       ...(identity === undefined ? {} : { identity }),
+      ...(tracer === undefined ? {} : { tracer }),
       ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
     },
   })

@@ -148,6 +148,7 @@ async function open(
       ...checkAskers(options, clock),
       gossip: gossipDoor(options, addresses),
       conditions: [...conditions, offlineNodes(clock)],
+      tracer: options.tracer,
       analytics: await centralAnalytics(options, keys, metrics, closers),
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
       onAppended: appended => writes.appended(appended),

@@ -20,6 +20,7 @@ import { FIRST_KEY } from './keys/admin-key.ts'
 import { startCheckpointer } from './operations/journal-upkeep.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
 import { logChanges } from './operations/log-changes.ts'
+import { traceChanges } from './traces/trace-changes.ts'
 import { whyLooking } from '../engine/own-history.ts'
 import type { CentralMember } from './membership/central-member.ts'
 import { generationsOf, groupKeys, keyStageOf } from './membership/gossip-keys.ts'
@@ -105,6 +106,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
       options.onDeposed?.(cause)
     },
   })
+  if (options.tracer !== undefined) closers.push(traceChanges(leader, options.tracer))
   closers.push(logChanges(leader, logger), () => leader.stop())
   await claim(leader, clusterId, options, { ...(shared && { central: shared.name }), ...(role && { role }) })
   if (shared !== undefined) {

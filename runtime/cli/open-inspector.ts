@@ -32,6 +32,11 @@ export async function openBrowser(url: string): Promise<boolean> {
   }
 }
 
+/** Whether a browser would open before the eyes of the person at this terminal. */
+export function hasBrowser(): boolean {
+  return opener().length > 0 && !process.env['SSH_CONNECTION']
+}
+
 function opener(): readonly string[] {
   if (process.platform === 'darwin') return ['open']
   if (process.platform === 'win32') return ['explorer']

@@ -25,6 +25,7 @@ import { declareGossip } from './verbs/gossip.ts'
 import { declareJob } from './verbs/job.ts'
 import { declareJournal } from './verbs/journal.ts'
 import { declareKey } from './verbs/key.ts'
+import { declareLogin, declareLogout } from './verbs/login.ts'
 import { declareNode } from './verbs/node.ts'
 import { declarePlan } from './verbs/plan.ts'
 import { declarePolicy } from './verbs/policy.ts'
@@ -72,7 +73,7 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareRule,
     (program, { simulator }) => simulator.declareSimulate(program),
   ],
-  'Access and secrets:': [declareWhoAmI, declareKey, declareSeal],
+  'Access and secrets:': [declareLogin, declareLogout, declareWhoAmI, declareKey, declareSeal],
   'Look after the cluster:': [
     declareCentrals,
     declareClusterKey,

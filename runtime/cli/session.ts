@@ -7,6 +7,7 @@ import { isLoopback } from '../control/rest-terms.ts'
 import { nodeRandom } from '../ports/node/node-random.ts'
 import { type CliIo, createIo } from './cli-io.ts'
 import { type Body, type Client, createClient } from './client/client.ts'
+import { centralOf, SavedLogin } from './login/saved-login.ts'
 import { STILL_MS_MAX } from './patience.ts'
 import { type OutputFormat, print, type Printable } from './output/print.ts'
 import { type Context, contextNamed, readContexts } from './settings/contexts.ts'
@@ -19,6 +20,9 @@ const REQUEST_TIMEOUT_MS = 30_000
 /** Central waits five minutes for the plan of an engine. */
 const ENGINE_TIMEOUT_MS = 5 * 60_000 + REQUEST_TIMEOUT_MS
 
+/** An API key, or what gives the token of a sign-in. */
+type Credential = string | (() => Promise<string>) | undefined
+
 /** What a verb works with: its settings, its terminal, and a central when it asks for one. */
 export interface Session {
   readonly io: CliIo
@@ -30,6 +34,8 @@ export interface Session {
   readonly followTimeoutMs: number
   /** When `patient`, or with `manifests` that may hold a Deployment, it waits as long as engines may take to plan. */
   client(manifests?: Body | 'patient'): Client
+  /** A client that sends what it is given, and no key of the settings. */
+  clientAt(url: string, credential?: Credential): Client
   /** Prints an answer in the wanted format. */
   print(printable: Printable): Promise<void>
 }
@@ -39,6 +45,21 @@ export async function openSession(command: Command): Promise<Session> {
   const io = createIo(settings)
   const format = (settings.text('output') ?? 'table') as OutputFormat
   const timeoutMs = settings.durationMs('timeout')
+  const connect = (url: string, credential: Credential, waitMs = REQUEST_TIMEOUT_MS): Client =>
+    createClient({
+      url,
+      apiKey: typeof credential === 'string' ? credential : undefined,
+      bearer: typeof credential === 'function' ? credential : undefined,
+      message: settings.text('message'),
+      traceparent: process.env['TRACEPARENT'],
+      timeoutMs: timeoutMs ?? waitMs,
+      random: nodeRandom,
+      trace: io.detail,
+      onLooking: () =>
+        io.note(
+          'this central only looks: nodes and rollouts are as its data last knew them, not as they are now',
+        ),
+    })
   return {
     io,
     settings,
@@ -46,26 +67,15 @@ export async function openSession(command: Command): Promise<Session> {
     timeoutMs,
     followTimeoutMs: timeoutMs ?? STILL_MS_MAX,
     client(manifests) {
-      const { url, apiKey } = endpoint(settings)
-      const requestTimeoutMs =
-        timeoutMs ??
-        (manifests === 'patient' || manifests?.text.includes('Deployment') === true
-          ? ENGINE_TIMEOUT_MS
-          : REQUEST_TIMEOUT_MS)
-      const message = settings.text('message')
-      return createClient({
-        url,
-        apiKey,
-        message,
-        timeoutMs: requestTimeoutMs,
-        random: nodeRandom,
-        trace: io.detail,
-        onLooking: () =>
-          io.note(
-            'this central only looks: nodes and rollouts are as its data last knew them, not as they are now',
-          ),
-      })
+      const chosen = endpoint(settings)
+      const isPatient = manifests === 'patient' || manifests?.text.includes('Deployment') === true
+      return connect(
+        chosen.url,
+        chosenCredential(settings, chosen),
+        isPatient ? ENGINE_TIMEOUT_MS : undefined,
+      )
     },
+    clientAt: connect,
     print: printable => print(io, format, printable),
   }
 }
@@ -79,17 +89,18 @@ export async function sectionSettings(command: Command, section: SettingSection)
 
 interface Endpoint {
   readonly url: string
-  readonly apiKey: string | undefined
+  readonly context: Context | undefined
+  /** The context was asked for, and is not merely the current one. */
+  readonly isNamed: boolean
 }
 
 /** A context named by a flag beats variables and file; the current one only fills what nothing else says. */
-function endpoint(settings: Settings): Endpoint {
+export function endpoint(settings: Settings): Endpoint {
   const contexts = readContexts(contextsFile(process.env))
   const name = settings.text('context') ?? contexts.current
   const context = name === undefined ? undefined : contextNamed(contexts, name)
   const isNamed = settings.origin('context') !== undefined
-  const url = chosenUrl(settings, context, isNamed)
-  return { url, apiKey: chosenKey(settings, context, isNamed, url) }
+  return { url: chosenUrl(settings, context, isNamed), context, isNamed }
 }
 
 function chosenUrl(settings: Settings, context: Context | undefined, isNamed: boolean): string {
@@ -104,15 +115,13 @@ function chosenUrl(settings: Settings, context: Context | undefined, isNamed: bo
   )
 }
 
-function chosenKey(
-  settings: Settings,
-  context: Context | undefined,
-  isNamed: boolean,
-  url: string,
-): string | undefined {
+function chosenCredential(settings: Settings, { url, context, isNamed }: Endpoint): Credential {
+  const saved = new SavedLogin(url)
+  const login = saved.isThere ? () => saved.token() : undefined
   const file = settings.text('api-key-file')
   if (settings.origin('api-key-file') === 'flag' && file !== undefined) return readKey(file)
   if (isNamed && context?.apiKeyFile !== undefined) return readKey(context.apiKeyFile)
+  if (isNamed && login !== undefined) return login
   const key = settings.text('api-key')
   if (key !== undefined) return key
   if (file !== undefined)
@@ -120,6 +129,8 @@ function chosenKey(
       file,
       settings.origin('api-key-file') === 'variable' ? 'the API key of KONOR_API_KEY_FILE' : undefined,
     )
+  const hasOwnKey = context?.apiKeyFile !== undefined && centralOf(context.url) === centralOf(url)
+  if (login !== undefined && !hasOwnKey) return login
   if (context?.apiKeyFile !== undefined) return readKey(context.apiKeyFile)
   const isLocal = url.split(',').every(one => isLoopback(new URL(one).hostname.replace(/^\[|\]$/g, '')))
   return isLocal ? localKey() : undefined

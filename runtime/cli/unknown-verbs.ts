@@ -20,7 +20,6 @@ export const VERBS_OF_OTHER_TOOLS: ReadonlyMap<string, readonly string[]> = new 
     join: JOINS,
     list: LISTS,
     log: LOGS,
-    login: ['konor context set NAME', 'konor ui'],
     logs: LOGS,
     ls: LISTS,
     patch: EDITS,

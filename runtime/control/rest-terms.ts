@@ -50,6 +50,11 @@ export function continueTrace(received: string | undefined, random: Random): str
   return `00-${traceId ?? hex(random, 16)}-${hex(random, 8)}-${flags}`
 }
 
+/** The `tracestate` of a client that began a trace and exports no span: the span of its request is the root then. */
+export function rootState(traceparent: string): string {
+  return `konor=${traceparent.split('-')[2]}`
+}
+
 function hex(random: Random, sizeBytes: number): string {
   return Buffer.from(random.bytes(sizeBytes)).toString('hex')
 }
@@ -57,4 +62,9 @@ function hex(random: Random, sizeBytes: number): string {
 /** Whether an address stays on this machine: 127.0.0.0/8, ::1, or the name that stands for them. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)){3}$/.test(host)
+}
+
+/** Whether nobody on the way can read what is sent there: by TLS, or on this machine. */
+export function isSafeWay({ protocol, hostname }: URL): boolean {
+  return protocol === 'https:' || (protocol === 'http:' && isLoopback(hostname.replaceAll(/^\[|\]$/g, '')))
 }

@@ -27,10 +27,19 @@ export interface SignInMemory {
   readonly returnTo: string
 }
 
+/** What `konor login` needs to sign a person in. None of it is secret. */
+export interface TerminalClient {
+  readonly issuer: string
+  readonly clientId: string
+  readonly scopes: readonly string[]
+}
+
 /** An OpenID Connect provider, which vouches for people. */
 export interface IdentityProvider {
   /** Its host, for people who are asked to go there. */
   readonly name: string
+  /** Undefined where the only client has a secret, which a terminal cannot keep. */
+  readonly terminal?: TerminalClient | undefined
   /** Throws `KONOR_API_UNAUTHENTICATED` with the reason, or `KONOR_API_PROVIDER_AWAY`. */
   verify(token: string): Promise<VerifiedToken>
   /** Where a browser goes to sign in. */
@@ -53,6 +62,8 @@ export interface OidcSettings {
   readonly clientId: string
   /** Asked at each sign-in. Left out: a public client, which proves itself by PKCE alone. */
   readonly clientSecret?: () => string
+  /** As which `konor login` signs in, where that is another client. */
+  readonly cliClientId?: string
   /** The audiences that a token may name; the client is one of them. */
   readonly audiences: readonly string[]
   /** Which claim people are known by. */

@@ -5,12 +5,18 @@ import type { Claims } from '../governance/claim-rules.ts'
 import type { Clock } from '../ports/clock.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { isPersonName } from '../../actors/vocabulary/names.ts'
-import type { IdentityProvider, OidcSettings, SignInMemory, VerifiedToken } from './identity-provider.ts'
+import type {
+  IdentityProvider,
+  OidcSettings,
+  SignInMemory,
+  TerminalClient,
+  VerifiedToken,
+} from './identity-provider.ts'
 
 /** How far the clocks of provider and central may be apart. */
-const CLOCK_SKEW_SECONDS = 60
+export const CLOCK_SKEW_SECONDS = 60
 /** How long the provider may take to answer. */
-const TIMEOUT_SECONDS = 10
+export const TIMEOUT_SECONDS = 10
 /** How long its description is believed; its keys are looked up more often, and when a token names a new one. */
 const DESCRIPTION_MS = 60 * 60 * 1_000
 /** Keys are looked up for a token whose key is not known, so often at most: anybody can make such tokens. */
@@ -40,6 +46,12 @@ export class OidcProvider implements IdentityProvider {
     this.#settings = settings
     this.#clock = clock
     this.name = settings.issuer.host
+  }
+
+  get terminal(): TerminalClient | undefined {
+    const { issuer, scopes, clientSecret, cliClientId } = this.#settings
+    const clientId = cliClientId ?? (clientSecret === undefined ? this.#settings.clientId : undefined)
+    return clientId === undefined ? undefined : { issuer: issuer.href, clientId, scopes }
   }
 
   async verify(token: string): Promise<VerifiedToken> {
@@ -173,7 +185,7 @@ export class OidcProvider implements IdentityProvider {
 }
 
 /** The innermost word on it: `ECONNREFUSED` says more than `fetch failed`. */
-function reasonOf(thrown: unknown): string {
+export function reasonOf(thrown: unknown): string {
   let found = thrown
   while (found instanceof Error && found.cause instanceof Error) found = found.cause
   const { code, message } = found as { readonly code?: unknown; readonly message?: unknown }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose'
 import type { TeardownContext } from './teardown-context.ts'
 
@@ -16,6 +17,8 @@ interface Asked {
 }
 
 export const CLIENT = { clientId: 'konor', clientSecret: (): string => 'of-the-client' }
+/** A client without a secret. Its ID tokens hold all claims, and each of its refresh tokens is good once. */
+export const TERMINAL_CLIENT_ID = 'konor-cli'
 
 /**
  * An identity provider on loopback for one test: it signs tokens, and lets a browser in as the person in `as`. It
@@ -26,6 +29,9 @@ export class TestOidcProvider {
   as: TestClaims | undefined
   /** How far its clock is ahead of everybody else's. */
   aheadMs = 0
+  refreshes = 0
+  /** Those that are good now. */
+  readonly refreshTokens = new Map<string, TestClaims>()
   readonly #codes = new Map<string, Asked>()
   readonly #people = new Map<string, TestClaims>()
   #keys: readonly JWK[] = []
@@ -78,7 +84,11 @@ export class TestOidcProvider {
   async #bodyFor(path: string, request: IncomingMessage): Promise<readonly [number, unknown]> {
     if (path === '/.well-known/openid-configuration') return [200, this.#description()]
     if (path === '/keys') return [200, { keys: this.#keys }]
-    if (path === '/token') return this.#exchange(request)
+    const form = new URLSearchParams(await text(request))
+    if (path === '/token') return this.#exchange(request, form)
+    if (path === '/revoke') return [200, { wasKnown: this.refreshTokens.delete(form.get('token') ?? '') }]
+    const device = { device_code: 'device', user_code: 'ABCD', expires_in: 600, interval: 0.05 }
+    if (path === '/device') return [200, { ...device, verification_uri: `${this.#url}/confirm` }]
     const known = this.#people.get(request.headers.authorization?.replace('Bearer ', '') ?? '')
     return path === '/userinfo' && known !== undefined ? [200, known] : [404, { error: 'not_found' }]
   }
@@ -89,6 +99,8 @@ export class TestOidcProvider {
       authorization_endpoint: `${this.#url}/authorize`,
       token_endpoint: `${this.#url}/token`,
       userinfo_endpoint: `${this.#url}/userinfo`,
+      device_authorization_endpoint: `${this.#url}/device`,
+      revocation_endpoint: `${this.#url}/revoke`,
       jwks_uri: `${this.#url}/keys`,
       response_types_supported: ['code'],
       subject_types_supported: ['public'],
@@ -115,10 +127,27 @@ export class TestOidcProvider {
     return redirect.href
   }
 
-  async #exchange(request: IncomingMessage): Promise<readonly [number, unknown]> {
-    let text = ''
-    for await (const part of request) text += String(part)
-    const form = new URLSearchParams(text)
+  async #forTerminal(
+    claims: TestClaims | undefined,
+    error: string,
+    nonce?: string,
+  ): Promise<readonly [number, unknown]> {
+    if (claims === undefined) return [400, { error }]
+    const refresh = `refresh-${++this.#made}`
+    this.refreshTokens.set(refresh, claims)
+    const idToken = await this.token({ ...claims, aud: TERMINAL_CLIENT_ID, nonce }, Date.now())
+    return [200, { access_token: 'unused', token_type: 'Bearer', id_token: idToken, refresh_token: refresh }]
+  }
+
+  async #exchange(request: IncomingMessage, form: URLSearchParams): Promise<readonly [number, unknown]> {
+    if (form.has('device_code')) return this.#forTerminal(this.as, 'access_denied')
+    const refresh = form.get('refresh_token')
+    if (refresh !== null) {
+      const claims = this.refreshTokens.get(refresh)
+      this.refreshTokens.delete(refresh)
+      this.refreshes++
+      return this.#forTerminal(claims, 'invalid_grant')
+    }
     const code = form.get('code') ?? ''
     const asked = this.#codes.get(code)
     this.#codes.delete(code)
@@ -126,10 +155,12 @@ export class TestOidcProvider {
       .update(form.get('code_verifier') ?? '')
       .digest('base64url')
     const proof = atob(request.headers.authorization?.replace('Basic ', '') ?? '')
-    if (decodeURIComponent(proof) !== `${CLIENT.clientId}:${CLIENT.clientSecret()}`)
+    const isTerminal = form.get('client_id') === TERMINAL_CLIENT_ID
+    if (!isTerminal && decodeURIComponent(proof) !== `${CLIENT.clientId}:${CLIENT.clientSecret()}`)
       return [401, { error: 'invalid_client' }]
     if (asked?.challenge !== verifier || asked.redirect !== form.get('redirect_uri'))
       return [400, { error: 'invalid_grant' }]
+    if (isTerminal) return this.#forTerminal(asked.claims, '', asked.nonce)
     const access = `access-${++this.#made}`
     this.#people.set(access, asked.claims)
     // As many do it: the token says who it is, and the rest is asked for.

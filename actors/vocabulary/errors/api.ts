@@ -6,7 +6,7 @@ export const apiErrors = errorTable({
     exit: 5,
     retryable: false,
     title: 'No valid API key',
-    help: 'Send the key as `X-API-Key` or as `Authorization: Bearer`. The first key of a central stands in `admin.key` of its data directory; give it to the CLI with --api-key-file or KONOR_API_KEY.',
+    help: 'People of an identity provider sign in with `konor login`. Send a key as `X-API-Key` or as `Authorization: Bearer`. The first key of a central stands in `admin.key` of its data directory; give it to the CLI with --api-key-file or KONOR_API_KEY.',
   },
   KONOR_API_NO_TEAM: {
     status: 403,

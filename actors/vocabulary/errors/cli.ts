@@ -36,6 +36,13 @@ export const cliErrors = errorTable({
     title: 'No central answers at this address',
     help: 'Start one with `konor up`, or name its address with --url, KONOR_URL or a context.',
   },
+  KONOR_CLI_LOGIN: {
+    status: 401,
+    exit: 5,
+    retryable: false,
+    title: 'Not signed in',
+    help: 'Sign in with `konor login`. To use an API key instead, give it with --api-key-file, or end the sign-in with `konor logout`.',
+  },
   KONOR_CLI_TIMED_OUT: {
     status: 504,
     exit: 7,

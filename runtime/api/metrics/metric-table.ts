@@ -72,6 +72,11 @@ export const COUNTERS = table({
   konor_link_refusals_total: { help: 'Links and messages of agents that were refused.', labels: [] },
   konor_link_reports_total: { help: 'Reports of agents that were recorded.', labels: [] },
   konor_process_cpu_seconds_total: { help: 'Processor time, user and system.', labels: [] },
+  konor_rollout_refusals_total: { help: 'Nodes that refused a change, once for each rollout.', labels: [] },
+  konor_trace_spans_total: {
+    help: 'Spans, by outcome: sent, or dropped since the collector refused them or was away for long.',
+    labels: ['outcome'],
+  },
   konor_rollouts_total: {
     help: 'Rollouts that ended, by policy and outcome.',
     labels: ['policy', 'outcome'],
@@ -128,6 +133,14 @@ export const GAUGES = table({
   },
   konor_leader: { help: '1 when this central leads.', labels: [] },
   konor_links: { help: 'Authenticated agent links open.', labels: [] },
+  konor_log_quorum: {
+    help: '1 while most servers of NATS that hold the journal are there; 0 when not, or while none of them leads.',
+    labels: ['of'],
+  },
+  konor_log_servers: {
+    help: 'Servers of NATS that hold the journal, by state (there or away); no series while none of them leads.',
+    labels: ['state'],
+  },
   konor_log_storage_bytes: {
     help: 'Bytes stored on NATS; server: this journal on each server; account: all of it, where it has a limit.',
     labels: ['of'],
@@ -158,6 +171,11 @@ export const HISTOGRAMS = table({
     help: 'From an append to its durability.',
     labels: [],
     buckets: SECONDS,
+  },
+  konor_time_to_applied_seconds: {
+    help: 'From the start of a rollout until central has recorded that the programs of a node applied it, for each node. The wait for its wave is part of it.',
+    labels: [],
+    buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600, 21600],
   },
   konor_rollout_duration_seconds: {
     help: 'From the start of a rollout to its end, by policy.',

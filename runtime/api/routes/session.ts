@@ -117,14 +117,19 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
 
 /** Signing in at the identity provider: where that is, and the way there. */
 function providerRoutes(app: FastifyInstance, { sessions, options: { identity } }: ApiContext): void {
+  const terminal = object({
+    issuer: text(),
+    clientId: text('of a client without a secret, as which `konor login` signs in'),
+    scopes: array(text()),
+  })
   const askSchema = routeSchema({
     tag,
     summary: 'Where people can sign in besides here',
-    answers: { 200: object({}, { provider: object({ name: text('its host') }) }) },
+    answers: { 200: object({}, { provider: object({ name: text('its host') }, { terminal }) }) },
     isPublic: true,
   })
   app.get('/api/v1/sign-in', { schema: askSchema }, async () =>
-    identity === undefined ? {} : { provider: { name: identity.name } },
+    identity === undefined ? {} : { provider: { name: identity.name, terminal: identity.terminal } },
   )
 
   const goSchema = routeSchema({

@@ -20,3 +20,26 @@ test('a node that crashed counts as offline until its group does without it', as
   t.deepEqual(await nodes(), ['alive"} 1', 'absent"} 1'])
   await world.stop()
 })
+
+test('each node counts once in the time to applied or among the refusals, whatever it repeats', async t => {
+  const world = await TestHost.start()
+  const { engine } = world
+  await engine.apply(declare('one'))
+  await engine.join('web', 'a', 'b', 'c')
+  const metrics = createMetrics('test')
+  feedMetrics(metrics, engine.leader, world.host)
+  await engine.apply(declare('two'))
+  engine.clock.advanceBy(250)
+  await engine.applied('web', 2, 'a')
+  await engine.staged('web', 2, 'a')
+  await engine.applied('web', 2, 'a')
+  engine.programs.set('b', [])
+  await engine.applied('web', 2, 'b')
+  await engine.rejected('web', 2, 'c', 'c')
+  t.deepEqual((await metrics.text()).match(/^konor_(time_to_applied_seconds_[sc]|rollout_refusals).*$/gm), [
+    'konor_rollout_refusals_total 1',
+    'konor_time_to_applied_seconds_sum 0.25',
+    'konor_time_to_applied_seconds_count 1',
+  ])
+  await world.stop()
+})

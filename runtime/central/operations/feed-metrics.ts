@@ -10,6 +10,7 @@ import type { LinkHostStats } from '../link-host/link-host-options.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
 import { keyStageOf } from '../membership/gossip-keys.ts'
+import { answerMetrics } from './answer-metrics.ts'
 
 /** What one append adds to the metrics of the journal. */
 export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: Appended): void {
@@ -22,9 +23,11 @@ export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: A
 /** Feeds the metrics from what is folded, and the levels from the state when somebody asks. */
 export function feedMetrics(metrics: Metrics, leader: Leader, links: LinkHost): void {
   leader.onFolded(folded => countOutputs(metrics, leader, folded))
+  leader.onFolded(answerMetrics(metrics, leader))
   let seen: LinkHostStats = { links: 0, connected: 0, desires: 0, reports: 0, refused: 0, disputed: 0 }
   metrics.onScrape(() => {
     setLevels(metrics, leader)
+    beginAtZero(metrics, leader)
     const { stats } = links
     metrics.set('konor_links', {}, stats.connected)
     metrics.count('konor_link_desires_total', {}, stats.desires - seen.desires)
@@ -52,6 +55,16 @@ function setLevels(metrics: Metrics, { position, view }: Leader): void {
       .map(node => livenessOf(view, node)),
   ))
     metrics.set('konor_nodes', { liveness }, count)
+}
+
+/** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout that goes back. */
+function beginAtZero(metrics: Metrics, { view }: Leader): void {
+  for (const state of ['succeeded', 'failed', 'cancelled'])
+    metrics.count('konor_jobs_total', { kind: 'apply', state }, 0)
+  const policies = new Set(view.list('rollout').flatMap(record => contextOf(record).policy?.name ?? []))
+  for (const policy of policies)
+    for (const outcome of ['committed', 'undone'])
+      metrics.count('konor_rollouts_total', { policy, outcome }, 0)
 }
 
 function live(record: ActorRecord): boolean {

@@ -41,6 +41,13 @@ export class LogHealth {
       if (lost === undefined) logger.info({}, `the log takes writes again: ${this.#quorum.status.detail}`)
       else logger.error({ code: lost.code }, lost.message)
     })
+    metrics.onScrape(() => {
+      const { hasQuorum, servers = {} } = this.#quorum.status
+      metrics.set('konor_log_quorum', { of: 'journal' }, hasQuorum === true ? 1 : 0)
+      metrics.resetGauge('konor_log_servers')
+      for (const [state, count] of Object.entries<number>(servers))
+        metrics.set('konor_log_servers', { state }, count)
+    })
     this.#permissions = service.watchPermissions({ clock, logger, onLost: onDenied })
     this.#storage = new StorageWatch({ read: () => service.fills(serverBytesMax), clock, logger, metrics })
   }

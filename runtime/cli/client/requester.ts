@@ -1,6 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import { PROBLEM_MEDIA_TYPE, type Problem } from '../../control/problem.ts'
-import { continueTrace, isLoopback } from '../../control/rest-terms.ts'
+import { continueTrace, isLoopback, rootState } from '../../control/rest-terms.ts'
 import type { CentralView } from '../../control/fleet-views.ts'
 import type { Random } from '../../ports/random.ts'
 import { RemoteError } from './remote-error.ts'
@@ -11,6 +12,10 @@ export interface RequesterOptions {
   /** One central, or several with commas between: one that does not answer is passed over. */
   readonly url: string
   readonly apiKey: string | undefined
+  /** The token of a sign-in, asked for each request: it may have to be renewed. */
+  readonly bearer?: (() => Promise<string>) | undefined
+  /** The span of the program that started this one, whose trace is continued. */
+  readonly traceparent?: string | undefined
   /** Why its writes are made. */
   readonly message?: string | undefined
   readonly timeoutMs: number
@@ -40,9 +45,10 @@ const ATTEMPTS_MAX = 4
 const GATEWAY_STATUSES: ReadonlySet<number> = new Set([502, 503, 504])
 
 export function createRequester(options: RequesterOptions): Requester {
-  const { url, apiKey, timeoutMs, random, trace } = options
+  const { url, apiKey, bearer, timeoutMs, random, trace } = options
   let { onLooking } = options
-  const traceparent = continueTrace(undefined, random)
+  const given = traceIdOf(options.traceparent) === undefined ? undefined : options.traceparent
+  const traceparent = given ?? continueTrace(undefined, random)
   const centrals = new KnownCentrals(url)
   const base = (): string => centrals.url
   let index: string | undefined
@@ -51,6 +57,9 @@ export function createRequester(options: RequesterOptions): Requester {
     const headers = {
       accept: 'application/json',
       traceparent,
+      ...(given === undefined ? { tracestate: rootState(traceparent) } : {}),
+      // `fetch` takes this header along on no redirect to another origin.
+      ...(bearer === undefined ? {} : { authorization: `Bearer ${await bearer()}` }),
       ...(apiKey === undefined ? {} : { 'x-api-key': apiKey }),
       ...(init.headers as Record<string, string> | undefined),
     }

@@ -8,7 +8,7 @@ import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import type { TlsFiles, TlsPair } from '../../api/renew-certificate.ts'
 import type { Reloads } from '../../ports/reloads.ts'
-import { isLoopback } from '../../control/rest-terms.ts'
+import { isSafeWay } from '../../control/rest-terms.ts'
 import type { OidcSettings } from '../../identity/identity-provider.ts'
 import { readText, readWord } from '../text-file.ts'
 import { RETENTION_MS } from '../../analytics/health-store.ts'
@@ -61,7 +61,8 @@ const SCOPES = ['openid', 'profile', 'email']
 export function identitySettings(settings: Settings, reloads: Reloads): OidcSettings | undefined {
   const issuer = settings.text('oidc-issuer')
   const clientId = settings.text('oidc-client-id')
-  if (issuer === undefined && clientId === undefined) return undefined
+  const cliClientId = settings.text('oidc-cli-client-id')
+  if ((issuer ?? clientId ?? cliClientId) === undefined) return undefined
   if (issuer === undefined || clientId === undefined)
     throw new KonorError('KONOR_CLI_USAGE', '--oidc-issuer and --oidc-client-id belong together')
   const clientSecret = secretOf(settings, reloads)
@@ -69,7 +70,12 @@ export function identitySettings(settings: Settings, reloads: Reloads): OidcSett
     issuer: issuerOf(issuer),
     clientId,
     ...(clientSecret === undefined ? {} : { clientSecret }),
-    audiences: [clientId, ...settings.list('oidc-audience')],
+    ...(cliClientId === undefined ? {} : { cliClientId }),
+    audiences: [
+      clientId,
+      ...(cliClientId === undefined ? [] : [cliClientId]),
+      ...settings.list('oidc-audience'),
+    ],
     nameClaim: settings.text('oidc-name-claim') ?? '',
     scopes: [...new Set([...SCOPES, ...settings.list('oidc-scope')])],
   }
@@ -87,9 +93,8 @@ function secretOf(settings: Settings, reloads: Reloads): (() => string) | undefi
 
 function issuerOf(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
-  const host = url?.hostname.replaceAll(/^\[|\]$/g, '') ?? ''
-  const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(host))
-  if (url !== undefined && isSafe && url.username === '' && url.search === '' && url.hash === '') return url
+  if (url !== undefined && isSafeWay(url) && url.username === '' && url.search === '' && url.hash === '')
+    return url
   const expected = 'expected https://HOST[/PATH], or http on this machine'
   throw new KonorError('KONOR_CLI_USAGE', `--oidc-issuer: ${expected}, got ${JSON.stringify(text)}`)
 }

@@ -94,6 +94,13 @@ export const IDENTITY_SETTINGS: readonly Setting[] = [
     help: 'That secret itself; there is no flag, because everybody can see the flags of a process.',
   },
   {
+    name: 'oidc-cli-client-id',
+    section: 'up',
+    type: 'text',
+    value: 'id',
+    help: 'The client that `konor login` signs in as: one without a secret. Needed when that of --oidc-client-id has a secret. Allow it the device flow, or http://127.0.0.1/callback as the address to return to.',
+  },
+  {
     name: 'oidc-audience',
     section: 'up',
     type: 'list',
@@ -114,6 +121,24 @@ export const IDENTITY_SETTINGS: readonly Setting[] = [
     type: 'list',
     value: 'scope',
     help: 'What is asked for besides openid, profile and email, such as groups; repeatable.',
+  },
+]
+
+/** Where the traces of changes go. */
+export const TRACE_SETTINGS: readonly Setting[] = [
+  {
+    name: 'otlp-endpoint',
+    section: 'up',
+    type: 'text',
+    value: 'url',
+    help: 'Sends a trace of each change to this collector by OTLP/HTTP, as in http://HOST:4318. Without it, OTEL_EXPORTER_OTLP_ENDPOINT counts where OTEL_TRACES_EXPORTER is otlp; else there are no traces.',
+  },
+  {
+    name: 'otlp-headers-file',
+    section: 'up',
+    type: 'text',
+    value: 'file',
+    help: 'A file with headers for the collector, NAME=VALUE on each line.',
   },
 ]
 

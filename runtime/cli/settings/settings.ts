@@ -3,6 +3,7 @@ import {
   CHECK_SETTINGS,
   IDENTITY_SETTINGS,
   JOURNAL_SETTINGS,
+  TRACE_SETTINGS,
 } from './service-declarations.ts'
 import type { Setting } from './setting.ts'
 
@@ -242,6 +243,7 @@ export const SETTINGS: readonly Setting[] = [
   },
   ...IDENTITY_SETTINGS,
   ...CHECK_SETTINGS,
+  ...TRACE_SETTINGS,
   ...logging('up'),
   {
     name: 'token',

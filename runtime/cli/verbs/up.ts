@@ -1,3 +1,4 @@
+import { hostname } from 'node:os'
 import process from 'node:process'
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -25,6 +26,7 @@ import {
 import { writableDataDir } from '../settings/default-paths.ts'
 import { beginReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
+import { traceSettings } from '../settings/trace-settings.ts'
 
 const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
 const NEXT_WHILE_LOOKING =
@@ -52,9 +54,11 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       let depose: (cause: unknown) => void = () => undefined
       const ended = new Promise<unknown>(resolve => (depose = resolve))
       const identity = await identityProvider(settings, ports.clock, reloads)
+      const traces = await openTraces(settings, ports, reloads)
       const all = {
         ...options,
         ...(identity === undefined ? {} : { identity }),
+        ...(traces === undefined ? {} : { tracer: traces.tracer }),
         ...ports,
         rehearser: await simulator.rehearser(REHEARSALS_RUNNING_MAX),
         version: programVersion(),
@@ -75,7 +79,11 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       beginReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'up'),
       )
-      await runUntilSignalled({ logger: ports.logger, close: central.close, ended })
+      const close = async (): Promise<void> => {
+        await central.close()
+        await traces?.close()
+      }
+      await runUntilSignalled({ logger: ports.logger, close, ended })
     })
   declareSettings(verb, 'up')
   teach(verb, {
@@ -126,6 +134,22 @@ async function identityProvider(
   if (said === undefined) return undefined
   const { OidcProvider } = await import('../../identity/oidc-provider.ts')
   return new OidcProvider(said, clock)
+}
+
+/** The exporter is loaded only when a collector is set. */
+async function openTraces(
+  settings: Settings,
+  { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>,
+  reloads: Reloads,
+) {
+  const said = traceSettings(settings, process.env, reloads)
+  if (said === undefined) return undefined
+  const { OtlpExporter } = await import('../../tracing/otlp-exporter.ts')
+  const { Tracer } = await import('../../tracing/tracer.ts')
+  const resource = { 'service.version': programVersion(), 'host.name': hostname(), ...said.resource }
+  const exporter = new OtlpExporter({ ...said, resource }, clock, logger)
+  logger.info({ collector: said.endpoint.host }, 'traces of changes are sent')
+  return { tracer: new Tracer(exporter), close: () => exporter.close() }
 }
 
 type SharedJournal = Pick<

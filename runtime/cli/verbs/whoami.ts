@@ -23,7 +23,7 @@ export function declareWhoAmI(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor whoami', 'with the key that you use now'],
+      ['konor whoami', 'with the key or the sign-in that you use now'],
       ['KONOR_API_KEY=$TOKEN konor whoami', 'with a token of the identity provider'],
     ],
     next: 'konor get namespaces, for what is asked of whom.',

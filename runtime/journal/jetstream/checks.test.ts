@@ -52,6 +52,7 @@ test('a server that is silent counts as away long before it is called offline', 
     logStatusOf(3, { ...(leader === undefined ? {} : { leader }), replicas: ages.map(heard) } as ClusterInfo)
   t.like(standing('n', 5, 1_500), { hasQuorum: true, detail: '3 of 3 servers hold the log' })
   t.like(standing('n', 5, 9_000), { hasQuorum: true, detail: '2 of 3 servers hold the log; away: n9000' })
+  t.deepEqual(standing('n', 5, 9_000).servers, { there: 2, away: 1 })
   t.false(standing('n', 9_000, 9_001).hasQuorum)
   t.is(standing(undefined, 5, 6, 7).hasQuorum, undefined, 'they are choosing')
   t.true(logStatusOf(1, undefined).hasQuorum)

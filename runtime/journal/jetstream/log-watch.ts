@@ -15,6 +15,8 @@ export interface LogStatus {
   /** Undefined while none of them leads, as when they choose another one. */
   readonly hasQuorum: boolean | undefined
   readonly detail: string
+  /** Left out where no server that leads has told it. */
+  readonly servers?: { readonly there: number; readonly away: number }
 }
 
 /** The log service, as far as the watch asks it. It never throws. */
@@ -87,5 +89,9 @@ export function logStatusOf(count: number, cluster: ClusterInfo | undefined): Lo
     .map(({ name }) => name)
   const there = count - away.length
   const missing = away.length === 0 ? '' : `; away: ${away.join(', ')}`
-  return { hasQuorum: there > count / 2, detail: `${there} of ${count} servers hold the log${missing}` }
+  return {
+    hasQuorum: there > count / 2,
+    detail: `${there} of ${count} servers hold the log${missing}`,
+    servers: { there, away: away.length },
+  }
 }

@@ -1,0 +1,76 @@
+import { once } from 'node:events'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { TerminalClient } from '../../identity/identity-provider.ts'
+import { TerminalSignIn, type Tokens } from '../../identity/terminal-sign-in.ts'
+import { hasBrowser, openBrowser } from '../open-inspector.ts'
+
+export interface SignInOptions {
+  /** Left out: the browser where this machine has one, else a code for another device. */
+  readonly way: 'device' | 'browser' | undefined
+  /** Where the browser comes back; 0 takes a free one. */
+  readonly port: number
+  readonly timeoutMs: number
+  /** Tells the person what to do. */
+  readonly say: (text: string) => void
+}
+
+/** Lets a person sign in at the provider. Throws as `TerminalSignIn`, and `KONOR_CLI_TIMED_OUT`. */
+export async function signIn(terminal: TerminalClient, options: SignInOptions): Promise<Tokens> {
+  const provider = await TerminalSignIn.discover(terminal)
+  const { way = provider.hasDeviceFlow && !hasBrowser() ? 'device' : 'browser', say } = options
+  const { host } = new URL(terminal.issuer)
+  if (way === 'device' && !provider.hasDeviceFlow)
+    throw new KonorError('KONOR_CLI_USAGE', `${host} has no device flow: use --browser`)
+  const signal = AbortSignal.timeout(options.timeoutMs)
+  try {
+    if (way === 'browser') return await byBrowser(provider, options, signal)
+    const { url, code, finish } = await provider.byDevice()
+    say(`open this address on any device, and confirm the code ${code}:\n  ${url}`)
+    return await finish(signal)
+  } catch (thrown) {
+    if (!signal.aborted) throw thrown
+    throw new KonorError('KONOR_CLI_TIMED_OUT', `nobody signed in at ${host} in time`)
+  }
+}
+
+async function byBrowser(
+  provider: TerminalSignIn,
+  { port, say }: SignInOptions,
+  signal: AbortSignal,
+): Promise<Tokens> {
+  const server = createServer()
+  await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause: unknown) => {
+    throw new KonorError('KONOR_CLI_USAGE', `port ${port} is not free: give another --port`, { cause })
+  })
+  try {
+    const returnTo = `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`
+    const { url, state, finish } = await provider.byBrowser(returnTo)
+    signal.throwIfAborted()
+    const answer = comingBack(server, state, signal)
+    say(`open this address in a browser on this machine:\n  ${url}`)
+    void openBrowser(url)
+    return await finish(await answer)
+  } finally {
+    server.close()
+    server.closeAllConnections()
+  }
+}
+
+/** The query of the request that belongs to this sign-in. Any page can call loopback, and such a call ends nothing. */
+function comingBack(server: Server, state: string, signal: AbortSignal): Promise<string> {
+  return new Promise((resolve, reject) => {
+    signal.addEventListener('abort', () => reject(new Error('the time is over')))
+    server.on('request', (request, response) => {
+      const url = URL.parse(request.url ?? '', 'http://127.0.0.1')
+      const headers = { 'content-type': 'text/plain; charset=utf-8', 'cache-control': 'no-store' }
+      if (url?.pathname !== '/callback' || url.searchParams.get('state') !== state)
+        return void response.writeHead(404, headers).end('This is not the sign-in that konor waits for.\n')
+      response.once('close', () => resolve(url.search))
+      response
+        .writeHead(200, headers)
+        .end('You can close this page. The terminal says how the sign-in went.\n')
+    })
+  })
+}

@@ -1,0 +1,35 @@
+import test from 'ava'
+import { traceSettings } from './trace-settings.ts'
+
+const STANDARD = {
+  OTEL_EXPORTER_OTLP_ENDPOINT: 'https://vendor.example/otlp/',
+  OTEL_EXPORTER_OTLP_HEADERS: 'Authorization=Basic%20aHVudGVyMg==, x-org=7',
+}
+const WANTED = { ...STANDARD, OTEL_TRACES_EXPORTER: 'otlp' }
+
+function read(variables: Readonly<Record<string, string>>, own?: string) {
+  const settings = { text: (name: string) => (name === 'otlp-endpoint' ? own : undefined) }
+  const said = traceSettings(settings, variables, { add: () => () => {} })
+  return said && [said.endpoint.href, said.headers()]
+}
+
+test('the variables of OpenTelemetry count only when asked for, and their headers go to their address alone', t => {
+  t.is(read(STANDARD), undefined)
+  t.is(read({ ...WANTED, OTEL_SDK_DISABLED: 'true' }), undefined)
+  t.deepEqual(read(WANTED), [
+    'https://vendor.example/otlp/v1/traces',
+    { authorization: 'Basic aHVudGVyMg==', 'x-org': '7' },
+  ])
+  t.is(read({ ...WANTED, OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://c/spans' })?.[0], 'http://c/spans')
+  t.deepEqual(read(WANTED, 'http://own:4318'), ['http://own:4318/v1/traces', {}])
+})
+
+test('a collector that cannot work is an error at the start, which quotes no secret', t => {
+  t.throws(() => read({ ...WANTED, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' }), { message: /OTLP over HTTP/ })
+  for (const bad of [
+    () => read({ ...WANTED, OTEL_EXPORTER_OTLP_HEADERS: 'Bearer hunter2' }),
+    () => read({ ...WANTED, OTEL_EXPORTER_OTLP_HEADERS: 'key=hunter2%00' }),
+    () => read({}, 'ana:hunter2@collector'),
+  ])
+    t.notRegex(t.throws(bad, { code: 'KONOR_CLI_USAGE' }).message, /hunter2/)
+})

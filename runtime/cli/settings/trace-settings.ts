@@ -1,0 +1,106 @@
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type WebAddress, webAddressOf } from '../../checks/web-address.ts'
+import type { Reloads } from '../../ports/reloads.ts'
+import type { OtlpSettings } from '../../tracing/otlp-exporter.ts'
+import { readText } from '../text-file.ts'
+import { reloadedSecret } from './reloads.ts'
+import type { Settings } from './resolve-settings.ts'
+
+type Variables = Readonly<Record<string, string | undefined>>
+type Pairs = Readonly<Record<string, string>>
+
+/**
+ * Where spans go; undefined: nowhere. Platforms set the address of OpenTelemetry for every program that they start, so
+ * the standard variables count only with `OTEL_TRACES_EXPORTER=otlp`. Their headers go to their own address alone.
+ */
+export function traceSettings(
+  settings: Pick<Settings, 'text'>,
+  variables: Variables,
+  reloads: Reloads,
+): OtlpSettings | undefined {
+  const own = settings.text('otlp-endpoint')
+  const file = settings.text('otlp-headers-file')
+  const isWanted =
+    variables['OTEL_TRACES_EXPORTER']?.split(',').some(one => one.trim() === 'otlp') === true &&
+    variables['OTEL_SDK_DISABLED']?.toLowerCase() !== 'true'
+  if (own === undefined && !isWanted) {
+    if (file !== undefined) throw usage('--otlp-headers-file needs --otlp-endpoint')
+    return undefined
+  }
+  const { endpoint, authorization, given } =
+    own === undefined ? standardAddress(variables) : { ...addressOf('--otlp-endpoint', own), given: {} }
+  const inFile =
+    file === undefined
+      ? () => ({})
+      : reloadedSecret(reloads, 'the headers for the collector', () =>
+          headersIn(file, readText(file, 'the headers for the collector').split('\n')),
+        )
+  const attributes = variables['OTEL_RESOURCE_ATTRIBUTES']
+  const name = variables['OTEL_SERVICE_NAME']
+  return {
+    endpoint,
+    headers: () => ({ ...(authorization === undefined ? {} : { authorization }), ...given, ...inFile() }),
+    resource: {
+      'service.name': 'konor',
+      ...pairsIn('OTEL_RESOURCE_ATTRIBUTES', listIn(attributes)),
+      ...(name ? { 'service.name': name } : {}),
+    },
+  }
+}
+
+function standardAddress(variables: Variables): WebAddress & { readonly given: Pairs } {
+  /** The variable for traces goes before the one for all signals. */
+  const nameOf = (end: string): string =>
+    variables[`OTEL_EXPORTER_OTLP_TRACES_${end}`]
+      ? `OTEL_EXPORTER_OTLP_TRACES_${end}`
+      : `OTEL_EXPORTER_OTLP_${end}`
+  if (variables[nameOf('PROTOCOL')] === 'grpc')
+    throw usage(
+      `${nameOf('PROTOCOL')} is grpc, and central speaks OTLP over HTTP: give --otlp-endpoint http://HOST:4318`,
+    )
+  const [name, headers] = [nameOf('ENDPOINT'), nameOf('HEADERS')]
+  const text = variables[name]
+  if (!text) throw usage(`OTEL_TRACES_EXPORTER=otlp needs ${name} or --otlp-endpoint`)
+  const address = addressOf(name, text, name.includes('_TRACES_'))
+  return { ...address, given: headersIn(headers, listIn(variables[headers])) }
+}
+
+/** The text is in no error: it may hold a password. */
+function addressOf(source: string, text: string, isWhole = false): WebAddress {
+  const address = webAddressOf(text)
+  if (address === undefined) throw usage(`${source}: expected http[s]://HOST:PORT, as http://collector:4318`)
+  const { endpoint } = address
+  if (!isWhole) endpoint.pathname = endpoint.pathname.replace(/(\/v1\/traces)?\/?$/, '/v1/traces')
+  return address
+}
+
+/** The standard variables have commas between their entries, and percent-encode. */
+function listIn(text = ''): readonly string[] {
+  return text.split(',').map(entry => entry.replaceAll(/(%[0-9a-f]{2})+/gi, decoded))
+}
+
+function decoded(escapes: string): string {
+  return Buffer.from(escapes.replaceAll('%', ''), 'hex').toString('utf8')
+}
+
+function headersIn(source: string, entries: readonly string[]): Pairs {
+  const pairs = Object.entries(pairsIn(source, entries))
+  if (pairs.some(([, value]) => !/^[\x20-\x7e]*$/.test(value)))
+    throw usage(`${source}: the value of a header may hold only visible ASCII and spaces`)
+  return Object.fromEntries(pairs.map(([name, value]) => [name.toLowerCase(), value]))
+}
+
+function pairsIn(source: string, entries: readonly string[]): Pairs {
+  const pairs: Record<string, string> = {}
+  for (const [index, entry] of entries.entries()) {
+    if (entry.trim() === '') continue
+    const [, name, value = ''] = /^([\w.-]+)\s*=\s*(.*)$/.exec(entry.trim()) ?? []
+    if (name === undefined) throw usage(`${source}: expected NAME=VALUE in entry ${index + 1}`)
+    pairs[name] = value
+  }
+  return pairs
+}
+
+function usage(message: string): KonorError {
+  return new KonorError('KONOR_CLI_USAGE', message)
+}

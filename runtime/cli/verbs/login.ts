@@ -1,0 +1,150 @@
+import process from 'node:process'
+import { type Command, Option } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { WhoView } from '../../control/request-views.ts'
+import { isSafeWay } from '../../control/rest-terms.ts'
+import type { TerminalClient } from '../../identity/identity-provider.ts'
+import { printableText } from '../../ports/printable-text.ts'
+import type { Client } from '../client/client.ts'
+import { centralOf, type Login, loginOf, SavedLogin } from '../login/saved-login.ts'
+import { endpoint, openSession, type Session } from '../session.ts'
+import { readContexts, writeContexts } from '../settings/contexts.ts'
+import { contextsFile } from '../settings/default-paths.ts'
+import { teach } from '../verb.ts'
+
+/** How long a person may take, unless `--timeout` says otherwise. */
+const SIGN_IN_MS_MAX = 10 * 60_000
+
+interface LoginFlags {
+  readonly device?: true
+  readonly browser?: true
+  readonly port?: string
+}
+
+export function declareLogin(program: Command): void {
+  const verb = program
+    .command('login')
+    .summary('sign in by the identity provider of a central')
+    .description(
+      'Signs you in at the provider that central names. The tokens are kept for this user and this central, and renewed when needed.',
+    )
+    .argument('[name]', 'of the context to save; the host of the central, unless a context has its address')
+    .addOption(
+      new Option('--device', 'show a code to confirm on any device; the default without a desktop').conflicts(
+        ['browser', 'port'],
+      ),
+    )
+    .option('--browser', 'sign in with a browser on this machine')
+    .option('--port <port>', 'where the browser comes back, for a provider that wants a fixed one')
+    .action(async (name: string | undefined, flags: LoginFlags, command: Command) =>
+      logIn(await openSession(command), name, flags),
+    )
+  teach(verb, {
+    examples: [
+      ['konor login prod --url https://konor.example:7600', 'the first time'],
+      ['konor login --device', 'again, on a machine without a browser'],
+    ],
+    next: 'konor whoami.',
+  })
+}
+
+async function logIn(session: Session, name: string | undefined, flags: LoginFlags): Promise<void> {
+  const { io, settings, timeoutMs = SIGN_IN_MS_MAX } = session
+  const port = Number(flags.port ?? 0)
+  if (!Number.isInteger(port) || port < 0 || port > 65_535)
+    throw new KonorError('KONOR_CLI_USAGE', `--port: expected 1 to 65535, got ${JSON.stringify(flags.port)}`)
+  const { contexts } = readContexts(contextsFile(process.env))
+  const named = name !== undefined && settings.origin('url') !== 'flag' ? contexts[name]?.url : undefined
+  const url = named ?? endpoint(settings).url
+  if (!url.split(',').every(one => isSafeWay(new URL(one))))
+    io.note(`warning: ${url} has no TLS: anybody on the way can read your token, or name another provider`)
+  const provider = await providerOf(session.clientAt(url))
+  io.note(`signing in to ${url} at ${provider.issuer}, as its client ${provider.clientId}`)
+  const { signIn } = await import('../login/sign-in.ts')
+  const way = flags.device ? 'device' : flags.browser || port !== 0 ? 'browser' : undefined
+  // Also with `-q`: nobody can sign in without the address.
+  const say = (text: string): void => void process.stderr.write(`${printableText(text)}\n`)
+  const login = loginOf(url, provider, await signIn(provider, { way, port, timeoutMs, say }))
+  if (login.token === '') throw new KonorError('KONOR_CLI_LOGIN', `${provider.issuer} gave no ID token`)
+  // Before anything is kept: a sign-in that central refuses must not replace one that works.
+  const who = await session.clientAt(url, async () => login.token).get<WhoView>('/api/v1/whoami')
+  await new SavedLogin(url).save(login)
+  const teams = who.teams.length === 0 ? '' : `, of ${who.teams.join(', ')}`
+  await session.print({
+    data: who,
+    names: [`${who.kind}/${who.name}`],
+    text: () => `signed in as ${who.name}${teams}\n`,
+  })
+  if (login.refreshToken === undefined)
+    io.note(`note: the provider gave no refresh token, so this ends at ${endOf(login)}`)
+  saveContext(session, url, name)
+}
+
+async function providerOf(client: Client): Promise<TerminalClient> {
+  const { provider } = await client.get<{ readonly provider?: { readonly terminal?: TerminalClient } }>(
+    '/api/v1/sign-in',
+  )
+  const refuse = (why: string): KonorError => new KonorError('KONOR_CLI_USAGE', `${client.url} ${why}`)
+  if (provider === undefined)
+    throw refuse('has no identity provider: use an API key, or start it with --oidc-issuer')
+  if (provider.terminal === undefined)
+    throw refuse(
+      'names no client for terminals: start it with --oidc-cli-client-id, a client without a secret',
+    )
+  const { issuer, clientId, scopes } = provider.terminal
+  if (!URL.canParse(issuer) || !isSafeWay(new URL(issuer)))
+    throw refuse(`names a provider without TLS: ${JSON.stringify(issuer)}`)
+  return { issuer, clientId, scopes }
+}
+
+/** Saves the address as a context where none has it, and says what would keep the next command from this sign-in. */
+function saveContext({ io, settings }: Session, url: string, given: string | undefined): void {
+  const file = contextsFile(process.env)
+  const before = readContexts(file)
+  const [known] =
+    Object.entries(before.contexts).find(
+      ([, one]) => one.apiKeyFile === undefined && centralOf(one.url) === centralOf(url),
+    ) ?? []
+  let name = given ?? known ?? new URL(url.split(',')[0] ?? '').host
+  if (given === undefined && known === undefined)
+    while (Object.hasOwn(before.contexts, name)) name = `${name}-login`
+  const { current = name } = before
+  writeContexts(file, { current, contexts: { ...before.contexts, [name]: { url } } })
+  if (current !== name) io.note(`next: konor context use ${name}`)
+  if (settings.text('api-key') !== undefined || settings.text('api-key-file') !== undefined)
+    io.note('note: KONOR_API_KEY or a key file is set, and goes before this sign-in: unset it')
+}
+
+function endOf({ endsAtMs }: Login): string {
+  return new Date(endsAtMs).toISOString().replace(/\.\d+/, '')
+}
+
+export function declareLogout(program: Command): void {
+  const verb = program
+    .command('logout')
+    .summary('forget the sign-in at a central')
+    .description('Deletes the tokens of `konor login`, and asks the provider to revoke the refresh token.')
+    .action(async (_options: object, command: Command) => {
+      const { io, settings } = await openSession(command)
+      const { url } = endpoint(settings)
+      const saved = new SavedLogin(url)
+      if (!saved.isThere) return io.note(`you are not signed in at ${url}`)
+      const login = await saved.remove()
+      io.note(`signed out of ${url}`)
+      const why = login && (await whyNotRevoked(login))
+      if (why !== undefined) io.note(`warning: the refresh token is deleted here, and not revoked: ${why}`)
+    })
+  teach(verb, { examples: [['konor logout', 'of the current context']], next: 'konor login.' })
+}
+
+async function whyNotRevoked({ provider, refreshToken }: Login): Promise<string | undefined> {
+  if (refreshToken === undefined) return undefined
+  const { TerminalSignIn } = await import('../../identity/terminal-sign-in.ts')
+  try {
+    const isRevoked = await (await TerminalSignIn.discover(provider)).revoke(refreshToken)
+    return isRevoked ? undefined : 'the provider has no way to'
+  } catch (thrown) {
+    if (thrown instanceof KonorError) return thrown.message
+    throw thrown
+  }
+}

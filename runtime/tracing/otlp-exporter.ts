@@ -1,0 +1,131 @@
+import type { CancelTimer, Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
+import { otlpJson } from './otlp-json.ts'
+import type { Attributes, Span, SpanSink } from './tracer.ts'
+
+/** Spans that wait for the collector, those under way included. */
+export const SPANS_WAITING_MAX = 8_192
+const BATCH_SPANS_MAX = 256
+/** Spans gather for so long, so that nothing is encoded while a change is on its way. */
+export const GATHER_MS = 1_000
+/** The pause doubles with each failure in a row, up to this. */
+const PAUSE_MS_MAX = 30_000
+const ANSWER_MS_MAX = 10_000
+/** A dead collector holds up the end of a central no longer. */
+const CLOSE_MS_MAX = 2_000
+/** OTLP/HTTP allows to try these again, and no others. */
+const RETRYABLE: ReadonlySet<number> = new Set([429, 502, 503, 504])
+
+export interface OtlpSettings {
+  /** The whole address, as a rule with `/v1/traces`. It holds no credentials. */
+  readonly endpoint: URL
+  /** Asked for each batch. They may hold secrets. */
+  readonly headers: () => Readonly<Record<string, string>>
+  readonly resource: Attributes
+}
+
+interface Failure {
+  readonly why: string
+  readonly isRetryable: boolean
+}
+
+/** Sends spans to a collector by OTLP/HTTP, one batch at a time. Nothing of central ever waits for it. */
+export class OtlpExporter implements SpanSink {
+  readonly counts = { sent: 0, dropped: 0 }
+  readonly #settings: OtlpSettings
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #waiting: Span[] = []
+  #pauseMs = GATHER_MS
+  #cancel: CancelTimer | undefined
+  #sending: Promise<void> | undefined
+  #request: AbortController | undefined
+  #isClosed = false
+  #isFailing = false
+
+  constructor(settings: OtlpSettings, clock: Clock, logger: Logger) {
+    this.#settings = settings
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  record(span: Span): void {
+    if (this.#isClosed || this.#waiting.length >= SPANS_WAITING_MAX) this.counts.dropped++
+    else this.#waiting.push(span)
+    this.#sendLater()
+  }
+
+  /** Tries once more to send what waits. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#cancel?.()
+    const cancel = this.#clock.startTimer(CLOSE_MS_MAX, () => this.#request?.abort())
+    await (this.#sending ?? this.#sendAll())
+    cancel()
+    this.counts.dropped += this.#waiting.splice(0).length
+  }
+
+  #sendLater(): void {
+    const isBusy = this.#cancel !== undefined || this.#sending !== undefined
+    if (isBusy || this.#isClosed || this.#waiting.length === 0) return
+    this.#cancel = this.#clock.startTimer(this.#pauseMs, () => {
+      this.#cancel = undefined
+      this.#sending = this.#sendAll().finally(() => {
+        this.#sending = undefined
+        this.#sendLater()
+      })
+    })
+  }
+
+  /** Ends at the first failure. */
+  async #sendAll(): Promise<void> {
+    while (this.#waiting.length > 0) {
+      const batch = this.#waiting.slice(0, BATCH_SPANS_MAX)
+      const failure = await this.#post(batch)
+      if (failure?.isRetryable !== true) {
+        this.#waiting.splice(0, batch.length)
+        this.counts[failure === undefined ? 'sent' : 'dropped'] += batch.length
+      }
+      this.#note(failure)
+      if (failure !== undefined) return
+    }
+  }
+
+  #note(failure: Failure | undefined): void {
+    const { host: collector } = this.#settings.endpoint
+    if (failure !== undefined)
+      this.#logger.warn({ collector, why: failure.why }, 'the collector takes no spans')
+    else if (this.#isFailing) this.#logger.info({ collector }, 'the collector takes spans again')
+    this.#isFailing = failure !== undefined
+    this.#pauseMs = this.#isFailing ? Math.min(2 * this.#pauseMs, PAUSE_MS_MAX) : GATHER_MS
+  }
+
+  async #post(batch: readonly Span[]): Promise<Failure | undefined> {
+    const { endpoint, headers, resource } = this.#settings
+    const request = (this.#request = new AbortController())
+    const cancel = this.#clock.startTimer(ANSWER_MS_MAX, () => request.abort())
+    try {
+      const { ok, status, body } = await fetch(endpoint, {
+        method: 'POST',
+        headers: { ...headers(), 'content-type': 'application/json' },
+        body: otlpJson(resource, batch),
+        // The headers are meant for this address alone.
+        redirect: 'manual',
+        signal: request.signal,
+      })
+      await body?.cancel()
+      return ok ? undefined : { why: `it answered ${status}`, isRetryable: RETRYABLE.has(status) }
+    } catch (thrown) {
+      return { why: request.signal.aborted ? 'it did not answer in time' : codeOf(thrown), isRetryable: true }
+    } finally {
+      cancel()
+    }
+  }
+}
+
+/** The code alone: a message of `fetch` may quote a header. */
+function codeOf(thrown: unknown): string {
+  const { code } = ((thrown as Error).cause ?? {}) as { readonly code?: unknown }
+  if (typeof code !== 'string') return 'it cannot be reached'
+  return code.startsWith('HPE_') ? 'it speaks no HTTP/1.1: is that its port for gRPC?' : code
+}
