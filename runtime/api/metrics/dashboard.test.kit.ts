@@ -1,0 +1,13 @@
+import { readFileSync } from 'node:fs'
+
+interface Panel {
+  readonly title: string
+  readonly targets?: readonly { readonly expr: string; readonly legendFormat: string }[]
+}
+
+/** Every query of the dashboard for Grafana, with the title of its panel. */
+export function dashboardQueries() {
+  const text = readFileSync('docs/guides/grafana-dashboard.json', 'utf8')
+  const { panels } = JSON.parse(text) as { readonly panels: readonly Panel[] }
+  return panels.flatMap(({ title, targets = [] }) => targets.map(target => ({ title, ...target })))
+}
