@@ -67,12 +67,17 @@ export async function bundlePrograms() {
 }
 
 async function bundle(name, { main, packages }) {
-  const { build } = await import('esbuild')
   const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
     readFileSync('package.json', 'utf8'),
   )
   const all = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
-  const outfile = join(TARGET, `${name}.js`)
+  const external = all.filter(one => !packages.includes(one))
+  await bundleScript(main, join(TARGET, `${name}.js`), { external, plugins: [placesOfModules] })
+}
+
+/** Writes a script whose value is the program, as a function of `require` and the address of the script. */
+export async function bundleScript(main, outfile, options) {
+  const { build } = await import('esbuild')
   await build({
     // A script cannot wait at its top level: it hands out what the program waits for.
     stdin: {
@@ -91,11 +96,10 @@ async function bundle(name, { main, packages }) {
     supported: { 'dynamic-import': false },
     // No `keepNames`: it names every closure anew each time that one is made, a twentieth of the time of a write.
     legalComments: 'linked',
-    external: all.filter(one => !packages.includes(one)),
     banner: { js: "(function (require, bundleUrl) { 'use strict'; const module = {};" },
     footer: { js: 'return module.exports.ended })' },
-    plugins: [placesOfModules],
     logLevel: 'warning',
+    ...options,
   })
   writeFileSync(outfile, asAscii(readFileSync(outfile, 'utf8')))
 }

@@ -2,6 +2,7 @@ import { type EngineName, ENGINES } from '../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import { findOnPath } from './engines/engine-process.ts'
 import type { Engine } from './engines/engine.ts'
+import { hasApplyProgram } from './engines/kubernetes/cluster-engine.ts'
 import { helmEngine } from './engines/kubernetes/helm.ts'
 import { crossplaneEngine, kubernetesEngine } from './engines/kubernetes/kubernetes.ts'
 import { scriptEngine } from './engines/script.ts'
@@ -23,6 +24,8 @@ function engineNamed(name: EngineName): Engine {
     throw new KonorError('KONOR_CLI_USAGE', `--engine ${name}: ${why}`)
   }
   const need = (program: string): string => findOnPath(program) ?? refuse(`${program} is not on the PATH`)
+  if (name !== 'script' && name !== 'terraform' && !hasApplyProgram())
+    refuse('the single file lacks this engine; use the package or the image konorkestra')
   switch (name) {
     case 'script':
       return scriptEngine

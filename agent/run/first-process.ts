@@ -28,6 +28,8 @@ type Execve = (file: string, args: readonly string[], environment: NodeJS.Proces
 export function leaveFirstPlace(): void {
   const { execve } = process as { readonly execve?: Execve }
   if (process.pid !== 1 || execve === undefined || !existsSync(SHELL)) return
-  const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
+  // The single file has no script: Node gives the name that it was started by in that place.
+  const isSingleFile = (process.getBuiltinModule('node:sea') as { isSea(): boolean }).isSea()
+  const again = [process.execPath, ...process.execArgv, ...process.argv.slice(isSingleFile ? 2 : 1)]
   execve(SHELL, ['sh', '-c', FIRST_PROCESS, 'konor run', ...again], process.env)
 }

@@ -1,5 +1,5 @@
 # An image with `konor`, for a central, for agents, and as the base of programs that `konor run` starts. In a clone:
-#   npm pack && docker build --tag konorkestra --file docs/install/Dockerfile .
+#   npm pack && docker build --tag konorkestra:0.2.0 --file docs/install/Dockerfile .
 FROM node:22-slim
 
 # By its whole name: the files of older versions may lie beside it.

@@ -35,7 +35,8 @@ test('what is suggested for a verb of another tool exists', t => {
     for (const suggestion of suggestions) {
       const [, name, second] = suggestion.split(' ')
       const verb = program.commands.find(one => one.name() === name)
-      const isWhole = verb?.commands.length === 0 || verb?.commands.some(one => one.name() === second)
+      const isAlone = verb?.commands.length === 0 || second?.startsWith('--') === true
+      const isWhole = isAlone || verb?.commands.some(one => one.name() === second)
       t.true(isWhole, suggestion)
       for (const flag of suggestion.match(/(?<= )-[a-z-]+/g) ?? [])
         t.true(

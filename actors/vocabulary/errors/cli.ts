@@ -78,6 +78,13 @@ export const cliErrors = errorTable({
     title: 'The demo did not go as it should',
     help: 'The message names the process that ended or what did not come true. Run `konor demo` again with `-v`; if it fails twice, please report it.',
   },
+  KONOR_CLI_INSTALL_FAILED: {
+    status: 500,
+    exit: 8,
+    retryable: false,
+    title: 'The agent could not be installed or removed',
+    help: 'The message names the step and what the system said. Mend that, and run the command again.',
+  },
   KONOR_CLI_INTERNAL: {
     status: 500,
     exit: 20,

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -22,6 +23,11 @@ import { sourcesOf } from './outputs.ts'
 import { look, readState, type State, type Work } from './work.ts'
 
 const APPLY_PROGRAM = fileURLToPath(new URL('./apply-main.js', import.meta.url))
+
+/** An apply is a script that Node runs by itself, which the single file cannot do. */
+export function hasApplyProgram(): boolean {
+  return existsSync(APPLY_PROGRAM)
+}
 /** The releases are read as Secrets, whatever the shell of the agent says. */
 const STEADY = { HELM_DRIVER: 'secret', HELM_DEBUG: undefined, HELM_NAMESPACE: undefined }
 /** Lines of a plan's text for the fields of one object. */

@@ -66,6 +66,15 @@ test('the guides and the image take the file that `npm pack` makes now, and no o
   t.deepEqual([...new Set(named)], [`konorkestra-${releaseVersion()}.tgz`])
 })
 
+test('the guide and the Compose file name the packages and images of this release', t => {
+  const named = ['docs/guides/install.md', `${UNITS}compose.yaml`].flatMap(
+    document =>
+      readFileSync(new URL(document, ROOT), 'utf8').match(/(?<=konorkestra(-agent)?[-_:])\d+\.\d+\.\d+/g) ??
+      [],
+  )
+  t.deepEqual([...new Set(named)], [releaseVersion()])
+})
+
 test('every command line in the guides is one that the program knows', t => {
   let seen = 0
   for (const document of DOCUMENTS) {

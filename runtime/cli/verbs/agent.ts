@@ -16,6 +16,7 @@ import { writableDataDir } from '../settings/default-paths.ts'
 import { beginReloads, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
 import { teach } from '../verb.ts'
+import { declareAgentInstall } from './agent-install.ts'
 
 export function declareAgent(program: Command): void {
   const verb = program
@@ -75,6 +76,7 @@ export function declareAgent(program: Command): void {
       await runUntilSignalled({ logger: ports.logger, close, ended: agent.ended })
     })
   declareSettings(verb, 'agent')
+  declareAgentInstall(verb)
   teach(verb, {
     examples: [
       ['konor agent --token-file token', 'join with a token; later starts need none'],

@@ -101,7 +101,10 @@ function declareCreate(token: Command): void {
       session.io.note(
         `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} with it until ${created.expiresAt}`,
       )
-      session.io.note('it is not shown again; on the node: konor agent --token-file FILE')
+      // Only where a terminal has shown the token already: standard error of a script is often a log.
+      const given =
+        session.io.covered && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
+      session.io.note(`it is not shown again; on the node:\n  sudo konor agent install ${given}`)
     })
   teach(create, {
     examples: [

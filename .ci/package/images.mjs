@@ -1,0 +1,124 @@
+// The two images, as archives in OCI's image layout that `docker load` takes too. They have no base image: below the
+// product lie only the libraries that Node needs, from the packages of this machine's distribution.
+import { createHash } from 'node:crypto'
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { gzip } from 'node:zlib'
+import { ARCH, copy, link, put, run, runBeside } from './tools.mjs'
+
+const LIBRARIES = ['libc6', 'libgcc-s1', 'libstdc++6']
+const USER = 1000
+const OCI = 'application/vnd.oci.image'
+
+export async function writeImages(build, trees) {
+  const shared = await Promise.all([layerOf(systemTree(build), 0), layerOf(writableTree(build), USER)])
+  await Promise.all(
+    trees.map(async tree => writeImage(build, tree, [...shared, await productLayer(build, tree)])),
+  )
+}
+
+function systemTree({ work }) {
+  const [downloads, root] = [join(work, 'libraries'), join(work, 'system')]
+  mkdirSync(downloads)
+  run('apt-get', ['download', ...LIBRARIES], downloads)
+  for (const file of readdirSync(downloads)) {
+    run('dpkg-deb', ['--extract', file, root], downloads)
+    // Scanners find there what the image has, and in which version.
+    put(
+      join(root, 'var/lib/dpkg/status.d', file.split('_')[0]),
+      run('dpkg-deb', ['--field', file], downloads),
+    )
+  }
+  // Newer distributions have all in /usr, and leave these links to another package.
+  for (const name of ['lib', 'lib64'])
+    if (!existsSync(join(root, name)) && existsSync(join(root, 'usr', name)))
+      link(`usr/${name}`, join(root, name))
+  copy('/etc/os-release', join(root, 'etc/os-release'))
+  put(join(root, 'etc/passwd'), `root:x:0:0::/:/sbin/nologin\nkonor:x:${USER}:${USER}::/data:/sbin/nologin\n`)
+  put(join(root, 'etc/group'), `root:x:0:\nkonor:x:${USER}:\n`)
+  put(join(root, 'etc/nsswitch.conf'), 'hosts: files dns\n')
+  mkdirSync(join(root, 'tmp'))
+  chmodSync(join(root, 'tmp'), 0o1777)
+  mkdirSync(join(root, 'run'))
+  return { root, entries: readdirSync(root) }
+}
+
+/** A new volume takes its owner from these. */
+function writableTree({ work }) {
+  const [root, entries] = [join(work, 'writable'), ['data', 'run/konor']]
+  for (const entry of entries) mkdirSync(join(root, entry), { recursive: true })
+  return { root, entries }
+}
+
+function productLayer({ work }, { name, root: from, home }) {
+  const root = join(work, `${name}.layer`)
+  run('cp', ['-a', from, root])
+  // For health checks, and for programs in images that are built on this one.
+  if (home !== undefined) link(`${home}/node`, join(root, 'usr/bin/node'))
+  return layerOf({ root, entries: ['usr'] }, 0)
+}
+
+async function layerOf({ root, entries }, owner) {
+  const same = ['--sort=name', '--mtime=@0', '--numeric-owner', `--owner=${owner}`, `--group=${owner}`]
+  await runBeside('tar', ['-cf', `${root}.tar`, ...same, '-C', root, ...entries])
+  const plain = readFileSync(`${root}.tar`)
+  return { plainDigest: digestOf(plain), packed: await promisify(gzip)(plain) }
+}
+
+async function writeImage({ work, out, release, version }, { name, summary, verb }, layers) {
+  const root = join(work, `${name}.image`)
+  const pathOf = ({ digest }) => `blobs/${digest.replace(':', '/')}`
+  const blob = (mediaType, content) => {
+    const bytes = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content))
+    const described = { mediaType, digest: digestOf(bytes), size: bytes.length }
+    put(join(root, pathOf(described)), bytes)
+    return described
+  }
+  const config = blob(`${OCI}.config.v1+json`, {
+    created: new Date().toISOString(),
+    architecture: ARCH,
+    os: 'linux',
+    config: {
+      User: `${USER}:${USER}`,
+      Env: ['PATH=/usr/local/bin:/usr/bin:/bin', 'KONOR_DATA=/data', 'KONOR_SOCKET=/run/konor/konor.sock'],
+      Entrypoint: ['konor'],
+      Cmd: [verb],
+      WorkingDir: '/data',
+      Volumes: { '/data': {} },
+      Labels: {
+        'org.opencontainers.image.version': version,
+        'org.opencontainers.image.description': summary,
+      },
+    },
+    rootfs: { type: 'layers', diff_ids: layers.map(({ plainDigest }) => plainDigest) },
+  })
+  const stored = layers.map(({ packed }) => blob(`${OCI}.layer.v1.tar+gzip`, packed))
+  const mediaType = `${OCI}.manifest.v1+json`
+  const manifest = blob(mediaType, { schemaVersion: 2, mediaType, config, layers: stored })
+  const tag = `${name}:${release}`
+  const annotations = {
+    'io.containerd.image.name': `docker.io/library/${tag}`,
+    'org.opencontainers.image.ref.name': release,
+  }
+  put(join(root, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }))
+  put(
+    join(root, 'index.json'),
+    JSON.stringify({ schemaVersion: 2, manifests: [{ ...manifest, annotations }] }),
+  )
+  put(
+    join(root, 'manifest.json'),
+    JSON.stringify([{ Config: pathOf(config), RepoTags: [tag], Layers: stored.map(pathOf) }]),
+  )
+  await runBeside('tar', [
+    '-cf',
+    join(out, `${name}-${release}-${ARCH}.image.tar`),
+    '-C',
+    root,
+    ...readdirSync(root),
+  ])
+}
+
+function digestOf(bytes) {
+  return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
+}

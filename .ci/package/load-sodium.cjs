@@ -1,0 +1,33 @@
+// In the single file this takes the place of sodium-native's loader. The system loads a library only from a file: so it is
+// written to a private folder, loaded, and removed. The unit's cache folder comes first, since /tmp may be `noexec`.
+const { mkdtempSync, rmSync, writeFileSync } = require('node:fs')
+const { tmpdir } = require('node:os')
+const { join } = require('node:path')
+const { getRawAsset } = require('node:sea')
+
+function loadIn(parent) {
+  const folder = mkdtempSync(join(parent, 'konor-sodium-'))
+  try {
+    const [file, library] = [join(folder, 'sodium.node'), { exports: {} }]
+    writeFileSync(file, new Uint8Array(getRawAsset('sodium')))
+    process.dlopen(library, file)
+    return library.exports
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+function load() {
+  const failures = []
+  for (const parent of [process.env.NODE_COMPILE_CACHE, tmpdir(), process.env.KONOR_DATA].filter(Boolean))
+    try {
+      return loadIn(parent)
+    } catch (error) {
+      failures.push(error.message)
+    }
+  throw new Error(
+    `libsodium needs a folder to be written to and run from; name one in TMPDIR (${failures.join('; ')})`,
+  )
+}
+
+module.exports = load()

@@ -1,0 +1,61 @@
+// The files of the two packages, each in a folder as they lie on a machine. Debian, RPM and images are made of these.
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { copy, link, put, run } from './tools.mjs'
+
+const HOME = '/usr/lib/konorkestra'
+
+/** `konorkestra-agent`: the single file. */
+export function agentTree({ work }, { program, licenses }) {
+  const summary = 'Konorkestra for a node: the agent, konor run and konor read'
+  const tree = treeOf(
+    work,
+    { name: 'konorkestra-agent', summary, services: ['konor-agent'], verb: 'agent' },
+    licenses,
+  )
+  copy(program, join(tree.root, 'usr/bin/konor'))
+  return tree
+}
+
+/** `konorkestra`: the npm package with the dependencies of the lock file, and a Node of its own. */
+export function wholeTree({ work }, node) {
+  const summary = 'Rolls configuration out to every process on every node: central, agent and all verbs'
+  const about = { name: 'konorkestra', summary, services: ['konor', 'konor-agent'], verb: 'up' }
+  const tree = treeOf(work, about, `${readFileSync('LICENSE', 'utf8')}\n${node.license}`)
+  const home = join(tree.root, HOME)
+  mkdirSync(home, { recursive: true })
+  const packed = run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', work]).trim()
+  run('tar', ['-xf', join(work, packed.split('\n').at(-1)), '--no-same-owner', '--strip-components=1'], home)
+  copy('package-lock.json', join(home, 'package-lock.json'))
+  run('npm', ['ci', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'], home)
+  removeOtherPlatforms(join(home, 'node_modules'))
+  copy(node.program, join(home, 'node'))
+  for (const [name, script] of Object.entries(JSON.parse(readFileSync('package.json', 'utf8')).bin)) {
+    const file = join(home, script)
+    put(file, readFileSync(file, 'utf8').replace(/^#!.*/, `#!${HOME}/node`))
+    chmodSync(file, 0o755)
+    link(`../lib/konorkestra/${script}`, join(tree.root, 'usr/bin', name))
+  }
+  return { ...tree, home: HOME, replaces: 'konorkestra-agent' }
+}
+
+function treeOf(work, about, licenses) {
+  const root = join(work, about.name)
+  put(join(root, 'usr/share/doc', about.name, 'copyright'), licenses)
+  for (const service of about.services) {
+    // systemd would find a konor in /usr/local/bin first.
+    const unit = readFileSync(`docs/install/${service}.service`, 'utf8')
+    put(
+      join(root, `usr/lib/systemd/system/${service}.service`),
+      unit.replace('ExecStart=konor', 'ExecStart=/usr/bin/konor'),
+    )
+  }
+  return { ...about, root }
+}
+
+/** Native modules bring their binaries for a dozen systems. */
+function removeOtherPlatforms(modules) {
+  for (const path of readdirSync(modules, { recursive: true }))
+    if (basename(dirname(path)) === 'prebuilds' && basename(path) !== `linux-${process.arch}`)
+      rmSync(join(modules, path), { recursive: true, force: true })
+}

@@ -1,0 +1,117 @@
+// The single file: an official Node with the agent's script inside it, as Node's "single executable application"; and
+// that file compressed behind a few lines of shell, for the download (docs/adr/0029-a-single-file-for-nodes.md).
+import { createHash } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { gzip } from 'node:zlib'
+import { bundleScript } from '../bundle-programs.mjs'
+import { copy, put, run } from './tools.mjs'
+
+/** From 25 on Node needs libatomic, which small installations lack. */
+const NODE_VERSION = '24.24.0'
+const POSTJECT_VERSION = '1.0.0-alpha.6'
+/** Where Node looks whether it has a script inside; from its manual. */
+const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
+
+/** The Node that is shipped, without its symbols for debuggers, and the tool that puts a script into it. */
+export function fetchNode({ work }) {
+  const tools = join(work, 'tools')
+  const packages = [`node@npm:node-linux-${process.arch}@${NODE_VERSION}`, `postject@${POSTJECT_VERSION}`]
+  run('npm', ['install', '--prefix', tools, '--ignore-scripts', '--no-audit', '--no-fund', ...packages])
+  const program = join(work, 'node')
+  run('strip', ['-o', program, join(tools, 'node_modules/node/bin/node')])
+  const license = readFileSync(join(tools, 'node_modules/node/LICENSE'), 'utf8')
+  return { program, license, postject: join(tools, 'node_modules/postject/dist/cli.js') }
+}
+
+/** Answers the path of the program, and the licenses of all that is in it. */
+export async function buildSingleFile({ work, version }, node) {
+  const [main, blob, config, program] = ['main.js', 'blob', 'sea.json', 'konor'].map(name => join(work, name))
+  const packages = new Set()
+  await bundleScript('runtime/cli/single-file-main.ts', main, {
+    // There is no folder beside the program: nothing can be found below a file.
+    banner: {
+      js: "'use strict'; const bundleUrl = require('node:url').pathToFileURL(process.execPath + '/-').href;",
+    },
+    footer: {},
+    format: 'iife',
+    define: { 'import.meta.url': 'bundleUrl' },
+    plugins: [allInside(version, packages)],
+  })
+  const licenses = [
+    readFileSync('LICENSE', 'utf8'),
+    node.license,
+    ...[...packages].toSorted((a, b) => (a < b ? -1 : 1)).map(licenseOf),
+  ]
+  const assets = {
+    'konor-agent.service': resolve('docs/install/konor-agent.service'),
+    sodium: resolve(`node_modules/sodium-native/prebuilds/linux-${process.arch}/sodium-native.node`),
+  }
+  put(
+    config,
+    JSON.stringify({
+      main: 'main.js',
+      output: blob,
+      assets,
+      useCodeCache: true,
+      disableExperimentalSEAWarning: true,
+    }),
+  )
+  run(node.program, ['--experimental-sea-config', config], work)
+  copy(node.program, program)
+  run(node.program, [node.postject, program, 'NODE_SEA_BLOB', blob, '--sentinel-fuse', FUSE])
+  const said = run(program, ['--version']).trim()
+  if (said !== version) throw new Error(`the single file calls itself ${said}, and not ${version}`)
+  return { program, licenses: licenses.join(`\n${'-'.repeat(80)}\n`) }
+}
+
+/** Puts into the script what the installed package loads from its folder, and notes the folders of all `packages`. */
+function allInside(version, packages) {
+  return {
+    name: 'all-inside',
+    setup({ onLoad }) {
+      onLoad({ filter: /\/cli\/program-version\.ts$/ }, () => ({
+        contents: `export const programVersion = () => ${JSON.stringify(version)}`,
+      }))
+      onLoad({ filter: /\/links\/secret-stream\.ts$/ }, ({ path }) => ({
+        contents: readFileSync(path, 'utf8').replace('createRequire(import.meta.url)(', 'require('),
+        loader: 'ts',
+      }))
+      onLoad({ filter: /\/links\/swarm\/load-hyperswarm\.ts$/ }, ({ path }) => ({
+        contents: readFileSync(path, 'utf8').replace(
+          'createRequire(import.meta.url)',
+          "() => { throw new Error('the single file lacks it; use the package or the image konorkestra') }",
+        ),
+        loader: 'ts',
+      }))
+      onLoad({ filter: /\/sodium-native\/binding\.js$/ }, () => ({
+        contents: readFileSync('.ci/package/load-sodium.cjs', 'utf8'),
+      }))
+      onLoad({ filter: /\/node_modules\// }, ({ path }) => {
+        packages.add(/^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(path)[0])
+      })
+    },
+  }
+}
+
+function licenseOf(folder) {
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  const files = readdirSync(folder).filter(file => /^(licen[sc]e|notice)/i.test(file))
+  return [
+    `${name} ${version}, ${license}\n`,
+    ...files.map(file => readFileSync(join(folder, file), 'utf8')),
+  ].join('\n')
+}
+
+/** Writes `konor-linux-ARCH`, which runs as it is, and the licenses that go with it. */
+export async function writeDownload({ out }, { program, licenses }) {
+  const bytes = readFileSync(program)
+  const template = readFileSync('.ci/package/unpack.sh', 'utf8')
+  const head = template
+    .replace('@DIGEST@', createHash('sha256').update(bytes).digest('hex').slice(0, 16))
+    .replace('@FIRST_LINE@', String(template.split('\n').length))
+  const packed = await promisify(gzip)(bytes)
+  put(join(out, `konor-linux-${process.arch}`), Buffer.concat([Buffer.from(head), packed]), 0o755)
+  put(join(out, 'konor-licenses.txt'), licenses)
+}

@@ -1,0 +1,56 @@
+import { existsSync } from 'node:fs'
+import test from 'ava'
+import { type ChildProgram, killGroup } from '../../../simulations/kit/child-program.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import { spawnKonor } from '../../../simulations/kit/spawn-konor.ts'
+import { startCluster } from '../cluster.test.kit.ts'
+import { PATHS } from './service-steps.ts'
+import { type Joining, joiningOf } from './watch-joining.ts'
+
+function until(agent: ChildProgram, pattern: RegExp): Promise<Joining> {
+  return pollUntil(
+    `the log to say ${pattern}`,
+    () => {
+      const joining = joiningOf(agent.stderr, !agent.running)
+      return pattern.test(JSON.stringify(joining)) && joining
+    },
+    { onTimeout: () => agent.describe() },
+  )
+}
+
+test('the log of a real agent tells install that it joined, was refused, ended, or lost central', async t => {
+  const { home, up, agent, konor } = await startCluster(t)
+  const central = await up()
+  await konor(['apply', '-f', 'payments.yaml', '--wait'])
+  const token = (await konor(['token', 'create', 'payments'])).out.trim()
+
+  const first = await agent('n1', token)
+  t.like(await until(first, /"joined"/), { state: 'joined', node: 'n1' })
+  t.like(await until(await agent('n2', token), /refused the token: \w/), { state: 'failed' })
+  const without = spawnKonor(t, ['agent', '--data', 'n3', '--socket', 'n3.sock'], { cwd: home })
+  t.like(await until(without, /KONOR_AGENT_NOT_JOINED/), { state: 'failed' })
+
+  killGroup(central.pid)
+  t.like(await until(first, /"unknown"/), { state: 'unknown' })
+})
+
+test('a dry run shows no token, and bad input is refused before the machine is looked at', async t => {
+  const { up, konor } = await startCluster(t)
+  await up()
+  await konor(['apply', '-f', 'payments.yaml', '--wait'])
+  const token = (await konor(['token', 'create', 'payments'])).out.trim()
+  const install = (...flags: string[]) => konor(['agent', 'install', '--dry-run', ...flags])
+  const wasThere = existsSync(PATHS.dropIn)
+
+  const { out, err } = await install('--token', token, '--name', 'n7')
+  // The second is for a checkout in a home folder, which no service could run from.
+  t.regex(out + err, /--name=n7|a service sees no home/)
+  t.false((out + err).includes(token))
+  t.is(existsSync(PATHS.dropIn), wasThere)
+
+  t.regex((await install('--token', 'nonsense')).err, /KONOR_AGENT_BAD_TOKEN/)
+  t.regex((await install('--token-file', 'absent')).err, /cannot read the token in absent/)
+  t.regex((await install('--token', token, '--token', token)).err, /takes one token/)
+  t.regex((await install('--token', token, '--data', 'here')).err, /--data: the service keeps/)
+  t.regex((await konor(['agent', 'copy', 'there'])).err, /not the single file/)
+})

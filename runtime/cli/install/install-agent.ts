@@ -1,0 +1,216 @@
+// `konor agent install`, `uninstall` and `copy`: they look at this machine, take the steps, and say what came of it.
+import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import process from 'node:process'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { decodeToken } from '../../../actors/vocabulary/token.ts'
+import { programVersion } from '../program-version.ts'
+import type { Session } from '../session.ts'
+import { socketAccess, withTokensOf } from '../settings/agent-settings.ts'
+import type { Settings } from '../settings/resolve-settings.ts'
+import { isPath } from '../settings/setting.ts'
+import { SETTINGS } from '../settings/settings.ts'
+import { ask, describeStep, type Step, takeStep } from './machine.ts'
+import { type Installed, installSteps, PATHS, SERVICE, stepsBack, uninstallSteps } from './service-steps.ts'
+import { isSingleFile, shippedUnit } from './single-file.ts'
+import { watchJoining } from './watch-joining.ts'
+
+const JOIN_TIMEOUT_MS = 30_000
+const PACKAGED_PROGRAM = '/usr/bin/konor'
+/** `ProtectHome=` and `PrivateTmp=` of the unit. */
+const HIDDEN_FROM_SERVICE = /^\/(home|root|run\/user|tmp|var\/tmp)\//
+const NOT_FOR_SERVICE: Readonly<Record<string, string>> = {
+  data: `the service keeps its data in ${PATHS.data}`,
+  socket: `the service has its socket at ${PATHS.socket}`,
+  apps: 'the service may not use Docker; `konta install` writes a unit that may',
+}
+
+export async function installAgent(session: Session, settings: Settings, isDryRun: boolean): Promise<void> {
+  const [flags, token] = [flagsOf(settings), await tokenOf(settings)]
+  if (!isDryRun) mustBeRootWithSystemd('install')
+  const installed = lookAtMachine()
+  if (token === undefined && installed.token === undefined && !existsSync(PATHS.data))
+    throw new KonorError(
+      'KONOR_AGENT_NOT_JOINED',
+      'this machine has not joined yet: give --token or --token-file',
+    )
+  const wanted = {
+    ...programOfService(),
+    shippedUnit: shippedUnit(),
+    version: programVersion(),
+    token,
+    flags,
+  }
+  const steps = installSteps(wanted, installed)
+  if (isDryRun) return showSteps(session, steps)
+  takeSteps(session, steps)
+  session.io.progress('waiting for central to welcome this node')
+  const joining = await watchJoining(session.timeoutMs ?? JOIN_TIMEOUT_MS)
+  if (joining.state === 'failed') {
+    if (steps.length > 0) stepsBack(installed).forEach(takeStep)
+    const now = installed.isActive
+      ? 'The agent runs with the token and flags of before.'
+      : 'The service is off.'
+    throw new KonorError('KONOR_CLI_INSTALL_FAILED', joining.why, {
+      help: `${now} Mend the cause and run this again; \`journalctl -u ${SERVICE}\` has the whole log.`,
+    })
+  }
+  if (joining.state === 'unknown')
+    throw new KonorError('KONOR_CLI_TIMED_OUT', `the agent runs, and was not seen to join: ${joining.why}`, {
+      help: `It goes on trying; \`journalctl -fu ${SERVICE}\` shows how that goes.`,
+    })
+  const { central, node } = joining
+  await session.print({
+    data: { service: SERVICE, node, central, socketPath: PATHS.socket, changed: steps.length > 0 },
+    names: [`service/${SERVICE}`],
+    text: () => `${node === undefined ? 'this node' : `node/${node}`} has joined central at ${central}\n`,
+  })
+  session.io.note(
+    `next: konor run --group GROUP --socket ${PATHS.socket} -- COMMAND, as root or in the socket's group`,
+  )
+}
+
+export async function uninstallAgent(session: Session, purge: boolean, isDryRun: boolean): Promise<void> {
+  if (!isDryRun) mustBeRootWithSystemd('uninstall')
+  const steps = uninstallSteps(lookAtMachine(), purge)
+  if (isDryRun) return showSteps(session, steps)
+  takeSteps(session, steps)
+  await session.print({
+    data: { service: SERVICE, changed: steps.length > 0 },
+    names: [`service/${SERVICE}`],
+    text: () => `${SERVICE} does not run, and does not start at boot\n`,
+  })
+  if (existsSync(PATHS.data))
+    session.io.note(`${PATHS.data} stays, with the key of the node; --purge removes it`)
+  session.io.note('next: konor node remove NAME where central is, if this node is gone for good')
+}
+
+/** Copies the single file to `target`, or into it when that is a folder. */
+export function copyProgram(session: Session, target: string): void {
+  if (!isSingleFile())
+    throw new KonorError('KONOR_CLI_USAGE', 'this konor is a folder of files, and not the single file', {
+      help: 'The image and the packages named konorkestra-agent have the single file.',
+    })
+  const isFolder = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true
+  takeSteps(session, [
+    { do: 'copy', from: process.execPath, path: isFolder ? join(target, 'konor') : target },
+  ])
+}
+
+function mustBeRootWithSystemd(verb: string): void {
+  // As sd_booted(3) tells it.
+  if (!existsSync('/run/systemd/system'))
+    throw new KonorError(
+      'KONOR_CLI_INSTALL_FAILED',
+      'systemd does not run on this machine; nothing was changed',
+      {
+        help: 'Have what starts programs here run `konor agent --token-file FILE`. --dry-run shows the steps for systemd.',
+      },
+    )
+  if (process.getuid?.() !== 0)
+    throw new KonorError('KONOR_CLI_INSTALL_FAILED', `only root may ${verb} a service; nothing was changed`, {
+      help: 'Run it again with sudo. --dry-run shows what it would do.',
+    })
+}
+
+function lookAtMachine(): Installed {
+  const text = (path: string): string | undefined => {
+    try {
+      return readFileSync(path, 'utf8')
+    } catch {
+      // Absent, or not to be read by the user of a dry run.
+      return undefined
+    }
+  }
+  return {
+    unit: text(PATHS.unit),
+    dropIn: text(PATHS.dropIn),
+    token: text(PATHS.token),
+    hasPackagedUnit: existsSync(PATHS.packagedUnit),
+    hasUser: ask('id', SERVICE) !== undefined,
+    isEnabled: ask('systemctl', 'is-enabled', SERVICE) !== undefined,
+    isActive: ask('systemctl', 'is-active', SERVICE) !== undefined,
+  }
+}
+
+function programOfService(): { program: readonly string[]; copyFrom: string | undefined } {
+  const { execPath, argv } = process
+  if (!isSingleFile()) {
+    const program = [execPath, realpathSync(argv[1] ?? '')]
+    const hidden = program.find(path => HIDDEN_FROM_SERVICE.test(path))
+    if (hidden === undefined) return { program, copyFrom: undefined }
+    throw new KonorError(
+      'KONOR_CLI_INSTALL_FAILED',
+      `a service sees no home and no /tmp, and so not ${hidden}`,
+      {
+        help: 'Use the single file or a package, or install Node and konorkestra for the whole machine.',
+      },
+    )
+  }
+  if (execPath === PACKAGED_PROGRAM) return { program: [execPath], copyFrom: undefined }
+  // A copy would hide the konor of a package, or take the place of npm's link: and those may have more verbs.
+  const isLink = lstatSync(PATHS.program, { throwIfNoEntry: false })?.isSymbolicLink() === true
+  const other = isLink ? PATHS.program : [PACKAGED_PROGRAM].find(existsSync)
+  if (other !== undefined)
+    throw new KonorError('KONOR_CLI_INSTALL_FAILED', `this machine has another konor, ${other}`, {
+      help: `Run \`${other} agent install\`, or remove that one first.`,
+    })
+  const isThere = existsSync(PATHS.program) && readFileSync(PATHS.program).equals(readFileSync(execPath))
+  return { program: [PATHS.program], copyFrom: isThere ? undefined : execPath }
+}
+
+/** The settings that were given as flags, for the command line of the service. Tokens are not among them. */
+function flagsOf(settings: Settings): readonly string[] {
+  socketAccess(settings)
+  return SETTINGS.filter(({ section, name }) => section === 'agent' && settings.origin(name) === 'flag')
+    .filter(({ name }) => name !== 'token' && name !== 'token-file')
+    .flatMap(setting => {
+      const { name, type } = setting
+      const why = NOT_FOR_SERVICE[name]
+      if (why !== undefined) throw new KonorError('KONOR_CLI_USAGE', `--${name}: ${why}`)
+      if (type === 'switch') return [`--${name}`]
+      const values = type === 'list' ? settings.list(name) : [settings.text(name) ?? '']
+      return values.map(value => `--${name}=${isPath(setting) ? resolve(value) : value}`)
+    })
+}
+
+async function tokenOf(settings: Settings): Promise<string | undefined> {
+  const files = settings.list('token-file')
+  const tokens = await withTokensOf(
+    files,
+    () => {},
+    async read => {
+      // This error has `withTokensOf` name the file that is missing.
+      if (read.length < files.length)
+        throw new KonorError('KONOR_AGENT_NOT_JOINED', 'a token file is missing')
+      return [...settings.list('token'), ...read]
+    },
+  )
+  const [token, another] = tokens
+  if (another !== undefined)
+    throw new KonorError('KONOR_CLI_USAGE', 'install takes one token: run it again for each further one')
+  if (token === undefined) return undefined
+  decodeToken(token)
+  return `${token.trim()}\n`
+}
+
+function takeSteps({ io }: Session, steps: readonly Step[]): void {
+  if (steps.length === 0) io.note('nothing to change')
+  for (const step of steps) {
+    io.note(describeStep(step))
+    takeStep(step)
+  }
+}
+
+function showSteps(session: Session, steps: readonly Step[]): Promise<void> {
+  const shown = steps.map(step => ({
+    step: describeStep(step),
+    ...(step.do === 'write' && step.isSecret !== true ? { text: step.text } : {}),
+  }))
+  const lines = shown.map(({ step, text = '' }) => `${step}\n${text.replaceAll(/^(?=.)/gm, '          ')}`)
+  return session.print({
+    data: { steps: shown },
+    names: [`service/${SERVICE}`],
+    text: () => lines.join('') || 'nothing to change\n',
+  })
+}

@@ -1,0 +1,15 @@
+// The `konor` of the single file: the verbs that a node needs, and nothing of central.
+import { createRootCommand } from './root-command.ts'
+import { runProgram } from './run-program.ts'
+import { declareAgent } from './verbs/agent.ts'
+import { declareRead } from './verbs/read.ts'
+import { declareRun } from './verbs/run.ts'
+import { declareVersion } from './verbs/version.ts'
+
+const OTHER_VERBS =
+  'This konor has the verbs of a node. The others, such as up and get, are in the package konorkestra.'
+
+const program = createRootCommand(root => {
+  for (const declare of [declareAgent, declareRun, declareRead, declareVersion]) declare(root)
+}, `Begin with: konor agent install --token TOKEN. ${OTHER_VERBS}`)
+await runProgram(program.showHelpAfterError(OTHER_VERBS))
