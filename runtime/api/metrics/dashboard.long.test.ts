@@ -15,8 +15,8 @@ import { dashboardQueries } from './dashboard.test.kit.ts'
 const nats = await needSystemProgram('nats-server')
 const testWithBoth = nats.path === undefined ? testWithout(nats.missing) : await testWith('prometheus')
 
-/** These have a series only when something is wrong. */
-const EMPTY_WHEN_WELL = new Set(['centrals that see no quorum'])
+/** The queries with these legends have a series only when something is wrong. */
+const EMPTY_WHEN_WELL = new Set(['centrals that see no quorum', '{{kind}}'])
 
 /** Answers how to ask it as Grafana would. */
 async function scrape(t: ExecutionContext, prometheus: string, home: string, url: string) {
