@@ -36,6 +36,8 @@ export interface ClusterContext {
   readonly looking?: WhyLooking | undefined
   /** The record in which somebody last let this journal take the fleet over. */
   readonly takenOverSeq?: number
+  /** Where central is about to move: agents are told these link addresses beside the present ones. */
+  readonly announced?: readonly string[]
 }
 
 /** A leadership begins. Without `role` the cluster looks, or does not, as before. */
@@ -57,7 +59,7 @@ export const clusterChart = defineChart<ClusterContext>({
   }),
   config: {
     initial: 'open',
-    on: { BEGAN: { actions: ['noteClaim', 'announceRole'] } },
+    on: { BEGAN: { actions: ['noteClaim', 'announceRole'] }, ANNOUNCE: { actions: 'noteAddresses' } },
     states: {
       open: {
         on: {
@@ -95,6 +97,9 @@ export const clusterChart = defineChart<ClusterContext>({
     }),
     replaceKey: ({ keys }, { id, digest, serial }: Pick<Required<ApiKey>, 'id' | 'digest' | 'serial'>) => ({
       keys: keys.map(key => (key.id === id ? { ...key, digest, serial } : key)),
+    }),
+    noteAddresses: (_, { addresses }: { readonly addresses: readonly string[] }) => ({
+      announced: addresses,
     }),
     forgetFreeze: () => ({ frozen: null, waiting: [] }),
     keepWaiting: ({ waiting }, event: { readonly job: string }) => ({ waiting: [...waiting, event.job] }),

@@ -228,8 +228,9 @@ export class CentralSession implements LinkHandler {
   async #centrals({ addresses }: CentralsMessage): Promise<void> {
     const { store, address } = this.#options
     const known = withCentrals(store.state, addresses, address).cluster?.centrals
-    if (store.state.cluster?.centrals?.join() !== known?.join())
-      await store.update(state => withCentrals(state, addresses, address))
+    if (store.state.cluster?.centrals?.join() === known?.join()) return
+    await store.update(state => withCentrals(state, addresses, address))
+    this.#options.logger.info({ addresses }, 'keeps where central may be found')
   }
 
   async #desired({ desire, traceparent, proof, history, bundle }: DesireMessage): Promise<void> {

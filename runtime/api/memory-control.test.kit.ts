@@ -207,6 +207,7 @@ export function createMemoryControl() {
     }),
     freeze: async () => void (frozen = true),
     thaw: async () => void (frozen = false),
+    announce: async addresses => ({ addresses, linked: 0, unlinked: [] }),
     frozen: () => frozen,
     readerOf: () => ({
       seesAll: true,

@@ -89,6 +89,7 @@ export async function composeLeader(
     clock,
     random,
     tokens: tokenMintOf(options, clusterId, linkAddress),
+    isLinked: (node: string) => links.connected(node),
     kinds,
     reads,
     runners,

@@ -81,6 +81,7 @@ export function followerControl(
     removeNode: refuse,
     freeze: refuse,
     thaw: refuse,
+    announce: refuse,
     barrier: refuse,
   }
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })

@@ -145,6 +145,8 @@ export interface ControlWrites
   removeNode(name: string, caller: Caller): Promise<void>
   freeze(caller: Caller): Promise<void>
   thaw(caller: Caller): Promise<void>
+  /** Has agents told where central is about to move; no address takes that back. */
+  announce(addresses: readonly string[], caller: Caller): Promise<AnnouncedView>
   /** Appends a fenced barrier record and resolves with its index: a read after it is linearizable. */
   barrier(): Promise<string>
 }
@@ -195,3 +197,11 @@ export interface RequestContent {
 export type RequestStep = 'submit' | 'approve' | 'reject' | 'withdraw'
 
 export type RolloutAction = 'pause' | 'resume' | 'promote' | 'abort' | 'retry'
+
+export interface AnnouncedView {
+  readonly addresses: readonly string[]
+  /** How many nodes have a link now, and so are told within seconds. */
+  readonly linked: number
+  /** The others, by name: they are told when they link, if central is still here then. */
+  readonly unlinked: readonly string[]
+}

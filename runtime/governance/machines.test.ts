@@ -128,6 +128,7 @@ test('a team neither configures the machines of another team nor gets its values
     await apply(ana, group('b', '/b/app')),
     await bo('DELETE', `tokens/${made.id}`),
     await cy('DELETE', 'nodes/a1'),
+    await ana('POST', 'centrals/announce', { addresses: ['127.0.0.1:1'] }),
   ]
   t.deepEqual(
     refused.map(({ status }) => status),

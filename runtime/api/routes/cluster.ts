@@ -5,6 +5,7 @@ import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import { array, boolean, closed, integer, object, ref, text } from '../../manifest/json-schema.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../links/message-bounds.ts'
 import type { CentralView } from '../../control/fleet-views.ts'
 
 const tag = 'cluster'
@@ -50,6 +51,31 @@ export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   })
   app.get('/api/v1/centrals', { schema }, async request => ({ items: list(request) }))
   handOverRoute(app, context)
+  announceRoute(app, context)
+}
+
+/** Half of what an agent is told: the other half is for the centrals that there are. */
+const ANNOUNCED_MAX = LINK_CENTRALS_MAX / 2
+
+function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
+  const address = { ...text('of a link, as HOST:PORT'), maxLength: LINK_TEXT_LENGTH_MAX }
+  const schema = routeSchema({
+    tag: 'cluster',
+    summary: 'Tell agents where central is about to move; no address takes that back',
+    body: closed({ addresses: { ...array(address), maxItems: ANNOUNCED_MAX, uniqueItems: true } }),
+    answers: {
+      200: object({
+        addresses: array(text()),
+        linked: { ...integer, description: 'nodes that are told within seconds' },
+        unlinked: array(text('a node that is told only when it links')),
+      }),
+    },
+  })
+  app.post<{ Body: { readonly addresses: readonly string[] } }>(
+    '/api/v1/centrals/announce',
+    { schema },
+    request => control.announce(request.body.addresses, callerOf(request)),
+  )
 }
 
 function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {

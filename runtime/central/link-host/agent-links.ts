@@ -1,11 +1,13 @@
 import { kindOf, restOf } from '../../../actors/vocabulary/address.ts'
-import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
 import type { OnMeasured } from '../../checks/measured-store.ts'
 import type { Folded, Leader } from '../../engine/leader.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import { createBlobServer } from '../../links/blob-transfer.ts'
 import { encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link } from '../../links/link.ts'
+import { LINK_CENTRALS_MAX } from '../../links/message-bounds.ts'
 import type { CentralMessage } from '../../links/protocol.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Faults } from '../../ports/fault-points.ts'
@@ -273,8 +275,10 @@ class AgentLinks implements SessionHost<AgentSession> {
   }
 
   #tellCentrals(): void {
-    const centrals = this.#options.centrals?.()
-    if (centrals === undefined) return
+    const announced = contextAt(this.leader.view, CLUSTER)?.announced ?? []
+    const addresses = new Set([...announced, ...(this.#options.centrals?.()?.split(',') ?? [])])
+    if (addresses.size === 0) return
+    const centrals = [...addresses].slice(0, LINK_CENTRALS_MAX).join()
     for (const session of this.#welcomed.values()) {
       if (this.#toldCentrals.get(session) === centrals) continue
       this.#toldCentrals.set(session, centrals)

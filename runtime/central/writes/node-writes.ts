@@ -1,12 +1,14 @@
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../control/caller.ts'
-import { valueOf } from '../../kernel/actor-record.ts'
+import { parseLinkAddress } from '../../links/link.ts'
+import { contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
 import type { ControlWrites } from '../../control/writes.ts'
 import { submitPlain, type WritesContext } from './writes-context.ts'
 
 type NodeWrites = Pick<
   ControlWrites,
-  'drainNode' | 'undrainNode' | 'removeNode' | 'freeze' | 'thaw' | 'barrier'
+  'drainNode' | 'undrainNode' | 'removeNode' | 'freeze' | 'thaw' | 'announce' | 'barrier'
 >
 
 const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
@@ -39,11 +41,25 @@ export function nodeWrites(context: WritesContext): NodeWrites {
     async thaw(caller) {
       await submitPlain(context, caller, 'thaw', {})
     },
+    async announce(addresses, caller) {
+      for (const address of addresses) refuseUnreachable(address)
+      await submitPlain(context, caller, 'announce', { addresses })
+      const nodes = context.leader.view.list('node').flatMap(one => (isDone(one) ? [] : contextOf(one).name))
+      const unlinked = nodes.filter(node => context.isLinked?.(node) !== true)
+      return { addresses, linked: nodes.length - unlinked.length, unlinked }
+    },
     async barrier() {
       const { timeline, seq } = await submitPlain(context, SYSTEM, 'barrier', {})
       return `${timeline}-${seq}`
     },
   }
+}
+
+function refuseUnreachable(address: string): void {
+  const { host, port } = parseLinkAddress(address)
+  if (port > 0 && !/^(?:0\.0\.0\.0|::)$|,/.test(host)) return
+  const message = `agents cannot connect to ${address}: give the host and port at which they will reach the link`
+  throw new KonorError('KONOR_ENGINE_INVALID', message)
 }
 
 function lifecycleOf({ leader }: WritesContext, name: string): string | undefined {

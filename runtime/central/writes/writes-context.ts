@@ -35,6 +35,8 @@ export interface WritesContext {
   readonly clock: Clock
   readonly random: Random
   readonly tokens: TokenMint
+  /** Whether the agent of a node has a link now; left out where no agent can link. */
+  readonly isLinked?: (node: string) => boolean
   /** What can be declared here. */
   readonly kinds: readonly Kind[]
   /** How large manifests are read; left out: here and now. */

@@ -63,7 +63,7 @@ export function nodeMoveLines({ nodes = [] }: DiffView): readonly string[] {
   ])
 }
 
-function namesText(names: readonly string[]): string {
+export function namesText(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
   return `${names.slice(0, NAMES_MAX).join(', ')}${more}`
 }

@@ -48,6 +48,16 @@ export const handOverRoute: Route = (view, input, _, position) => {
   )
 }
 
+/** Replaces the addresses that agents are told beside the present ones. */
+export const announceRoute: Route = (_, input) => {
+  const { addresses } = input.body as { readonly addresses: readonly string[] }
+  return {
+    audit: { action: 'cluster.announce', resource: CLUSTER, detail: { addresses } },
+    reply: null,
+    instructions: [tell(CLUSTER, { type: 'ANNOUNCE', addresses })],
+  }
+}
+
 /** Says what the state hashes to at a sequence: a checkpoint is believed only when its hash is in the chain. */
 export const checkpointRoute: Route = (_, input) => {
   const { seq, stateHash } = input.body as { seq: number; stateHash: string }

@@ -95,6 +95,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'seal-key': operatorsOnly,
   'test-alerts': operatorsOnly,
   'hand-over': operatorsOnly,
+  announce: operatorsOnly,
 }
 
 function checkDeclared(

@@ -11,6 +11,7 @@ import { adoptRoute } from './adopt.ts'
 import { alertRoute, receiverRoute, testAlertsRoute } from './alerts.ts'
 import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import {
+  announceRoute,
   barrierRoute,
   bootstrapRoute,
   checkpointRoute,
@@ -53,6 +54,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     'advance-keyring': advanceKeyringRoute,
     alert: alertRoute,
     'allow-person': allowPersonRoute,
+    announce: announceRoute,
     barrier: barrierRoute,
     bootstrap: bootstrapRoute,
     cancel: cancelRoute,
@@ -150,6 +152,7 @@ const NEEDED: Readonly<Record<string, Scope>> = {
   thaw: 'admin',
   'test-alerts': 'admin',
   'hand-over': 'admin',
+  announce: 'admin',
   barrier: 'admin',
   redeem: 'node',
   hello: 'node',

@@ -12,15 +12,19 @@ import { Loaded } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { plural } from '../../parts/words.ts'
-import { isLoopback, joinLine, type Machine, wrongIn } from './join-line.ts'
+import { boundBy, isLoopback, joinLine, type Machine, wrongIn } from './join-line.ts'
 
 interface Made {
   readonly id: string
   readonly token: string
   readonly address?: string
-  readonly group: string
+  /** Left out where groups select the machine by its labels. */
+  readonly group?: string
   readonly machine: Machine
 }
+
+/** Stands in the place of a group, and is no name that one could have. */
+const BY_LABELS = '*'
 
 const LIFETIMES = [
   ['1h', 'an hour'],
@@ -48,10 +52,10 @@ export function AddMachine() {
 
 function Joining({ groups }: { readonly groups: readonly string[] }) {
   const route = useRoute()
-  const wanted = groups.find(name => name === route.query.get('group'))
+  const wanted = [...groups, BY_LABELS].find(name => name === route.query.get('group'))
   // With several groups, the first of the alphabet would be a guess at which values a machine gets.
   const group = wanted ?? (groups.length === 1 ? groups[0] : undefined) ?? ''
-  const [typed, setTyped] = useState({ name: '', labels: '', uses: '1', expires: '1h' })
+  const [typed, setTyped] = useState({ name: '', labels: '', namespace: '', uses: '1', expires: '1h' })
   const field = (name: keyof typeof typed) => ({
     value: typed[name],
     set: (value: string) => setTyped({ ...typed, [name]: value }),
@@ -60,10 +64,13 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
   useUnsent(made !== undefined)
   const uses = Number(typed.uses)
   const machine = { name: typed.name.trim(), labels: wordsIn(typed.labels) }
+  const isByLabels = group === BY_LABELS
+  const unnamed = isByLabels && machine.labels.length === 0 ? 'give a label' : undefined
   const make = async (): Promise<void> => {
-    const body = { uses, expires: typed.expires }
-    const token = await send<Made>('POST', `/groups/${encodeURIComponent(group)}/tokens`, { body })
-    setMade({ ...token, group, machine })
+    const grant = isByLabels ? boundBy(machine, typed.namespace.trim()) : { group }
+    const token = await send<Made>('POST', '/tokens', { body: { ...grant, uses, expires: typed.expires } })
+    // Labels that the token binds need not be claimed in the line.
+    setMade(isByLabels ? { ...token, machine: { ...machine, labels: [] } } : { ...token, group, machine })
   }
   return (
     <div class="making">
@@ -71,22 +78,25 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
         label={made === undefined ? 'Make the line' : 'Make another line'}
         isDone={made !== undefined}
         denied={useHindranceAt(`group/${group}`)}
-        lacks={group === '' ? 'choose a group' : wrongIn(machine, uses)}
+        lacks={group === '' ? 'choose a group' : (unnamed ?? wrongIn(machine, uses))}
         act={make}
       >
-        <Field
-          label="Group"
-          value={group}
-          set={name => go(withQuery(route, { group: name }), { replace: true })}
-          choices={[
-            ...(group === '' ? [['', 'choose one'] as const] : []),
-            ...groups.map(one => [one, one] as const),
-          ]}
-        />
+        <GroupField group={group} groups={groups} />
         <div class="form-row">
           <Field label="Name" hint="Left empty: the name of the host." {...field('name')} />
-          <Field label="Labels" hint="Optional, as in zone=eu-1 tier=web." {...field('labels')} />
+          <Field
+            label="Labels"
+            hint={isByLabels ? 'As in role=web.' : 'Optional, as in zone=eu-1.'}
+            {...field('labels')}
+          />
         </div>
+        {isByLabels && (
+          <Field
+            label="Namespace"
+            hint="Whose machine it is. Left empty: the cluster’s."
+            {...field('namespace')}
+          />
+        )}
         <div class="form-row">
           <Field label="Machines" hint="How many may join with this line." {...field('uses')} />
           <Field label="Good for" hint="Nodes that joined stay." choices={LIFETIMES} {...field('expires')} />
@@ -94,6 +104,22 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
       </Form>
       {made !== undefined && <Line key={made.id} made={made} />}
     </div>
+  )
+}
+
+function GroupField({ group, groups }: { readonly group: string; readonly groups: readonly string[] }) {
+  const route = useRoute()
+  return (
+    <Field
+      label="Group"
+      value={group}
+      set={name => go(withQuery(route, { group: name }), { replace: true })}
+      choices={[
+        ...(group === '' ? [['', 'choose one'] as const] : []),
+        ...groups.map(one => [one, one] as const),
+        [BY_LABELS, 'every one that selects its labels'],
+      ]}
+    />
   )
 }
 
@@ -136,7 +162,8 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
         {known?.state === 'active' && (
           <p>
             <Status is="waiting" tone="busy" /> for{' '}
-            {plural(known.uses - known.used, known.used > 0 ? 'more machine' : 'machine')} to join {group}.
+            {plural(known.uses - known.used, known.used > 0 ? 'more machine' : 'machine')} to join{' '}
+            {group ?? 'by labels'}.
           </p>
         )}
       </div>
@@ -157,18 +184,21 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
       )}
       {known !== undefined && known.used > 0 && (
         <p>
-          Next, start a program there with its values: <code>konor run --group {group} -- COMMAND</code>
+          Next, start a program there with its values:{' '}
+          <code>konor run --group {group ?? 'GROUP'} -- COMMAND</code>
         </p>
       )}
     </section>
   )
 }
 
-function Joined({ name, group }: { readonly name: string; readonly group: string }) {
+function Joined({ name, group }: { readonly name: string; readonly group: string | undefined }) {
   const path = `/nodes/${encodeURIComponent(name)}`
   const activeIn = (node: NodeView | undefined): number | null =>
     node?.groups.find(one => one.group === group)?.active ?? null
-  const { data } = useResource<NodeView>(path, { isOpen: node => activeIn(node) === null })
+  const { data } = useResource<NodeView>(path, {
+    isOpen: node => (group === undefined ? node?.lifecycle !== 'operating' : activeIn(node) === null),
+  })
   const active = activeIn(data)
   return (
     <li>

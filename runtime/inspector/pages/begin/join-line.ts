@@ -15,6 +15,15 @@ export function joinLine(token: string, { name, labels }: Machine): string {
   return [`KONOR_TOKEN=${token}`, 'konor agent', ...named, ...labelled].join(' ')
 }
 
+/** What a token is asked for that binds the labels of a machine. */
+export function boundBy({ labels }: Machine, namespace: string) {
+  const pairs = labels.map(label => [label.slice(0, label.indexOf('=')), label.slice(label.indexOf('=') + 1)])
+  return {
+    labels: Object.fromEntries(pairs) as Record<string, string>,
+    ...(namespace !== '' && { namespace }),
+  }
+}
+
 /** Why the line would fail on the machine, where nobody wants to find that out. */
 export function wrongIn({ name, labels }: Machine, uses: number): string | undefined {
   if (!Number.isSafeInteger(uses) || uses < 1) return 'the number of machines is a whole number above 0'

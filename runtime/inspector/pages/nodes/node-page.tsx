@@ -1,3 +1,4 @@
+import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 import type { NodeHealthView } from '../../../control/analytics-views.ts'
 import type { NodeView } from '../../../control/views.ts'
 import { send } from '../../data/api.ts'
@@ -34,6 +35,9 @@ export function NodePage({ name }: { readonly name: string }) {
                   </span>
                 ))}
             </p>
+            {found.bound !== undefined && (
+              <p>A token bound {labelsText(found.bound)}: groups select by that alone.</p>
+            )}
             <NodeActions node={found} path={path} />
             <Panel title="Groups">
               <Table
@@ -46,6 +50,7 @@ export function NodePage({ name }: { readonly name: string }) {
                     title: 'Group',
                     cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
                   },
+                  { title: 'By', cell: ({ via = 'token' }) => via },
                   { title: 'Agent has', cell: ({ active }) => active ?? 'nothing', isNumber: true },
                   { title: 'Stored', cell: ({ staged }) => staged ?? 'nothing', isNumber: true },
                   {

@@ -1,0 +1,62 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { freePort } from '../../simulations/kit/free-port.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { manifests } from '../governance/central.test.kit.ts'
+import { startCluster } from './cluster.test.kit.ts'
+
+test('a machine joins with one line, gains and loses services untouched, and follows a central that moves', async t => {
+  t.timeout(5 * 60_000)
+  const { home, up, agent, konor } = await startCluster(t)
+  const central = await up()
+  const declare = async (name: string, role: string) => {
+    const group = `Group ${name} {sets: [/${name}], policy: eventual, nodes: {role: ${role}}}`
+    writeFileSync(join(home, 'group.yaml'), manifests(group))
+    const diff = await konor(['diff', '-f', 'group.yaml'])
+    t.is((await konor(['apply', '-f', 'group.yaml', '--wait'])).code, 0)
+    return diff.out
+  }
+  const read = (group: string) => konor(['read', group, '--socket', join(home, 'n1.sock'), '-o', 'json'])
+  const serves = (group: string) =>
+    pollUntil(`n1 serves ${group}`, async () => {
+      const { stale, values } = JSON.parse((await read(group)).out)
+      return stale === false && values.password === `of-${group}`
+    })
+  for (const name of ['shop', 'search', 'mail'])
+    await konor(['config', 'set', `/${name}`, `password=of-${name}`, '--seal'])
+  await declare('shop', 'web')
+
+  const token = (await konor(['token', 'create', '--label', 'role=web', '--uses', '50'])).out.trim()
+  const first = await agent('n1', token)
+  await serves('shop')
+  t.regex(await declare('search', 'web'), /group\/search comes to 1 node: n1/)
+  await serves('search')
+  t.is(first.stderr.split('central welcomed this node').length, 2, 'on the link that it had')
+
+  const moved = `127.0.0.1:${await freePort()}`
+  await first.stop()
+  t.regex((await konor(['centrals', 'announce', moved])).out, /not linked.*n1/)
+  t.regex(await declare('shop', 'db'), /group\/shop is taken at once from 1 node: n1/)
+  const again = ['agent', '--data', 'n1', '--socket', join(home, 'n1.sock'), '--gossip', '127.0.0.1:0']
+  t.regex((await konor([...again, '--name', 'n2'])).err, /joined as n1 and cannot become n2/)
+  const beside = await konor([
+    ...again,
+    '--name',
+    'n2',
+    '--token',
+    (await konor(['token', 'create', 'search'])).out,
+  ])
+  t.regex(beside.err, /joined as n1 and cannot become n2/)
+
+  const second = await agent('n1')
+  await pollUntil('it has heard where central moves', () => `${beside.err}${second.stderr}`.includes(moved))
+  await pollUntil('shop is gone', async () => /does not belong/.test((await read('shop')).err))
+  await second.stop()
+  await declare('mail', 'web')
+  await central.stop()
+  await up('central', ['--link', moved])
+  await agent('n1')
+  await serves('mail')
+  await serves('search')
+})
