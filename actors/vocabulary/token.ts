@@ -14,7 +14,7 @@ export interface Token {
   readonly key: Uint8Array
   /** The key of bundles that are passed on between agents; absent while the cluster has none. */
   readonly bundleKey?: Uint8Array
-  /** Absent from a token that only binds labels. The labels themselves are at central, where no holder can alter them. */
+  /** Absent from a token that only binds labels. The labels are at central, where no holder can alter them. */
   readonly group?: string
   /** Names the token; may be shown and logged. */
   readonly id: string

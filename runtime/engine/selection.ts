@@ -2,10 +2,10 @@
 
 import type { NodeContext } from '../../actors/node/chart.ts'
 import { subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
-import { isSameSelector, type NodeLabels, selects } from '../../actors/vocabulary/node-labels.ts'
+import { isSameSelector, labelsText, type NodeLabels, selects } from '../../actors/vocabulary/node-labels.ts'
 import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
-import type { GroupDocument } from '../manifest/manifest-document.ts'
+import type { GroupDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import { groupNamed } from './lookups.ts'
 
 const NODES_BY_LABEL: ActorIndex<'node'> = {
@@ -38,7 +38,7 @@ export function specOfSelector(selector: NodeLabels | undefined): Pick<GroupDocu
 }
 
 /** The nodes that a selector takes, by name. It looks only at those that have its rarest label. */
-export function nodesSelected(view: StateView, selector: NodeLabels | undefined): readonly NodeContext[] {
+function nodesSelected(view: StateView, selector: NodeLabels | undefined): readonly NodeContext[] {
   const countOf = (key: string): number => view.totalUnder(NODES_BY_LABEL, key).count
   const [rarest] = keysOf(selector).sort((a, b) => countOf(a) - countOf(b))
   if (rarest === undefined) return []
@@ -76,6 +76,19 @@ export function movesOf(
       .filter(({ name, bound }) => !selects(selector, bound) && heldBy(view, group, name) === 'labels')
       .map(({ name }) => name)
     return joining.length + leaving.length === 0 ? [] : [{ group, joining, leaving }]
+  })
+}
+
+/** Warns of selectors that match no node. Machines may follow; after a typo, though, nothing runs anywhere. */
+export function idleSelectors(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
+  return documents.flatMap(document => {
+    if (document.kind !== 'Group') return []
+    const selector = selectorOf(document)
+    if (selector === undefined || nodesSelected(view, selector).length > 0) return []
+    return (
+      `group ${document.name} selects ${labelsText(selector)}, which matches no node. Only labels that a token bound ` +
+      'count (konor token create --label), not those of konor agent --label'
+    )
   })
 }
 

@@ -1,5 +1,3 @@
-import { labelsText } from '../../actors/vocabulary/node-labels.ts'
-import { nodesSelected, selectorOf } from '../engine/selection.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
@@ -13,18 +11,6 @@ export function likelyMistakes(view: StateView, documents: readonly ManifestDocu
     ...unknownTeams(view, documents),
     ...schemasForNothing(view, documents),
     ...documents.flatMap(readOtherwise),
-    ...documents.flatMap(document => selectsNobody(view, document)),
-  ]
-}
-
-/** Machines may follow. After a slip of the keyboard, though, a rollout succeeds and nothing runs anywhere. */
-function selectsNobody(view: StateView, document: ManifestDocument): readonly string[] {
-  if (document.kind !== 'Group') return []
-  const selector = selectorOf(document)
-  if (selector === undefined || nodesSelected(view, selector).length > 0) return []
-  return [
-    `group ${document.name} selects ${labelsText(selector)}, which matches no node. Only labels that a token bound ` +
-      'count (konor token create --label), not those of konor agent --label',
   ]
 }
 

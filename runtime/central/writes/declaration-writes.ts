@@ -14,6 +14,7 @@ import {
   prepareEntries,
 } from '../../engine/prepare-apply.ts'
 import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
+import { idleSelectors } from '../../engine/selection.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { hiddenFrom, kept } from '../../governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
@@ -62,6 +63,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return warned(job, [
         ...mistakes,
+        ...idleSelectors(leader.view, documents),
         ...deploymentWarnings(leader.view, caller.principal, documents),
         ...broken,
         ...(await plainSecretsLeft(leader, sets)),

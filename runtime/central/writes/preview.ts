@@ -23,7 +23,7 @@ import { BlobsNeeded, type Preparation, type SealingLeader } from '../../engine/
 import { groupNamed } from '../../engine/lookups.ts'
 import { type OfferContent, offerIn, plainOf } from '../../engine/orders.ts'
 import type { PreparedApply } from '../../engine/prepare-apply.ts'
-import { movesOf, specOfSelector } from '../../engine/selection.ts'
+import { idleSelectors, movesOf, specOfSelector } from '../../engine/selection.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { notifyIn } from '../../governance/notify.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
@@ -82,7 +82,7 @@ function diffOf(
     [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
     compiled.plan.groups.length + compiled.plan.heads.length + documents.length > 0
   const nodes = movesOf(preparation.view, declaredGroups(declared))
-  const warnings = likelyMistakes(preparation.view, given)
+  const warnings = [...likelyMistakes(preparation.view, given), ...idleSelectors(preparation.view, given)]
   return {
     changed,
     groups,

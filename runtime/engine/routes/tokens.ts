@@ -104,7 +104,7 @@ interface RedeemBody {
 }
 
 /**
- * Redeems a token for a key: a new node, or one more group or more labels of a node that is known by its key. Idempotent per
+ * Redeems a token for a key: a new node, or a further group or labels for the node of that key. Idempotent per
  * (token, key): the same key again gets the same answer, also when no use is left.
  */
 export const redeemRoute: Route = (view, input, at) => {
