@@ -1,0 +1,78 @@
+# A program that reads a file, in any image. Applied means: the file is written. Whether the program has read it, nobody
+# here knows.
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: shop-files }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: shop-files } }
+  template:
+    metadata:
+      # The network rules of the chart let pods with the second label reach central.
+      labels: { app: shop-files, konorkestra/agent: 'true' }
+    spec:
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000 # every container may use the socket and the files, whatever its user
+        seccompProfile: { type: RuntimeDefault }
+      initContainers:
+        # A sidecar: it starts before the program and ends after it.
+        - name: konor-agent
+          image: konorkestra-agent:0.2.0
+          restartPolicy: Always
+          args:
+            - agent
+            - --name=$(POD_NAME).$(POD_NAMESPACE)
+            - --token-file=/etc/konor/token
+            - --gossip=$(POD_IP):7602
+            - --metrics=$(POD_IP):7603
+          env:
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+          # The program waits until the agent has its values.
+          startupProbe:
+            httpGet: { path: /health/ready, port: 7603 }
+            periodSeconds: 1
+            failureThreshold: 300
+          resources: { requests: { cpu: 20m, memory: 96Mi } }
+          securityContext: &restricted
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: konor-data, mountPath: /data }
+            - { name: konor-socket, mountPath: /run/konor }
+            - { name: konor-token, mountPath: /etc/konor, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+        # The program starts when the file is there.
+        - name: konor-first-files
+          image: konorkestra-agent:0.2.0
+          args: [run, --group=shop, --file=/config/shop.json, --once]
+          securityContext: *restricted
+          volumeMounts: &files
+            - { name: config, mountPath: /config }
+            - { name: konor-socket, mountPath: /run/konor }
+            - { name: tmp, mountPath: /tmp }
+        - name: konor-files
+          image: konorkestra-agent:0.2.0
+          restartPolicy: Always
+          args: [run, --group=shop, --file=/config/shop.json]
+          securityContext: *restricted
+          volumeMounts: *files
+      containers:
+        - name: shop
+          image: busybox:1.37 # yours
+          command: [sh, -c, 'trap exit TERM; while cat /config/shop.json; do sleep 1; done']
+          securityContext: *restricted
+          # The folder, without subPath: a change replaces the file.
+          volumeMounts: [{ name: config, mountPath: /config, readOnly: true }]
+      volumes:
+        - { name: konor-data, emptyDir: {} }
+        - { name: konor-socket, emptyDir: {} }
+        - { name: konor-token, secret: { secretName: shop-token } }
+        - { name: tmp, emptyDir: {} }
+        - { name: config, emptyDir: { medium: Memory } }

@@ -1,0 +1,66 @@
+{{/* Short enough for the suffixes that a StatefulSet puts into labels. */}}
+{{- define "konor.name" -}}
+{{- .Release.Name | trunc 44 | trimSuffix "-" -}}
+{{- end -}}
+
+{{/* Takes (list $ "central") or (list $ "agent"). */}}
+{{- define "konor.selector" -}}
+app.kubernetes.io/name: konorkestra
+app.kubernetes.io/instance: {{ (index . 0).Release.Name | quote }}
+app.kubernetes.io/component: {{ index . 1 }}
+{{- end -}}
+
+{{- define "konor.labels" -}}
+{{ include "konor.selector" . }}
+app.kubernetes.io/version: {{ (index . 0).Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
+{{- end -}}
+
+{{- define "konor.scheme" -}}
+{{- if .Values.central.tlsSecret }}https{{ else }}http{{ end -}}
+{{- end -}}
+
+{{- define "konor.anyHost" -}}
+{{- if .Values.ipv6 }}[::]{{ else }}0.0.0.0{{ end -}}
+{{- end -}}
+
+{{- define "konor.podHost" -}}
+{{- if .Values.ipv6 }}[$(POD_IP)]{{ else }}$(POD_IP){{ end -}}
+{{- end -}}
+
+{{/* What the pods of central and of agents share. Takes (list $ .Values.central) or (list $ .Values.agents). */}}
+{{- define "konor.pod" -}}
+{{- $values := index . 1 -}}
+automountServiceAccountToken: false
+# A Service whose name begins with konor would set variables KONOR_*.
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  # Otherwise each start makes the keys readable for the group, and central refuses such keys.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- with (index . 0).Values.imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- range $field := list "priorityClassName" "nodeSelector" "tolerations" }}
+{{- with get $values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "konor.container" -}}
+{{- $root := index . 0 -}}
+{{- $values := index . 1 -}}
+image: {{ printf "%s:%s" $values.image.repository ($values.image.tag | default $root.Chart.AppVersion) | quote }}
+imagePullPolicy: {{ $root.Values.imagePullPolicy }}
+resources: {{ toJson $values.resources }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end -}}

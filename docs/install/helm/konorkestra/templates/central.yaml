@@ -1,0 +1,150 @@
+{{- if .Values.central.enabled }}
+{{- $central := .Values.central }}
+{{- $name := include "konor.name" . }}
+{{- $scheme := include "konor.scheme" . }}
+{{- $secrets := dict "cluster" $central.clusterKeySecret "nats" $central.nats.credsSecret "nats-ca" $central.nats.caSecret "tls" $central.tlsSecret }}
+{{- if and (gt (int $central.replicas) 1) (not $central.nats.url) }}
+{{- fail "central.replicas above 1 needs central.nats.url: several centrals keep their journal on NATS JetStream" }}
+{{- end }}
+{{- if and $central.nats.url (not $central.clusterKeySecret) }}
+{{- fail "central.nats.url needs central.clusterKeySecret: konor cluster-key | kubectl create secret generic NAME --from-file=cluster.key=/dev/stdin" }}
+{{- end }}
+{{- if and (not $central.nats.url) (or $central.clusterKeySecret $central.nats.credsSecret $central.nats.caSecret) }}
+{{- fail "central.clusterKeySecret and the Secrets of central.nats need central.nats.url: one central alone keeps its key on its volume" }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "konor.labels" (list . "central") | nindent 4 }}
+spec:
+  serviceName: {{ $name }}-pods
+  replicas: {{ $central.replicas }}
+  # A central is not ready without a leader, so one must not wait for another to start.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "konor.selector" (list . "central") | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "konor.labels" (list . "central") | nindent 8 }}
+      annotations: {{ toJson $central.podAnnotations }}
+    spec:
+      {{- include "konor.pod" (list . $central) | nindent 6 }}
+      terminationGracePeriodSeconds: 60
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{- include "konor.selector" (list . "central") | nindent 20 }}
+      containers:
+        - name: central
+          {{- include "konor.container" (list . $central) | nindent 10 }}
+          args:
+            - up
+            - --http={{ include "konor.anyHost" . }}:7600
+            - --link={{ include "konor.anyHost" . }}:7601
+            # Tokens carry the Service, which outlives the pod. Gossip goes from pod to pod: agents learn that address on the link.
+            - --advertise={{ $central.advertise | default (printf "%s.%s.svc:7601" $name .Release.Namespace) }}
+            - --gossip={{ include "konor.podHost" . }}:7602
+            {{- if $central.tlsSecret }}
+            - --tls-cert=/etc/konor/tls/tls.crt
+            - --tls-key=/etc/konor/tls/tls.key
+            {{- else }}
+            - --insecure-http
+            {{- end }}
+            {{- if $central.nats.url }}
+            - --journal={{ $central.nats.url }}
+            - --cluster-key=/etc/konor/cluster/cluster.key
+            - --advertise-http={{ $scheme }}://$(POD_NAME).{{ $name }}-pods.{{ .Release.Namespace }}.svc:7600
+            {{- end }}
+            {{- if $central.nats.credsSecret }}
+            - --nats-creds=/etc/konor/nats/nats.creds
+            {{- end }}
+            {{- if $central.nats.caSecret }}
+            - --nats-tls-ca=/etc/konor/nats-ca/ca.crt
+            {{- end }}
+            {{- range $central.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            # Below the root of the volume, whose mode is the kubelet's.
+            - { name: KONOR_DATA, value: /data/central }
+            # For `kubectl exec … -- konor`, which finds the first key in the data directory.
+            - { name: KONOR_URL, value: "{{ $scheme }}://localhost:7600" }
+            {{- if $central.tlsSecret }}
+            - { name: NODE_EXTRA_CA_CERTS, value: /etc/konor/tls/ca.crt }
+            {{- end }}
+            {{- range $central.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - { name: api, containerPort: 7600 }
+            - { name: link, containerPort: 7601 }
+            - { name: gossip-tcp, containerPort: 7602 }
+            - { name: gossip-udp, containerPort: 7602, protocol: UDP }
+          # A long journal takes a while to read: ten minutes.
+          startupProbe:
+            httpGet: { path: /health, port: api, scheme: {{ upper $scheme }} }
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: { path: /health, port: api, scheme: {{ upper $scheme }} }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /health/ready, port: api, scheme: {{ upper $scheme }} }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
+            {{- range $volume, $secret := $secrets }}
+            {{- if $secret }}
+            - { name: {{ $volume }}, mountPath: /etc/konor/{{ $volume }}, readOnly: true }
+            {{- end }}
+            {{- end }}
+            {{- range $central.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        {{- range $volume, $secret := $secrets }}
+        {{- if $secret }}
+        - { name: {{ $volume }}, secret: { secretName: {{ quote $secret }}, defaultMode: 288 } } # 0440
+        {{- end }}
+        {{- end }}
+        {{- range $central.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  # Claims outlive `helm uninstall`. Nothing here may carry the version: these templates cannot be changed later.
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: {{ quote $central.storage.size }} } }
+        {{- with $central.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+{{- if gt (int $central.replicas) 1 }}
+---
+# None for one central alone: it would either allow everything or keep its machine from ever being drained.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "konor.labels" (list . "central") | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  # While NATS is away no central is ready, and that must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{- include "konor.selector" (list . "central") | nindent 6 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,30 @@
+{{- if .Values.central.enabled }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "konor.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "konor.labels" (list . "central") | nindent 4 }}
+  annotations: {{ toJson .Values.central.service.annotations }}
+spec:
+  type: {{ .Values.central.service.type }}
+  selector: {{- include "konor.selector" (list . "central") | nindent 4 }}
+  ports:
+    - { name: api, port: 7600, targetPort: api }
+    - { name: link, port: 7601, targetPort: link }
+---
+# A name for each central, also while it is not ready: they pass writes and links on to the leader by it.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "konor.name" . }}-pods
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "konor.labels" (list . "central") | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "konor.selector" (list . "central") | nindent 4 }}
+  ports:
+    - { name: api, port: 7600, targetPort: api }
+    - { name: link, port: 7601, targetPort: link }
+{{- end }}

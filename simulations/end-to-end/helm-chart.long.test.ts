@@ -1,0 +1,215 @@
+// The chart and the examples for Kubernetes: a real API server judges them, and what it stored runs as local processes.
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import test, { type ExecutionContext } from 'ava'
+import type { NodeView, TokenView } from '../../runtime/control/views.ts'
+import { ChildProgram } from '../kit/child-program.ts'
+import { type KubernetesApi, missingForKubernetes, startKubernetes } from '../kit/kubernetes-api.ts'
+import { type LocalPod, LocalPods, type PodSpec } from '../kit/local-pods.ts'
+import { startNats } from '../kit/nats-servers.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { spawnKonor } from '../kit/spawn-konor.ts'
+import { findProgram } from '../kit/system-program.ts'
+import { testWithout } from '../kit/test-with.ts'
+
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+const CHART = join(ROOT, 'docs/install/helm/konorkestra')
+const EXAMPLES = join(ROOT, 'docs/examples/kubernetes')
+const LONG = { timeoutMs: 120_000 }
+const AGENTS = 'agents.enabled=true,agents.tokenSecret=machine-token'
+const SEVERAL = 'central.replicas=3,central.clusterKeySecret=cluster,central.nats.url=nats://nats:4222'
+
+const missing = missingForKubernetes()
+const withCluster = missing === undefined ? test.serial : testWithout(missing)
+const nats = findProgram('nats-server')
+const withNats = nats === undefined ? testWithout('This test needs nats-server on the PATH.') : withCluster
+const teardowns: (() => void | Promise<void>)[] = []
+let api: KubernetesApi
+
+test.before(async () => {
+  if (missing !== undefined) return
+  api = await startKubernetes({ teardown: one => teardowns.unshift(one) }, [])
+  for (const name of ['restricted', 'privileged']) {
+    const labels = { 'pod-security.kubernetes.io/enforce': name }
+    await api.call('POST', '/api/v1/namespaces', { metadata: { name, labels } })
+    await api.call('POST', `/api/v1/namespaces/${name}/serviceaccounts`, { metadata: { name: 'default' } })
+  }
+})
+test.after.always(async () => {
+  for (const one of teardowns) await one()
+})
+
+async function tool(t: ExecutionContext, name: string, ...args: readonly string[]): Promise<string> {
+  const child = new ChildProgram(t, findProgram(name) ?? name, args, { env: { KUBECONFIG: api.kubeconfig } })
+  if ((await child.exited).code !== 0) throw new Error(child.stderr)
+  return child.stdout
+}
+
+function install(t: ExecutionContext, namespace: string, release: string, ...values: readonly string[]) {
+  const set = values.flatMap(one => ['--set', one])
+  return tool(t, 'helm', 'upgrade', '--install', release, CHART, '--namespace', namespace, ...set)
+}
+
+/** The pod of a workload as the server stored it. Pod Security judges pods alone, so one is offered to it. */
+async function admitted(namespace: string, workload: string, into = namespace): Promise<PodSpec> {
+  const path = `/apis/apps/v1/namespaces/${namespace}/${workload}`
+  const stored = await api.call<{ spec: { template: { spec: PodSpec } } }>('GET', path)
+  if (stored === undefined) throw new Error(`there is no ${path}`)
+  const { spec } = stored.spec.template
+  const claim = { name: 'data', persistentVolumeClaim: { claimName: 'data' } }
+  const volumes = [...(spec.volumes ?? []), ...(workload.startsWith('statefulsets/') ? [claim] : [])]
+  const pod = { metadata: { name: 'pod' }, spec: { ...spec, volumes } }
+  await api.call('POST', `/api/v1/namespaces/${into}/pods?dryRun=All`, pod)
+  return spec
+}
+
+async function example(t: ExecutionContext, name: string, namespace = 'restricted'): Promise<PodSpec> {
+  await tool(
+    t,
+    'kubectl',
+    'apply',
+    '--validate=strict',
+    '-n',
+    namespace,
+    '-f',
+    join(EXAMPLES, `${name}.yaml`),
+  )
+  return admitted(namespace, `deployments/shop-${name}`)
+}
+
+async function listed<Item>(central: LocalPod, ...args: readonly string[]): Promise<readonly Item[]> {
+  const lines = (await central.konor([...args, '-o', 'jsonl'])).split('\n')
+  return lines.filter(line => line !== '').map(line => JSON.parse(line) as Item)
+}
+
+function untilNodes(central: LocalPod, ...names: readonly string[]): Promise<unknown> {
+  const areThere = async () =>
+    (await listed<NodeView>(central, 'get', 'nodes')).map(({ name }) => name).join() === names.join()
+  return pollUntil(`the nodes are [${names.join()}]`, areThere, LONG)
+}
+
+/** Step 2 of the chart's notes. */
+async function declareShop(pods: LocalPods, central: LocalPod): Promise<void> {
+  await central.konor(['apply', '--wait', '-f', '-'], readFileSync(join(EXAMPLES, 'shop.konor.yaml'), 'utf8'))
+  const token = await central.konor(['token', 'create', 'shop', '--ephemeral'])
+  pods.secrets.set('shop-token', { token }).set('machine-token', { token })
+}
+
+async function rollOut(central: LocalPod, greeting: string, programs: readonly LocalPod[]): Promise<void> {
+  await central.konor(['config', 'set', '/shop', `greeting=${greeting}`])
+  for (const pod of programs) await pod.container('shop').waitForOutput(new RegExp(greeting), LONG)
+}
+
+withCluster(
+  'every variant of the chart is accepted, and central meets Pod Security "restricted"',
+  async t => {
+    const variants = {
+      one: [],
+      three: [SEVERAL],
+      secured: [SEVERAL, 'central.tlsSecret=tls,central.nats.credsSecret=creds,central.nats.caSecret=ca'],
+      tuned: [
+        'ipv6=true,imagePullSecrets[0].name=pull,central.storage.className=fast,central.nodeSelector.pool=system',
+        'central.extraArgs={--keep-history=400d},central.extraEnv[0].name=TZ,central.extraEnv[0].value=UTC',
+        'central.advertise=konor.example:7601,central.service.type=LoadBalancer,central.tolerations[0].operator=Exists',
+        'networkPolicy.agentsFrom[0].ipBlock.cidr=10.1.0.0/16',
+      ],
+    }
+    for (const [release, values] of Object.entries(variants)) {
+      t.regex(await install(t, 'restricted', release, ...values), /To a first rollout/)
+      await admitted('restricted', `statefulsets/${release}`)
+    }
+    const budget = (name: string) =>
+      api.call('GET', `/apis/policy/v1/namespaces/restricted/poddisruptionbudgets/${name}`)
+    t.deepEqual([await budget('one'), (await budget('three')) !== undefined], [undefined, true])
+    await install(t, 'privileged', 'machines', AGENTS, 'central.enabled=false')
+    await admitted('privileged', 'daemonsets/machines-agent')
+    const refused = admitted('privileged', 'daemonsets/machines-agent', 'restricted')
+    await t.throwsAsync(refused, { message: /violates PodSecurity.*hostPath/ })
+  },
+)
+
+withCluster('values that cannot work are refused with what is missing', async t => {
+  for (const [values, message] of [
+    ['central.replicas=3', /needs central\.nats\.url/],
+    ['central.nats.url=nats://nats:4222', /needs central\.clusterKeySecret/],
+    ['agents.enabled=true', /needs agents\.tokenSecret/],
+    ['central.replica=3', /replica/],
+    ['agents.dataDir=/var', /dataDir/],
+  ] as const)
+    await t.throwsAsync(install(t, 'restricted', 'wrong', values), { message })
+})
+
+withCluster(
+  'a rollout reaches programs in all three ways, also after an upgrade, and ended pods leave nothing',
+  async t => {
+    t.timeout(600_000)
+    const pods = await LocalPods.open(t)
+    await install(t, 'restricted', 'konor')
+    const spec = await admitted('restricted', 'statefulsets/konor')
+    t.true(spec.containers[0]?.args?.includes('--advertise=konor.restricted.svc:7601'))
+    const first = await pods.start('konor-0', spec)
+    await first.ready()
+    await declareShop(pods, first)
+    const programs: LocalPod[] = []
+    for (const way of ['files', 'run', 'sdk']) programs.push(await pods.start(way, await example(t, way)))
+    for (const pod of programs) await pod.container('shop').waitForOutput(/hello/, LONG)
+    await rollOut(first, 'second', programs)
+
+    await install(t, 'restricted', 'konor', 'central.extraArgs={--keep-history=400d}')
+    t.deepEqual(await first.end(), { central: 0 })
+    const central = await pods.start('konor-0', await admitted('restricted', 'statefulsets/konor'))
+    await central.ready()
+    await rollOut(central, 'third', programs)
+    await untilNodes(central, 'files.shop', 'run.shop', 'sdk.shop')
+
+    for (const pod of programs) t.is((await pod.end())['konor-agent'], 0)
+    await untilNodes(central)
+    t.like(await listed<TokenView>(central, 'token', 'ls'), [{ used: 0, ephemeral: true }])
+    t.deepEqual(await listed(central, 'get', 'alerts'), [])
+  },
+)
+
+withCluster(
+  'the agent of a DaemonSet is replaced under a program, and joins again with the data of the one before',
+  async t => {
+    t.timeout(600_000)
+    const pods = await LocalPods.open(t)
+    await install(t, 'privileged', 'konor', AGENTS)
+    const central = await pods.start('konor-0', await admitted('privileged', 'statefulsets/konor'))
+    await central.ready()
+    await declareShop(pods, central)
+    const spec = await admitted('privileged', 'daemonsets/konor-agent')
+    const agent = await pods.start('agent-1', spec)
+    await agent.ready()
+    const program = await pods.start('shop', await example(t, 'on-daemonset', 'privileged'))
+    await program.container('shop').waitForOutput(/hello/, LONG)
+    t.deepEqual(await agent.end(), { agent: 0 })
+    await untilNodes(central)
+    await (await pods.start('agent-2', spec)).ready()
+    await untilNodes(central, 'machine-1')
+    await rollOut(central, 'second', [program])
+  },
+)
+
+withNats('three centrals share a journal on NATS, and go on when one of their pods ends', async t => {
+  t.timeout(600_000)
+  const pods = await LocalPods.open(t)
+  const { url } = await startNats(t, nats ?? '', 1)
+  const key = spawnKonor(t, ['cluster-key'])
+  await key.exited
+  pods.secrets.set('cluster', { 'cluster.key': key.stdout })
+  await install(t, 'restricted', 'shared', SEVERAL, `central.nats.url=${url}`)
+  const spec = await admitted('restricted', 'statefulsets/shared')
+  // Started first, it leads.
+  const leader = await pods.start('shared-2', spec)
+  await leader.ready()
+  const [one, other] = await Promise.all([pods.start('shared-0', spec), pods.start('shared-1', spec)])
+  await Promise.all([one.ready(), other.ready()])
+  await declareShop(pods, other)
+  const program = await pods.start('sdk', await example(t, 'sdk'))
+  await rollOut(one, 'second', [program])
+  t.deepEqual(await leader.end(), { central: 0 })
+  await rollOut(other, 'third', [program])
+})
