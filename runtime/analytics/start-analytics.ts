@@ -154,14 +154,16 @@ class RunningAnalytics implements Analytics {
    * absent are looked at: a group that is lost as a whole does not fall calm by itself.
    */
   #members(nowMs: number): ReadonlyMap<string, readonly GroupMember[]> {
-    const { leader, fleet } = this.#options
+    const { leader, fleet, clock } = this.#options
     const counted = new Map<string, GroupMember[]>()
     const absent = new Map<string, GroupMember[]>()
     for (const record of leader.view.list('node')) {
       const { liveness } = valueOf(record) as { readonly liveness: string }
       if (isDone(record) || liveness === 'left') continue
-      const { name, version, groups: belongs } = contextOf(record)
-      const heardMs = fleet.lastHeardMs(name) ?? this.#startedAtMs
+      const { name, version, groups: belongs, sinceMs } = contextOf(record)
+      // A node that has just joined has sent no heartbeat yet, and cannot have been silent for longer than it is here.
+      const cameAtMs = liveness === 'alive' ? nowMs - (clock.wallMs() - sinceMs) : -Infinity
+      const heardMs = fleet.lastHeardMs(name) ?? Math.max(this.#startedAtMs, cameAtMs)
       const isSilent = nowMs - heardMs >= this.#config.silent.silentAfterMs
       const member = { node: name, isSilent, isLive: liveness !== 'offline', version }
       for (const group of Object.keys(belongs)) {

@@ -299,6 +299,9 @@ test('machines that were replaced leave no group silent, and one that is lost as
   await lose('n1')
   await hear(10, [])
   t.deepEqual(raised(), ['silent-group group/web'])
+  await engine.join('web', 'new')
+  await hear(4, [])
+  t.deepEqual(raised(), [], 'a node that has just joined is not silent, however long central has listened')
   await engine.stop()
 })
 
