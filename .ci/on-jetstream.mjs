@@ -11,6 +11,8 @@ const FOLDER = 'build/simulations/end-to-end'
 const LEFT_OUT = new Set([
   // It has servers of its own.
   'several-centrals.test.js',
+  // The chart says where its journals are.
+  'helm-chart.long.test.js',
   // It fills the disk of a data directory, where no journal is then.
   'full-disk.test.js',
   // No central takes part in it.
