@@ -63,6 +63,15 @@ const addsAMachine: Story = async (t, { person, page }) => {
   await page.getByText('n7 has joined and has revision').waitFor({ timeout: 90_000 })
   await person.sees('This line is used up')
   t.regex(page.url(), /\/begin\/machine\?group=shop$/)
+
+  await person.goTo('/begin/machine?group=*')
+  await page.getByLabel('Name', { exact: true }).fill('n8')
+  await page.getByLabel('Labels', { exact: true }).fill('role=web')
+  await press(page, 'Make the line')
+  await press(page, 'show the line')
+  paste(t, await page.locator('.secret-text code').innerText())
+  await page.getByRole('link', { name: 'n8' }).click({ timeout: 90_000 })
+  await person.sees('A token bound role=web')
 }
 
 const makesAndRevokesKeys: Story = async (t, { ben, person, page }) => {
