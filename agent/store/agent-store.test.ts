@@ -9,8 +9,9 @@ import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import { emptyRecord } from './group-record.ts'
 import { openAgentStore } from './agent-store.ts'
-import { CARRIED_BUNDLE_BYTES_MAX, CARRIED_BYTES_MAX } from './generations.ts'
+import { CARRIED_BUNDLE_BYTES_MAX } from './generations.ts'
 import type { NodeState } from './node-state.ts'
+import { CARRIED_BYTES_MAX } from './sealed-files.ts'
 
 let drawn = 0
 const random: Random = {
@@ -25,6 +26,13 @@ async function scratch(t: ExecutionContext): Promise<string> {
 }
 
 const open = (dataDir: string, disk: Disk = nodeDisk) => openAgentStore({ disk, dataDir, random })
+
+/** A store whose two copies of the state are written. */
+async function used(dataDir: string, disk: Disk = nodeDisk) {
+  const store = await open(dataDir, disk)
+  for (const boot of [1, 2]) await store.update(state => ({ ...state, boot }))
+  return store
+}
 
 async function flipByte(path: string, at: number): Promise<void> {
   const bytes = await readFile(path)
@@ -246,7 +254,7 @@ test('a write that failed halfway spoils one copy; the next one goes over that, 
 
 test('a small bundle is durable and sealed with the next write of the state, and gets its file later', async t => {
   const dataDir = await scratch(t)
-  const store = await open(dataDir)
+  const store = await used(dataDir)
   const bytes = Buffer.from('one secret')
   const digest = digestOfBytes(bytes)
   const found = async () =>
@@ -263,7 +271,7 @@ test('a small bundle is durable and sealed with the next write of the state, and
 })
 
 test('the state carries only so much, and has room again after a collection', async t => {
-  const store = await open(await scratch(t))
+  const store = await used(await scratch(t))
   const carry = (sizeBytes: number, fill: number): boolean => {
     const bytes = Buffer.alloc(sizeBytes, fill)
     return store.generations.carry(digestOfBytes(bytes), bytes)
@@ -274,4 +282,28 @@ test('the state carries only so much, and has room again after a collection', as
   t.false(carry(1, 0))
   await store.collect(() => false)
   t.true(carry(1, 0))
+})
+
+test('on a full disk the state carries a bundle only in room that it has, and is written either way', async t => {
+  // A file can be written over, and cannot grow beyond its first block.
+  const full: Disk = {
+    ...nodeDisk,
+    async overwriteFile(path, bytes, mode) {
+      const sizeBytes = (await nodeDisk.readFile(path, Infinity))?.length ?? 4_096
+      await nodeDisk.overwriteFile(path, bytes.subarray(0, sizeBytes), mode)
+      if (bytes.length > sizeBytes) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
+    },
+  }
+  const bytes = Buffer.alloc(CARRIED_BUNDLE_BYTES_MAX)
+  const digest = digestOfBytes(bytes)
+  for (const hadRoom of [true, false]) {
+    const dataDir = await scratch(t)
+    await used(dataDir, hadRoom ? nodeDisk : full)
+    const store = await used(dataDir, full)
+    t.is(store.generations.carry(digest, bytes), hadRoom)
+    for (const epoch of [1, 2]) await store.update(state => ({ ...state, epoch }))
+    const reopened = await open(dataDir)
+    t.like(reopened, { recovered: false, state: { epoch: 2 } })
+    t.is(reopened.generations.isCarried(digest), hadRoom)
+  }
 })

@@ -60,7 +60,8 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
   const stateFile = createStateFile(disk, directory, sealKey, random)
   const found = await coded('read', directory, () => stateFile.read())
   const files = createGenerationFiles(disk, generationsDirectory, sealKey, random)
-  return new DiskAgentStore(identity, new Generations(files, found.carried ?? []), stateFile, found)
+  const generations = new Generations(files, found.carried ?? [], () => stateFile.hasRoom())
+  return new DiskAgentStore(identity, generations, stateFile, found)
 }
 
 /**

@@ -1,9 +1,8 @@
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { GenerationFiles } from './sealed-files.ts'
+import { CARRIED_BYTES_MAX, type GenerationFiles } from './sealed-files.ts'
 
-/** Largest bundle that the state carries, and most bytes of all that it carries: every write of the state has them. */
+/** Largest bundle that the state carries. */
 export const CARRIED_BUNDLE_BYTES_MAX = 8 * 1024
-export const CARRIED_BYTES_MAX = 32 * 1024
 
 /**
  * The bundles of a node. A file of its own costs a bundle two syncs, so a small one is first carried by the state,
@@ -12,11 +11,13 @@ export const CARRIED_BYTES_MAX = 32 * 1024
 export class Generations implements GenerationFiles {
   readonly #files: GenerationFiles
   readonly #carried: Map<Digest, Uint8Array>
+  readonly #hasRoom: () => boolean
   /** The files that may exist, once the directory was read: one agent alone writes there. */
   #filed: Set<Digest> | undefined
 
-  /** `carried`: the bundles in the state that was read. */
-  constructor(files: GenerationFiles, carried: readonly Uint8Array[]) {
+  /** `carried`: the bundles in the state that was read. `hasRoom`: whether its files can take more. */
+  constructor(files: GenerationFiles, carried: readonly Uint8Array[], hasRoom: () => boolean) {
+    this.#hasRoom = hasRoom
     this.#files = files
     this.#carried = new Map(carried.map(bytes => [digestOfBytes(bytes), bytes]))
   }
@@ -29,7 +30,8 @@ export class Generations implements GenerationFiles {
   /** Keeps a verified bundle. It is durable only after the next write of the state. False when there is no room. */
   carry(digest: Digest, bytes: Uint8Array): boolean {
     const totalBytes = this.carried.reduce((sum, one) => sum + one.length, bytes.length)
-    if (bytes.length > CARRIED_BUNDLE_BYTES_MAX || totalBytes > CARRIED_BYTES_MAX) return false
+    if (bytes.length > CARRIED_BUNDLE_BYTES_MAX || totalBytes > CARRIED_BYTES_MAX || !this.#hasRoom())
+      return false
     this.#carried.set(digest, bytes)
     return true
   }

@@ -17,11 +17,15 @@ const ABOUT = 'konor-agent-state'
 /** Slots are written in whole blocks, so that a state that grows a little changes no file size. */
 const BLOCK_BYTES = 4_096
 const LENGTH_BYTES = 4
+/** Most bytes of all bundles that the state carries: every write of the state has them. */
+export const CARRIED_BYTES_MAX = 32 * 1024
+/** What a slot needs behind the state for those bundles, and for the record that names them. */
+const ROOM_BYTES = CARRIED_BYTES_MAX + BLOCK_BYTES
 
 /**
  * The agent's state in two sealed copies, written in turn and in place: the newest and the one before it. A copy is
  * never written over while it is the newest, so that no crash can harm both. Each is its length (4 bytes, big-endian),
- * the sealed state, and room to the end of the block.
+ * the sealed state, and room for the bundles that it may carry.
  */
 export interface StateFile {
   /**
@@ -32,6 +36,8 @@ export interface StateFile {
   read(): Promise<CountedState & { readonly recovered: boolean }>
   /** Durable when it resolves. `counter` must be one higher than that of the newest copy. */
   write(counted: CountedState): Promise<void>
+  /** Whether both copies can take bundles along without growing. A full disk must refuse a bundle, and not the state. */
+  hasRoom(): boolean
 }
 
 export function createStateFile(
@@ -41,9 +47,36 @@ export function createStateFile(
   random: Random,
 ): StateFile {
   const slotOf = (counter: number): string => SLOTS[counter % 2] ?? SLOTS[0]
+  /** How large each slot is at least. */
+  const sizes = new Map<string, number>()
+  let neededBytes = Infinity
+
+  async function readCopy(slot: string): Promise<CountedState | 'missing' | 'damaged'> {
+    const path = join(directory, slot)
+    const bytes = await disk.readFile(path, STATE_BYTES_MAX)
+    if (bytes === undefined) return 'missing'
+    sizes.set(slot, bytes.length)
+    const opened = openSlot(sealKey, bytes)
+    if (opened === 'key')
+      throw new KonorError(
+        'KONOR_AGENT_KEY_INVALID',
+        `${path} is sealed with another key: give the agent its seal key back`,
+      )
+    return opened
+  }
+
+  async function writeCopy(slot: string, bytes: Uint8Array): Promise<void> {
+    await disk.overwriteFile(join(directory, slot), bytes, 0o600)
+    sizes.set(slot, Math.max(bytes.length, sizes.get(slot) ?? 0))
+  }
+
+  const isRoomy = (slot: string): boolean => (sizes.get(slot) ?? 0) >= neededBytes
+
   return {
+    hasRoom: () => SLOTS.every(isRoomy),
+
     async read() {
-      const found = await Promise.all(SLOTS.map(slot => readSlot(disk, join(directory, slot), sealKey)))
+      const found = await Promise.all(SLOTS.map(readCopy))
       const sound = found.filter(copy => copy !== 'missing' && copy !== 'damaged')
       const newest = sound.toSorted((one, other) => other.counter - one.counter)[0]
       if (newest === undefined) {
@@ -62,25 +95,23 @@ export function createStateFile(
 
     async write(counted) {
       const sealed = seal(sealKey, ABOUT, encodeNodeState(counted), random)
-      await disk.overwriteFile(join(directory, slotOf(counted.counter)), framed(sealed), 0o600)
+      const slot = slotOf(counted.counter)
+      const carriedBytes = (counted.carried ?? []).reduce((sum, one) => sum + one.length, 0)
+      neededBytes = sealed.length - carriedBytes + ROOM_BYTES
+      if (isRoomy(slot)) return writeCopy(slot, framed(sealed))
+      try {
+        // A block more, so that a state that grows a little has room still.
+        await writeCopy(slot, framed(sealed, neededBytes + BLOCK_BYTES))
+      } catch (error) {
+        if (!isDiskFull(error)) throw error
+        await writeCopy(slot, framed(sealed))
+      }
     },
   }
 }
 
-async function readSlot(
-  disk: Disk,
-  path: string,
-  sealKey: Uint8Array,
-): Promise<CountedState | 'missing' | 'damaged'> {
-  const slot = await disk.readFile(path, STATE_BYTES_MAX)
-  if (slot === undefined) return 'missing'
-  const opened = openSlot(sealKey, slot)
-  if (opened === 'key')
-    throw new KonorError(
-      'KONOR_AGENT_KEY_INVALID',
-      `${path} is sealed with another key: give the agent its seal key back`,
-    )
-  return opened
+function isDiskFull(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }
 
 /** What the bytes of one copy hold; `key` when they are sealed with another key. */
@@ -90,8 +121,8 @@ export function openSlot(sealKey: Uint8Array, slot: Uint8Array): CountedState | 
   return decodeNodeState(opened) ?? 'damaged'
 }
 
-function framed(sealed: Uint8Array): Uint8Array {
-  const blocks = Math.ceil((LENGTH_BYTES + sealed.length) / BLOCK_BYTES)
+function framed(sealed: Uint8Array, sizeBytes = LENGTH_BYTES + sealed.length): Uint8Array {
+  const blocks = Math.ceil(sizeBytes / BLOCK_BYTES)
   const slot = Buffer.alloc(blocks * BLOCK_BYTES)
   slot.writeUInt32BE(sealed.length)
   slot.set(sealed, LENGTH_BYTES)
