@@ -1,6 +1,6 @@
 // In the single file this takes the place of sodium-native's loader. The system loads a library only from a file: so it is
 // written to a private folder, loaded, and removed. The unit's cache folder comes first, since /tmp may be `noexec`.
-const { mkdtempSync, rmSync, writeFileSync } = require('node:fs')
+const { mkdtempSync, rmSync, statSync, writeFileSync } = require('node:fs')
 const { tmpdir } = require('node:os')
 const { join } = require('node:path')
 const { getRawAsset } = require('node:sea')
@@ -17,9 +17,20 @@ function loadIn(parent) {
   }
 }
 
+/** Another user who can write the folder could swap the library before it is loaded. */
+function cacheFolder() {
+  try {
+    const { uid, mode } = statSync(process.env.NODE_COMPILE_CACHE)
+    return uid === process.geteuid() && (mode & 0o022) === 0 ? process.env.NODE_COMPILE_CACHE : undefined
+  } catch {
+    // Not named, or not there.
+    return undefined
+  }
+}
+
 function load() {
   const failures = []
-  for (const parent of [process.env.NODE_COMPILE_CACHE, tmpdir(), process.env.KONOR_DATA].filter(Boolean))
+  for (const parent of [cacheFolder(), tmpdir(), process.env.KONOR_DATA].filter(Boolean))
     try {
       return loadIn(parent)
     } catch (error) {

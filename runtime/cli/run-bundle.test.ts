@@ -1,5 +1,14 @@
 import { execFile } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
@@ -66,4 +75,25 @@ test('the code is kept where NODE_COMPILE_CACHE says, and then not in the instal
   await run()
   t.deepEqual(caches(), [])
   t.true(readdirSync(folder).some(name => name.endsWith('.cache')))
+})
+
+test('a folder of NODE_COMPILE_CACHE that other users can write is not used', async t => {
+  const folder = tempDir(t)
+  chmodSync(folder, 0o1777)
+  const { run, caches } = installed(t, { NODE_COMPILE_CACHE: folder })
+  t.is(await run(), 'one')
+  t.false(readdirSync(folder).some(name => name.endsWith('.cache')))
+  t.is(caches().length, 1)
+})
+
+test('code is not written through a link to another file', async t => {
+  const { run, caches } = installed(t)
+  await run()
+  const [cache = ''] = caches()
+  const other = join(tempDir(t), 'other')
+  writeFileSync(other, 'kept')
+  rmSync(cache)
+  symlinkSync(other, cache)
+  t.is(await run(), 'one')
+  t.is(readFileSync(other, 'utf8'), 'kept')
 })
