@@ -257,10 +257,6 @@ export class GroupHost implements GroupService {
     this.#cells.get(registration.group)?.take({ type: 'STATUS', registration, status })
   }
 
-  setPrepare(registration: Registration, prepare: boolean): void {
-    this.#cells.get(registration.group)?.take({ type: 'PREPARE_SET', registration, prepare })
-  }
-
   bye(registration: Registration): void {
     const cell = this.#cells.get(registration.group)
     cell?.unlisten(registration)

@@ -42,7 +42,6 @@ export type GroupInput =
       readonly acknowledgement: Acknowledgement
     }
   | { readonly type: 'STATUS'; readonly registration: Registration; readonly status: ProgramStatus }
-  | { readonly type: 'PREPARE_SET'; readonly registration: Registration; readonly prepare: boolean }
   | { readonly type: 'BYE'; readonly registration: Registration }
   | { readonly type: 'DISCONNECTED'; readonly registration: Registration }
   /** The time that `wakeAtMs` named has come. Early or late, it only makes the core look at the clock. */

@@ -94,8 +94,6 @@ export interface GroupService {
   ): Owed
   /** Throws `KONOR_SOCKET_STALE_ACK` for an activation that is not awaited; a repeated one is fine. */
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void
-  /** Whether the instance is asked to prepare the candidates that come from now on. */
-  setPrepare(registration: Registration, prepare: boolean): void
   /** What an instance says of itself; each word takes the place of the one before. */
   status(registration: Registration, status: ProgramStatus): void
   /** The instance ends in good order: it owes nothing any more. */

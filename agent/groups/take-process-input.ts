@@ -25,7 +25,7 @@ import {
 import { candidateState } from './group-views.ts'
 
 /** What local processes do. */
-type ProcessInput = InputOf<'REGISTERED' | 'ACKNOWLEDGED' | 'STATUS' | 'PREPARE_SET' | 'BYE' | 'DISCONNECTED'>
+type ProcessInput = InputOf<'REGISTERED' | 'ACKNOWLEDGED' | 'STATUS' | 'BYE' | 'DISCONNECTED'>
 
 export function takeProcessInput(draft: Draft, input: ProcessInput): void {
   const { registration } = input
@@ -36,8 +36,6 @@ export function takeProcessInput(draft: Draft, input: ProcessInput): void {
       return takeAcknowledged(draft, input)
     case 'STATUS':
       return change(draft, { programs: withStatus(draft.state.programs, registration, input.status) })
-    case 'PREPARE_SET':
-      return takePrepareSet(draft, input)
     case 'BYE':
       return takeBye(draft, registration)
     case 'DISCONNECTED':
@@ -70,14 +68,6 @@ function takeRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
     const event = { event: 'prepare', group: state.record.group, state: served, deadlineMs } as const
     draft.actions.push({ do: 'push', event, to: [key] })
   }
-}
-
-/** A round that is open stays as it is: what the instance owes there, it still owes. */
-function takePrepareSet(draft: Draft, { registration, prepare }: InputOf<'PREPARE_SET'>): void {
-  const { registrations } = draft.state
-  const key = instanceKey(registration)
-  if (registrations.has(key))
-    change(draft, { registrations: new Map(registrations).set(key, { ...registration, prepare }) })
 }
 
 function takeAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {

@@ -26,7 +26,7 @@ export interface ConnectOptions {
   readonly instance?: string
   /** Path of the agent's socket. Default: `KONOR_SOCKET`, then the place where an agent of this user puts it. */
   readonly socket?: string
-  /** Whether to be asked before activations. Default: once, and then while there is an `onPrepare` listener. */
+  /** Whether to be asked before activations. Default true; without a listener the answer is yes at once. */
   readonly prepare?: boolean
   /** Fail with `KONOR_SOCKET_UNREACHABLE` instead of going on with an empty, stale snapshot. Default false. */
   readonly require?: boolean
@@ -118,7 +118,7 @@ export async function connectClient(
     process: options.process ?? nameOfThisProgram(),
     instance: options.instance ?? Buffer.from(random.bytes(12)).toString('hex'),
     pid: internals.pid ?? process.pid,
-    prepare: options.prepare,
+    prepare: options.prepare ?? true,
     clock,
     random,
     faults: internals.faults ?? noFaults,
@@ -172,10 +172,6 @@ function clientOf(
   }
   return {
     ...coreMembers(core, close),
-    onPrepare: listener => {
-      feed.listensToPrepare()
-      return core.onPrepare(listener)
-    },
     get snapshot() {
       const { deafSinceMs } = feed
       return deafSinceMs === undefined ? core.snapshot : core.snapshotAsOf(deafSinceMs)

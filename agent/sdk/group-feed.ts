@@ -43,8 +43,7 @@ export interface GroupFeedOptions {
   readonly process: string
   readonly instance: string
   readonly pid: number
-  /** Left out: asked for as long as the program has a listener for it. */
-  readonly prepare: boolean | undefined
+  readonly prepare: boolean
   readonly clock: Clock
   readonly random: Random
   readonly faults: Faults
@@ -79,8 +78,6 @@ export class GroupFeed {
   #turnMs: (spreadMs: number) => number = () => 0
   #deadlineMs: number | undefined
   #hasWarned = false
-  /** The agent was told, on this connection, that nobody here listens to `prepare`. */
-  #isExcused = false
   /** When this program last could hear of changes, on the monotonic clock. */
   #ranMs = 0
   #status: ProgramStatus | undefined
@@ -112,19 +109,10 @@ export class GroupFeed {
   acknowledge(outcome: ProcessAnswer): void {
     const connection = this.#connection
     if (connection === undefined) return
-    const { faults, group, prepare, core } = this.#options
+    const { faults, group } = this.#options
     faults.hit('process.before-ack')
-    const isLast = outcome.phase === 'prepare' && prepare === undefined && !core.preparing
-    this.#isExcused ||= isLast
-    connection.tell('ack', { group, ...outcome, ...(isLast && { again: false }) })
+    connection.tell('ack', { group, ...outcome })
     faults.hit('process.after-ack')
-  }
-
-  /** The program has added a listener for `prepare`. An older agent refuses this, and never stopped asking. */
-  listensToPrepare(): void {
-    if (!this.#isExcused) return
-    this.#isExcused = false
-    this.#connection?.request('prepare', { group: this.#options.group }).catch(() => undefined)
   }
 
   /** Says what is so of the program, now and after each reconnect. An agent that is older does not take it. */
@@ -220,7 +208,6 @@ export class GroupFeed {
     this.#connection = connection
     this.#ranMs = this.#options.clock.monotonicMs()
     this.#takesNoReports = false
-    this.#isExcused = false
     this.#work = Promise.resolve()
     this.#waitingEvents = 0
     // Queued before the answer can arrive: events that follow it wait until it is taken.
@@ -230,7 +217,7 @@ export class GroupFeed {
   }
 
   async #hello(connection: AgentConnection): Promise<void> {
-    const { group, process, instance, pid, prepare = true, core } = this.#options
+    const { group, process, instance, pid, prepare, core } = this.#options
     const held = core.snapshot.activation
     const answer = await connection.request('hello', {
       protocol: [1, 1],

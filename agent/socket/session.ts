@@ -186,9 +186,6 @@ export class ProcessSession implements RegistrationHolder {
         return this.#send(this.#snapshots.answer(request))
       case 'ack':
         return this.#acknowledge(request)
-      case 'prepare':
-        this.#context.service.setPrepare(this.#registrationOf(request.group), true)
-        return this.#send(encodeCanonical({ id: request.id, ok: true }))
       case 'status':
         this.#context.service.status(this.#registrationOf(request.group), request)
         return this.#send(encodeCanonical({ id: request.id, ok: true }))
@@ -209,7 +206,6 @@ export class ProcessSession implements RegistrationHolder {
     const { id, group, activation, phase, outcome, reason } = request
     const registration = this.#registrationOf(group)
     const acknowledgement = { activation, phase, outcome, ...(reason === undefined ? {} : { reason }) }
-    if (!request.again) this.#context.service.setPrepare(registration, false)
     this.#context.service.acknowledge(registration, acknowledgement)
     if (!request.quiet) this.#send(encodeCanonical({ id, ok: true }))
   }

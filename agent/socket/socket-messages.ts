@@ -49,10 +49,7 @@ export type SocketRequest =
       readonly reason: string | undefined
       /** The process wants no answer, unless it is an error. */
       readonly quiet: boolean
-      /** False: the process wants no `prepare` from now on. */
-      readonly again: boolean
     }
-  | { readonly op: 'prepare'; readonly id: RequestId; readonly group: string }
   | {
       readonly op: 'report'
       readonly id: RequestId
@@ -107,10 +104,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         outcome: oneOf(fields, 'outcome', ['ok', 'rejected']),
         reason: optional(fields, 'reason', reasonOf),
         quiet: optional(fields, 'quiet', flagOf) ?? false,
-        again: optional(fields, 'again', flagOf) ?? true,
       }
-    case 'prepare':
-      return { op, id, group: nameOf(fields, 'group') }
     case 'status':
       return {
         op,

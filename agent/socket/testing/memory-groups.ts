@@ -189,9 +189,6 @@ export class MemoryGroups implements GroupService {
     this.#record({ what: 'acknowledged', instance, group: registration.group, acknowledgement })
   }
 
-  /** It goes on asking, as an earlier agent does. */
-  setPrepare(): void {}
-
   status({ instance, group }: Registration, { state, said }: ProgramStatus): void {
     this.#record({ what: 'status', instance, group, status: { state, said } })
   }
