@@ -50,7 +50,7 @@ async function start(
     await engine.quiet()
     await engine.join('web', 'n1', 'n2', 'n3')
   }
-  const started = opened.start(engine.leader, 'c1', 0, conditions)
+  const started = opened.start(engine.leader, 0, conditions)
   /** One look after each time that the named nodes were heard. */
   const hear = async (looks: number, nodes: readonly string[], changes: Partial<Statistics> = {}) => {
     for (let look = 0; look < looks; look++) {
@@ -70,7 +70,7 @@ async function start(
     journal,
     reads: started.reads,
     sink: opened.sink,
-    step: opened.postingFor(engine.leader).webhook,
+    step: opened.postingFor(engine.leader, 'c1').webhook,
     started,
     hear,
     raised,
@@ -373,10 +373,10 @@ test('an alert survives a restart: it is neither raised again nor forgotten, and
 
   const after = await TestEngine.start(journal)
   const opened = openAnalytics({ clock: after.clock, logger: silentLogger, analytics })
-  const started = opened.start(after.leader, 'c1', 0)
+  const started = opened.start(after.leader, 0)
   const runner = startStepRunner({
     leader: after.leader,
-    executors: { webhook: opened.postingFor(after.leader).webhook },
+    executors: { webhook: opened.postingFor(after.leader, 'c1').webhook },
     clock: after.clock,
     random: new SeededRandom('webhooks'),
     logger: silentLogger,

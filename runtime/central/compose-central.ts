@@ -100,7 +100,7 @@ export async function composeLeader(
   if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
   const sources = followSources(context, options, closers)
   const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...history.conditions]
-  const health = analytics.start(leader, clusterId, boundMs, [...own, ...(options.conditions ?? [])])
+  const health = analytics.start(leader, boundMs, [...own, ...(options.conditions ?? [])])
   closers.push(() => health.stop())
   const control: Control = {
     ...reads,

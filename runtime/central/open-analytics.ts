@@ -49,17 +49,13 @@ export interface StartedAnalytics {
 /** What hears of nodes before there is a leader, and delivers what an earlier one left. */
 export interface OpenAnalytics {
   readonly sink: HeartbeatSink
-  /** The steps that tell others, by the kind of their effects. */
+  /** The steps that tell others, by the kind of their effects. They run before `start`. */
   postingFor(
     leader: Pick<SealingLeader, 'view' | 'seals'>,
+    clusterId: string,
   ): Readonly<Record<'webhook' | 'notice' | 'bulletin', WebhookStep>>
   readonly store: HealthStore
-  start(
-    leader: Leader,
-    clusterId: string,
-    detectionBoundMs: number,
-    conditions?: readonly Condition[],
-  ): StartedAnalytics
+  start(leader: Leader, detectionBoundMs: number, conditions?: readonly Condition[]): StartedAnalytics
 }
 
 export function openAnalytics({
@@ -88,14 +84,13 @@ export function openAnalytics({
     (await Promise.all([bulletin.test(summary), testWebhooks(signed, summary)])).flat()
   return {
     sink: fleet,
-    postingFor: ({ view, seals }) => ({
-      webhook: createWebhookStep(signed),
-      notice: createNoticeStep({ ...posting, ...notices, logger, view, seals }),
-      bulletin,
-    }),
-    store,
-    start(leader, clusterId, detectionBoundMs, conditions = []) {
+    postingFor({ view, seals }, clusterId) {
       cluster = clusterId
+      const notice = createNoticeStep({ ...posting, ...notices, logger, view, seals })
+      return { webhook: createWebhookStep(signed), notice, bulletin }
+    },
+    store,
+    start(leader, detectionBoundMs, conditions = []) {
       const started = startAnalytics({
         leader,
         fleet,
@@ -132,6 +127,6 @@ async function testAlerts(
   const why = caller.message === undefined ? '' : `: “${caller.message}”`
   const answers = await send(`${caller.principal} ran konor alert test${why}`)
   if (answers.length > 0) return answers
-  const message = 'this central has no receiver of alerts: start it with --alert-receivers FILE'
+  const message = 'this central has no receiver of alerts: name one in the file of --alert-receivers'
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message)
 }

@@ -40,7 +40,10 @@ export interface SharedLease {
 export interface TakeLeadOptions {
   readonly options: ComposeOptions
   readonly opened: OpenedKernel
-  postingFor(leader: Pick<SealingLeader, 'view' | 'seals'>): Readonly<Record<string, WebhookStep>>
+  postingFor(
+    leader: Pick<SealingLeader, 'view' | 'seals'>,
+    clusterId: string,
+  ): Readonly<Record<string, WebhookStep>>
   readonly checks: OpenChecks
   readonly closers: Closers
   readonly shared: SharedLease | undefined
@@ -119,7 +122,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   logger.info({ cluster: clusterId, ...leader.position, replayed }, role ? 'takes over' : 'leads')
   const member = shared === undefined ? early : await openMember(options, boot, closers)
   if (hasLost()) throw new KonorError('KONOR_ENGINE_NO_LEADER', 'another central has claimed already')
-  const posting = postingFor(leader)
+  const posting = postingFor(leader, clusterId)
   const stopRunner = runSteps(options, leader, posting, checks.stepFor(leader.view))
   stops.push(stopRunner)
   closers.push(stopRunner)

@@ -63,11 +63,14 @@ export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
         receivers().map(async receiver => {
           const bulletin = testBulletin(receiver.name, summary, clock.wallMs())
           const view = { receiver: receiver.name, type: receiver.type }
-          const { isTaken, said } = await send(receiver, bulletin)
-          if (receiver.type !== 'pagerduty' || !isTaken) return { ...view, taken: isTaken, answer: said }
-          // A test must leave no incident open.
+          const { isTaken, said, status } = await send(receiver, bulletin)
+          const isRefused = !isTaken && status !== undefined && status < 500
+          if (receiver.type !== 'pagerduty' || isRefused) return { ...view, taken: isTaken, answer: said }
+          // A test must leave no incident open, and a trigger whose answer was lost may have opened one.
           const end = await send(receiver, { ...bulletin, event: 'over' })
-          return { ...view, taken: end.isTaken, answer: `trigger: ${said}; resolve: ${end.said}` }
+          const left = isTaken && !end.isTaken ? ', so resolve the incident by hand' : ''
+          const answer = `trigger: ${said}; resolve: ${end.said}${left}`
+          return { ...view, taken: isTaken && end.isTaken, answer }
         }),
       ),
     close: () => closing.abort(),

@@ -1,4 +1,4 @@
-import type { AlertContext } from '../../../actors/alert/chart.ts'
+import type { AlertContext, AlertSeverity } from '../../../actors/alert/chart.ts'
 import type { Bulletin, Incident, ReceiverContext } from '../../../actors/receiver/chart.ts'
 import { groupAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
@@ -15,18 +15,20 @@ export const ALERTS_NAMED_MAX = 8
 const CHANGES_NAMED_MAX = 3
 
 /**
- * What a receiver is to hear next of `alerts`, which are those that it wants; undefined when it knows all. What is
- * wrong goes before what is over, and the critical before the rest.
+ * What a receiver is to hear next; undefined when it knows all. What is wrong goes before what is over, and the
+ * critical before the rest. `least` only limits the news: an alert that the receiver no longer wants is not over.
  */
 export function nextBulletin(
   view: StateView,
   receiver: ReceiverContext,
   alerts: readonly AlertContext[],
+  least: AlertSeverity,
   nowMs: number,
 ): Bulletin | undefined {
   const kinds = byKind(alerts)
+  const isWanted = ({ severity }: AlertContext): boolean => least === 'warning' || severity === least
   const due = [...kinds.values()]
-    .map(alike => alike.filter(alert => isNews(alert, receiver, nowMs)))
+    .map(alike => alike.filter(alert => isWanted(alert) && isNews(alert, receiver, nowMs)))
     .filter(news => hasWaited(news, nowMs))
     .map(news => bulletinOf(view, receiver.name, news, nowMs))
     .sort((a, b) => urgency(b) - urgency(a) || a.fromSeq - b.fromSeq)

@@ -6,6 +6,8 @@ const mail = (more: string) => `m: { type: mail, from: a@x.invalid, to: b@x.inva
 
 test('a bad file of receivers is refused with its cause, and no value of it is quoted', t => {
   for (const [text, cause] of [
+    ['', /is empty/],
+    ['---\n# SECRET\n', /is empty/],
     ['https://chat.invalid/SECRET', /expected names/],
     ['SECRET: { type: slack }', /receiver 1: expected a name/],
     ['a: { type: SECRET }', /a: type: expected one of slack/],
@@ -21,6 +23,10 @@ test('a bad file of receivers is refused with its cause, and no value of it is q
     ['m: { type: mail, server: "x.invalid:25", from: a@x.invalid, to: "b@x.invalid\\nBcc: SECRET" }', /to: /],
   ] as const)
     t.notRegex(t.throws(() => parse(text), { code: 'KONOR_CLI_USAGE', message: cause }).message, /secret/i)
+})
+
+test('a file can say that there are no receivers', t => {
+  t.deepEqual(parse('{}'), [])
 })
 
 test('mail is encrypted unless the file says otherwise, and a password stays as it was written', t => {

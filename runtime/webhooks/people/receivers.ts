@@ -53,7 +53,9 @@ export function parseReceivers(text: string, file: string, readCa: (file: string
   const refuse: Refuse = why => {
     throw new KonorError('KONOR_CLI_USAGE', `--alert-receivers ${file}: ${why}`)
   }
-  const all = valueOf(text, refuse) ?? {}
+  const all = valueOf(text, refuse) ?? ''
+  // A file that was cut off while it was written must not silence every receiver.
+  if (all === '') refuse('it is empty; for no receivers at all, write {}')
   if (!isMap(all)) return refuse('expected names, each with a type, as in ops: { type: slack, url: … }')
   if (Object.keys(all).length > RECEIVERS_MAX) refuse(`at most ${RECEIVERS_MAX} receivers`)
   return Object.entries(all).map(([name, fields], index) => {

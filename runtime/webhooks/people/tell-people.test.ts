@@ -42,7 +42,8 @@ function createWorld() {
   }
   const bodies = (name: string) => taken.filter(({ to }) => to === name).map(({ body }) => JSON.parse(body))
   const slack = (): string[] => bodies('slack').map(({ blocks }) => blocks[0].text.text)
-  return { journal: new MemoryJournal(), post, answers, attempts, bodies, slack, findings: [] as Finding[] }
+  const changing = { findings: [] as Finding[], receivers: RECEIVERS, warnings: [] as string[] }
+  return { journal: new MemoryJournal(), post, answers, attempts, bodies, slack, ...changing }
 }
 
 async function lead(t: ExecutionContext, world: ReturnType<typeof createWorld>) {
@@ -50,22 +51,23 @@ async function lead(t: ExecutionContext, world: ReturnType<typeof createWorld>) 
   const { clock, leader } = engine
   const opened = openAnalytics({
     clock,
-    logger: silentLogger,
+    logger: { ...silentLogger, warn: (_, line) => void world.warnings.push(line) },
     analytics: {
       post: world.post,
-      people: { receivers: () => RECEIVERS, label: 'prod', publicUrl: 'https://konor.invalid' },
+      people: { receivers: () => world.receivers, label: 'prod', publicUrl: 'https://konor.invalid' },
       webhooks: { targets: [webhookOf('https://chat.invalid/signed')], secrets: () => ['s'.repeat(16)] },
       anomalies: { ...ANOMALIES, silent: { ...ANOMALIES.silent, silentAfterMs: 1e9 } },
     },
   })
   const condition = { kind: 'low-disk', whyOver: 'it is calm', look: () => world.findings }
-  const started = opened.start(leader, 'c1', 0, [condition, offlineNodes(clock)])
-  const { bulletin, webhook } = opened.postingFor(leader)
+  const { bulletin, webhook } = opened.postingFor(leader, 'c1')
   const idle = { ...bulletin, perform: () => new Promise<never>(() => {}) }
   // The engine of the kit runs the other steps.
   const executors = new Proxy({ bulletin, webhook }, { get: (own, kind) => Reflect.get(own, kind) ?? idle })
   const random = new SeededRandom('people')
   const runner = startStepRunner({ leader, executors, clock, random, logger: silentLogger, faults: noFaults })
+  // In the order of a central: what the last leader owed is on its way before analytics start.
+  const started = opened.start(leader, 0, [condition, offlineNodes(clock)])
   const stop = async () => {
     runner.stop()
     await started.stop()
@@ -147,6 +149,38 @@ test('a message that waits when central ends is sent by the next one', async t =
   t.deepEqual(world.bodies('night'), world.bodies('pager'))
   t.is(world.bodies('night').length, 1)
   t.is(world.bodies('night')[0].links[0].href, 'https://konor.invalid/nodes/n1')
+})
+
+test('a receiver that a reload narrows or removes is not told that a raised alert is over', async t => {
+  const world = createWorld()
+  const { pass } = await lead(t, world)
+  world.findings = [about('n1')]
+  await pass(30)
+  const others = RECEIVERS.filter(({ name }) => name !== 'slack')
+  world.receivers = others.map(one => ({ ...one, severity: 'critical' }))
+  await pass(10)
+  const actions = () => world.bodies('pager').map(({ event_action }) => event_action)
+  t.deepEqual(actions(), ['trigger'])
+  t.is(world.warnings.length, 1)
+  t.regex(world.warnings[0] ?? '', /^receiver slack is not in the file any more/)
+  world.findings = []
+  await pass(20)
+  t.deepEqual(actions(), ['trigger', 'resolve'])
+  world.receivers = RECEIVERS
+  await pass(4)
+  t.regex(world.slack()[1] ?? '', /Over: /)
+})
+
+test('a test resolves a trigger that was not answered', async t => {
+  const world = createWorld()
+  world.answers.set('pager', 'never')
+  const { started, pass } = await lead(t, world)
+  const tested = started.testAlerts(ADMIN)
+  await pass(4)
+  world.answers.clear()
+  await pass(10)
+  t.like((await tested)[2], { receiver: 'pager', taken: false })
+  t.like(world.bodies('pager'), [{ event_action: 'resolve' }])
 })
 
 test('forty nodes that go offline together are one message, and a later one is another', async t => {

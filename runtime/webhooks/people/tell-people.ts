@@ -35,8 +35,10 @@ export function tellPeople({ leader, receivers, clock, logger }: TellPeopleOptio
       scopes: ['system'],
       body: change as unknown as CborValue,
     })
+  let checked: readonly Receiver[] | undefined
   const look = async (): Promise<void> => {
     try {
+      if (checked !== receivers()) warnOfRemoved(leader.view, (checked = receivers()), logger)
       await Promise.all(changesFor(leader.view, receivers(), clock.wallMs()).map(record))
     } catch (err) {
       if (!isStopped) logger.warn({ err }, 'an alert for people was not recorded; it is tried again')
@@ -50,14 +52,23 @@ export function tellPeople({ leader, receivers, clock, logger }: TellPeopleOptio
   }
 }
 
+/** The address of a removed receiver is not known any more, so central cannot end its incidents. */
+function warnOfRemoved(view: StateView, receivers: readonly Receiver[], logger: Logger): void {
+  for (const { name, open } of view.list('receiver').map(record => contextOf(record)))
+    if (open.length > 0 && !receivers.some(one => one.name === name))
+      logger.warn(
+        { receiver: name, open: open.length },
+        `receiver ${name} is not in the file any more, and will not hear that its alerts are over: resolve them by hand, or put it back`,
+      )
+}
+
 function changesFor(view: StateView, receivers: readonly Receiver[], nowMs: number): ReceiverChange[] {
   const alerts = view.list('alert').map(record => contextOf(record))
   const news = receivers.flatMap(({ name, severity }): ReceiverChange[] => {
     const told = contextAt(view, receiverAddress(name))
     if (told === undefined) return [{ change: 'add', name }]
     if (told.owed !== null) return []
-    const wanted = severity === 'warning' ? alerts : alerts.filter(alert => alert.severity === severity)
-    const bulletin = nextBulletin(view, told, wanted, nowMs)
+    const bulletin = nextBulletin(view, told, alerts, severity, nowMs)
     return bulletin === undefined ? [] : [{ change: 'tell', name, bulletin }]
   })
   if (view.count('receiver') <= RECEIVERS_KEPT_MAX) return news
