@@ -121,7 +121,6 @@ function chosenCredential(settings: Settings, { url, context, isNamed }: Endpoin
   const file = settings.text('api-key-file')
   if (settings.origin('api-key-file') === 'flag' && file !== undefined) return readKey(file)
   if (isNamed && context?.apiKeyFile !== undefined) return readKey(context.apiKeyFile)
-  if (isNamed && login !== undefined) return login
   const key = settings.text('api-key')
   if (key !== undefined) return key
   if (file !== undefined)

@@ -16,7 +16,7 @@ const ANA = { sub: '1', email: 'ana@example.com', groups: ['developers'] }
 
 async function withProvider(t: ExecutionContext) {
   const provider = await TestOidcProvider.start(t)
-  const { home, url, up, konor: admin } = await startCluster(t)
+  const { home, url, up, key, konor: admin } = await startCluster(t)
   const flags = ['--oidc-issuer', provider.issuer, '--oidc-client-id', CLIENT.clientId]
   await up('central', [...flags, '--oidc-cli-client-id', TERMINAL_CLIENT_ID])
   await admin(['apply', '-f', '-', '--wait'], { input: TEAM })
@@ -30,7 +30,7 @@ async function withProvider(t: ExecutionContext) {
     writeFileSync(file(), JSON.stringify({ ...saved, renewAtMs: 0, endsAtMs: 0 }))
   }
   provider.as = ANA
-  return { provider, home, url, konor, file, letExpire }
+  return { provider, home, url, key, konor, file, letExpire }
 }
 
 test('a person signs in by a code, stays signed in under many commands at once, and signs out', async t => {
@@ -67,6 +67,18 @@ test('a sign-in that was declined, fits no team or has ended says so', async t =
   provider.refreshTokens.clear()
   letExpire()
   t.regex((await konor('whoami')).err, /KONOR_CLI_LOGIN[^]*konor login/)
+})
+
+test('a sign-in takes the place of no key that a script uses', async t => {
+  const { home, url, key, konor } = await withProvider(t)
+  await konor('login', 'prod', '--url', url)
+  const script = await runKonor(home, ['whoami', '--context', 'prod'], { env: { KONOR_API_KEY: key() } })
+  t.regex(script.out, /^key\//)
+  t.regex((await konor('whoami', '--context', 'prod')).out, /^person\//)
+
+  await konor('context', 'set', 'ci', '--url', url, '--api-key-file', join(home, 'central', 'admin.key'))
+  t.regex((await konor('login', 'ci')).err, /the context ci has a key file/)
+  t.regex((await konor('whoami', '--context', 'ci')).out, /^key\//)
 })
 
 test('a browser comes back to loopback, where a call of another page ends nothing', async t => {

@@ -54,6 +54,10 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
   if (!Number.isInteger(port) || port < 0 || port > 65_535)
     throw new KonorError('KONOR_CLI_USAGE', `--port: expected 1 to 65535, got ${JSON.stringify(flags.port)}`)
   const { contexts } = readContexts(contextsFile(process.env))
+  if (name !== undefined && contexts[name]?.apiKeyFile !== undefined)
+    throw new KonorError('KONOR_CLI_USAGE', `the context ${name} has a key file, which scripts may rely on`, {
+      help: `Sign in under another name, or remove that context first: konor context rm ${name}`,
+    })
   const named = name !== undefined && settings.origin('url') !== 'flag' ? contexts[name]?.url : undefined
   const url = named ?? endpoint(settings).url
   if (!url.split(',').every(one => isSafeWay(new URL(one))))
