@@ -43,3 +43,9 @@ test('once ends when the files are written, or with why they are not', async t =
   t.deepEqual(JSON.parse(readFileSync(file, 'utf8')), { a: 1 })
   await t.throwsAsync(keep(run, []), { code: 'KONOR_RUN_USAGE' })
 })
+
+test('it ends when the first files cannot be written, and does not wait without any', async t => {
+  const run = await prepared(t)
+  run.groups.activate('g', { a: 1 })
+  await t.throwsAsync(keep(run, [join(run.folder, 'nowhere', 'all.json')]), { code: 'KONOR_RUN_FILE_FAILED' })
+})

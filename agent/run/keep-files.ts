@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { visibleText } from '../../runtime/ports/printable-text.ts'
 import { connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
@@ -29,7 +29,8 @@ export interface KeepFilesOptions {
  * `konor run` without a command: keeps files as the group has them, for a program that it cannot start or signal, such
  * as one in another container. Here a revision is *applied* when every file is written and synced. Whether anything has
  * read them is not known. Values that cannot be written are rejected, and the files stay as they were. Throws
- * `KONOR_RUN_USAGE`, `KONOR_SOCKET_UNREACHABLE`, `KONOR_SOCKET_GROUP_UNKNOWN`, and with `once` what the writing throws.
+ * `KONOR_RUN_USAGE`, `KONOR_SOCKET_UNREACHABLE`, `KONOR_SOCKET_GROUP_UNKNOWN`, `KONOR_RUN_FILE_FAILED` for the first
+ * files, and with `once` whatever the writing throws.
  */
 export async function keepFiles(options: KeepFilesOptions): Promise<void> {
   const { group, socket, signal, once = false, say = sayToStderr } = options
@@ -39,12 +40,15 @@ export async function keepFiles(options: KeepFilesOptions): Promise<void> {
   let end: (error?: unknown) => void = () => {}
   const ended = new Promise<unknown>(resolve => (end = resolve))
   signal.addEventListener('abort', () => end(), { once: true })
+  let hasWritten = false
   const write = async (snapshot: Snapshot): Promise<void> => {
     try {
       if (await writeAll(files, snapshot)) say(`wrote revision ${snapshot.revision} of ${group}`)
+      hasWritten = true
       if (once) end()
     } catch (thrown) {
-      if (once) end(thrown)
+      // No revision mends a missing folder. A supervisor shows this end, and starts the next attempt.
+      if (once || (!hasWritten && isKonorError(thrown, 'KONOR_RUN_FILE_FAILED'))) end(thrown)
       else say(`revision ${snapshot.revision} is rejected: ${(thrown as Error).message}`)
       throw thrown
     }
