@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'ava'
 import { type ChildProgram, killGroup } from '../../../simulations/kit/child-program.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.ts'
@@ -35,11 +36,12 @@ test('the log of a real agent tells install that it joined, was refused, ended, 
 })
 
 test('a dry run shows no token, and bad input is refused before the machine is looked at', async t => {
-  const { up, konor } = await startCluster(t)
+  const { home, up, konor } = await startCluster(t)
   await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
   const token = (await konor(['token', 'create', 'payments'])).out.trim()
-  const install = (...flags: string[]) => konor(['agent', 'install', '--dry-run', ...flags])
+  const env = { KONOR_GOSSIP: '' }
+  const install = (...flags: string[]) => konor(['agent', 'install', '--dry-run', ...flags], { env })
   const wasThere = existsSync(PATHS.dropIn)
 
   const { out, err } = await install('--token', token, '--name', 'n7')
@@ -52,5 +54,9 @@ test('a dry run shows no token, and bad input is refused before the machine is l
   t.regex((await install('--token-file', 'absent')).err, /cannot read the token in absent/)
   t.regex((await install('--token', token, '--token', token)).err, /takes one token/)
   t.regex((await install('--token', token, '--data', 'here')).err, /--data: the service keeps/)
+  writeFileSync(join(home, 'node.yaml'), 'agent: { name: n7 }')
+  t.regex((await install('--token', token, '--config', 'node.yaml')).err, /would not get name in .*node.yaml/)
+  const named = await konor(['agent', 'install', '--dry-run'], { env: { ...env, KONOR_NAME: 'n7' } })
+  t.regex(named.err, /would not get KONOR_NAME/)
   t.regex((await konor(['agent', 'copy', 'there'])).err, /not the single file/)
 })

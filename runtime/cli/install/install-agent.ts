@@ -7,8 +7,8 @@ import { decodeToken } from '../../../actors/vocabulary/token.ts'
 import { programVersion } from '../program-version.ts'
 import type { Session } from '../session.ts'
 import { socketAccess, withTokensOf } from '../settings/agent-settings.ts'
-import type { Settings } from '../settings/resolve-settings.ts'
-import { isPath } from '../settings/setting.ts'
+import { DEFAULT_FILE, type Settings } from '../settings/resolve-settings.ts'
+import { isPath, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
 import { ask, describeStep, type Step, takeStep } from './machine.ts'
 import { type Installed, installSteps, PATHS, SERVICE, stepsBack, uninstallSteps } from './service-steps.ts'
@@ -19,6 +19,10 @@ const JOIN_TIMEOUT_MS = 30_000
 const PACKAGED_PROGRAM = '/usr/bin/konor'
 /** `ProtectHome=` and `PrivateTmp=` of the unit. */
 const HIDDEN_FROM_SERVICE = /^\/(home|root|run\/user|tmp|var\/tmp)\//
+/** The service finds it in the `WorkingDirectory=` of the unit. */
+const SERVICE_SETTINGS = `/etc/konor/${DEFAULT_FILE}`
+/** Tokens are taken from any source, and a shell has the others set for other verbs. */
+const NOT_MISSED = ['token', 'token-file', 'data', 'socket', 'log-level']
 const NOT_FOR_SERVICE: Readonly<Record<string, string>> = {
   data: `the service keeps its data in ${PATHS.data}`,
   socket: `the service has its socket at ${PATHS.socket}`,
@@ -26,6 +30,7 @@ const NOT_FOR_SERVICE: Readonly<Record<string, string>> = {
 }
 
 export async function installAgent(session: Session, settings: Settings, isDryRun: boolean): Promise<void> {
+  mustReachService(settings, resolve(session.settings.text('config') ?? DEFAULT_FILE))
   const [flags, token] = [flagsOf(settings), await tokenOf(settings)]
   if (!isDryRun) mustBeRootWithSystemd('install')
   const installed = lookAtMachine()
@@ -157,6 +162,23 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
     })
   const isThere = existsSync(PATHS.program) && readFileSync(PATHS.program).equals(readFileSync(execPath))
   return { program: [PATHS.program], copyFrom: isThere ? undefined : execPath }
+}
+
+/**
+ * The service sees neither the variables of this shell nor a file other than its own. A node that joined without its
+ * name or labels has used up its token.
+ */
+function mustReachService(settings: Settings, file: string): void {
+  for (const setting of SETTINGS) {
+    const { section, name } = setting
+    if (section !== 'agent' || NOT_MISSED.includes(name)) continue
+    const origin = settings.origin(name)
+    if (origin !== 'variable' && (origin !== 'file' || file === SERVICE_SETTINGS)) continue
+    const place = origin === 'file' ? `${name} in ${file}` : variableOf(setting)
+    throw new KonorError('KONOR_CLI_USAGE', `the service would not get ${place}; nothing was changed`, {
+      help: `Give it as --${name}, or move it under agent: in ${SERVICE_SETTINGS}.`,
+    })
+  }
 }
 
 /** The settings that were given as flags, for the command line of the service. Tokens are not among them. */
