@@ -3,12 +3,14 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { noFaults } from '../../runtime/ports/fault-points.ts'
 import { silentLogger } from '../../runtime/ports/logger.ts'
+import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
 import { sealValue, type ValueKey, valueKeyOf } from '../../runtime/sealing/value-key.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import { emptyRecord } from '../store/group-record.ts'
 import { emptyNodeState, type NodeState, withRecord } from '../store/node-state.ts'
-import { openBundles, openedForm } from './bundle-source.ts'
+import { createBundleSource, openBundles, openedForm } from './bundle-source.ts'
 
 const KEY = valueKeyOf(new Uint8Array(32), '/shop')
 const BUNDLE = encodeCanonical({ limit: 1, password: sealValue(KEY, 'password', 'of the shop') as CborValue })
@@ -61,4 +63,23 @@ test('of two groups that layer one ConfigSet, each keeps its keys when the node 
   await store.update(state => withRecord(state, { ...emptyRecord('one'), member: false }))
   t.true((await bundles.obtain('other', GENERATION, true)) instanceof Uint8Array)
   t.like(await bundles.obtain('one', GENERATION, true), { kind: 'offline' })
+})
+
+test('groups that ask at once share one collection, and one that asks during it gets another', async t => {
+  let collections = 0
+  let during: Promise<void> | undefined
+  const collect = async () => {
+    if (++collections === 1) during = source.collect(() => true)
+    return []
+  }
+  const source = createBundleSource({
+    store: { collect } as unknown as AgentStore,
+    fetchBundle: async () => BUNDLE,
+    clock: nodeClock,
+    faults: noFaults,
+    logger: silentLogger,
+  })
+  await Promise.all(Array.from({ length: 100 }, () => source.collect(() => true)))
+  await during
+  t.is(collections, 2)
 })

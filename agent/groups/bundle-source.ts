@@ -69,6 +69,19 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     }
   }
 
+  /** The collection that has not begun: it will see what every group needs by then, so one is enough for all. */
+  let nextCollection: Promise<void> | undefined
+  async function collect(isNeeded: (digest: Digest) => boolean): Promise<void> {
+    nextCollection = undefined
+    try {
+      const removed = await store.collect(isNeeded)
+      if (removed.length > 0) logger.debug({ removed }, 'collected generations')
+    } catch (error) {
+      // What could not be removed is tried again with the next collection; it takes only room.
+      logger.warn({ err: error }, 'cannot collect generations')
+    }
+  }
+
   async function readStored(digest: Digest): Promise<Uint8Array | undefined> {
     try {
       return await store.generations.get(digest)
@@ -106,15 +119,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
       }
     },
 
-    async collect(isNeeded) {
-      try {
-        const removed = await inTurn(() => store.collect(isNeeded))
-        if (removed.length > 0) logger.debug({ removed }, 'collected generations')
-      } catch (error) {
-        // What could not be removed is tried again with the next collection; it takes only room.
-        logger.warn({ err: error }, 'cannot collect generations')
-      }
-    },
+    collect: isNeeded => (nextCollection ??= inTurn(() => collect(isNeeded))),
 
     stop() {
       isStopped = true

@@ -161,13 +161,7 @@ export class GroupCells {
 
   /** Whether a group holds, names or wants the bundle: it must not be collected. */
   needs(digest: Digest): boolean {
-    return this.values().some(({ state, bundles }) => {
-      const { record, writing, desire } = state
-      if (bundles.has(digest) || state.bundles.has(digest)) return true
-      const written = [record, ...(writing === null ? [] : [writing.record])].flatMap(generationsOf)
-      const wanted = desire === null ? [] : [desire.committed, desire.candidate]
-      return [...written, ...wanted].some(generation => generation?.digest === digest)
-    })
+    return this.values().some(({ state, bundles }) => bundles.has(digest) || digestsOf(state).has(digest))
   }
 
   /** Programs write their values into errors, also those of another group: what was sealed is told to nobody. */
@@ -199,4 +193,19 @@ export class GroupCells {
     left?.stop()
     if (left !== undefined) this.#cells.delete(left.group)
   }
+}
+
+/** A collection asks every group about every stored bundle, so the answer is worked out once for a state. */
+const DIGESTS = new WeakMap<GroupState, ReadonlySet<Digest>>()
+
+function digestsOf(state: GroupState): ReadonlySet<Digest> {
+  const known = DIGESTS.get(state)
+  if (known !== undefined) return known
+  const { record, writing, desire } = state
+  const written = [record, ...(writing === null ? [] : [writing.record])].flatMap(generationsOf)
+  const wanted = desire === null ? [] : [desire.committed, desire.candidate]
+  const named = [...written, ...wanted].flatMap(generation => generation?.digest ?? [])
+  const digests = new Set([...state.bundles.keys(), ...named])
+  DIGESTS.set(state, digests)
+  return digests
 }
