@@ -36,7 +36,7 @@ export interface StateFile {
   read(): Promise<CountedState & { readonly recovered: boolean }>
   /** Durable when it resolves. `counter` must be one higher than that of the newest copy. */
   write(counted: CountedState): Promise<void>
-  /** Whether both copies can take bundles along without growing. A full disk must refuse a bundle, and not the state. */
+  /** Whether both copies can take bundles along without growing. A full disk must refuse a bundle, not the state. */
   hasRoom(): boolean
 }
 
