@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { performance } from 'node:perf_hooks'
 import type { Etcd3, Watcher } from 'etcd3'
 import { connect } from '../../agent/sdk/connect.ts'
@@ -72,9 +73,9 @@ export async function connectProcesses(
   }
 }
 
-/** A value of 256 bytes that differs from those of other turns. */
+/** A value of 256 bytes that is unlike those of other turns, so none is stored as a difference. */
 export function valueOf(turn: number): string {
-  return `value-${turn}-`.padEnd(256, 'x')
+  return createHash('shake256', { outputLength: 128 }).update(String(turn)).digest('hex')
 }
 
 export interface Watchers {
