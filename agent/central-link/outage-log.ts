@@ -42,7 +42,11 @@ export class OutageLog {
     const code = isKonorError(reason) ? reason.code : (reason?.name ?? 'closed')
     const fields = { code, reason: reason?.message ?? 'the link was closed' }
     const what = wasUp ? 'the link to central is down' : 'cannot reach central'
-    outage.logger.warn(fields, `${what}: serves what it has, and goes on trying`)
+    const text =
+      code === 'KONOR_ENGINE_UNKNOWN_IDENTITY'
+        ? 'central does not know this node: it needs a new token'
+        : `${what}: serves what it has, and goes on trying`
+    outage.logger.warn(fields, text)
     this.#logger.debug({ err: reason, retryInMs: Math.round(retryInMs) }, 'will try central again')
   }
 

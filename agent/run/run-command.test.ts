@@ -282,10 +282,11 @@ test('a program that ends of SIGQUIT has ended as it was told', async t => {
   t.deepEqual([code, run.lines(), run.groups.count('bye')], [2, ['1'], 1])
 })
 
-test('the command goes on while the agent is away', async t => {
+test('the command goes on while the agent is away, and that is said', async t => {
   const run = await prepared(t)
+  const said: string[] = []
   run.groups.activate('g', { 'rate-limit': 1 })
-  const done = run.start(SERVICE)
+  const done = run.start(SERVICE, { say: line => void said.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   await run.server.close()
@@ -295,6 +296,7 @@ test('the command goes on while the agent is away', async t => {
   await until(() => run.lines().length === 2)
   run.signals.emit('SIGTERM')
   t.is(await done, 128 + 15)
+  t.regex(said.join('\n'), /gets no changes[^]*gets changes again/)
 })
 
 test('an order to end does not wait for an agent that is away', async t => {

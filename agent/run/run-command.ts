@@ -21,7 +21,7 @@ import {
   type SignalSource,
   SignalWitness,
 } from './run-signals.ts'
-import { type CommandExit, exitCodeOf, exitText, isProgramAway } from './running-command.ts'
+import { type CommandExit, exitCodeOf, exitText, isProgramAway, stalenessText } from './running-command.ts'
 import { SupervisedCommand } from './supervised-command.ts'
 
 /** Starts after a crash, in a row; one that lived for the steady time, or took other values, begins a new row. */
@@ -167,6 +167,7 @@ class CommandRun {
     }
     if (this.#finished) return client.close()
     this.#client = client
+    client.onStale(isStale => this.#say(stalenessText(isStale)))
     client.onChange(async ({ next }) => {
       // What the old copy measures while it waits for its end says nothing of the new values.
       this.#reports?.pause()

@@ -202,3 +202,10 @@ export async function checkValues(
   const how = exit === undefined ? `did not end within ${CHECK_MS_MAX / 1_000} s` : await running.lastWords()
   throw new KonorError('KONOR_RUN_CHECK_FAILED', `the check ${how}`)
 }
+
+/** What `konor run` says when nobody keeps the values of its command fresh, and when that is over. */
+export function stalenessText(isStale: boolean): string {
+  return isStale
+    ? 'the command keeps its values and gets no changes: the agent or central is away, or this node has lost the group'
+    : 'the command gets changes again'
+}

@@ -153,8 +153,8 @@ export function mustBelong(
   const { node } = service
   const message =
     why === undefined
-      ? `node ${node} does not belong to group ${JSON.stringify(group)}: ` +
-        `start its agent once with a token from "konor token create ${group}"`
+      ? `node ${node} does not belong to group ${JSON.stringify(group)}: let the group's spec.nodes select it, ` +
+        `or start its agent once with a token from "konor token create ${group}"`
       : `node ${node} has not joined group ${JSON.stringify(group)}: ${why}`
   throw new KonorError('KONOR_SOCKET_GROUP_UNKNOWN', message, { details: { node, group } })
 }

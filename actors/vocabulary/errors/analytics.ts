@@ -10,7 +10,7 @@ export const analyticsErrors = errorTable({
   },
   KONOR_ANALYTICS_WEBHOOK: {
     status: 502,
-    exit: 20,
+    exit: 1,
     retryable: true,
     title: 'A webhook did not take an alert',
     help: 'Look at what the receiver answered; it must say 2xx within ten seconds, and redirects are not followed. The delivery is repeated for about an hour.',

@@ -46,7 +46,7 @@ test('a dry run shows no token, and bad input is refused before the machine is l
 
   const { out, err } = await install('--token', token, '--name', 'n7')
   // The second is for a checkout in a home folder, which no service could run from.
-  t.regex(out + err, /--name=n7|a service sees no home/)
+  t.regex(out + err, /--name=n7|its unit hides home folders/)
   t.false((out + err).includes(token))
   t.is(existsSync(PATHS.dropIn), wasThere)
 

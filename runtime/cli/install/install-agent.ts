@@ -146,7 +146,7 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
     if (hidden === undefined) return { program, copyFrom: undefined }
     throw new KonorError(
       'KONOR_CLI_INSTALL_FAILED',
-      `a service sees no home and no /tmp, and so not ${hidden}`,
+      `the service could not run ${hidden}: its unit hides home folders and /tmp`,
       {
         help: 'Use the single file or a package, or install Node and konorkestra for the whole machine.',
       },

@@ -68,6 +68,7 @@ export const jobColumns: readonly Column<JobView>[] = [
   { title: 'BY', cell: job => job.by, wide: true },
   { title: 'TRACE', cell: job => job.traceId, wide: true },
   { title: 'CREATED', cell: job => job.createdAt },
+  { title: 'MESSAGE', cell: job => job.message, wide: true },
 ]
 
 export const stepColumns: readonly Column<StepView>[] = [

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { visibleText } from '../../ports/printable-text.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobView } from '../../control/views.ts'
 import { jsonBody } from '../client/client.ts'
@@ -32,6 +33,9 @@ function declareShow(job: Command): void {
       const session = await openSession(command)
       const view = await session.client().get<JobView>(`/api/v1/jobs/${encodeURIComponent(id)}`)
       await session.print(oneOf(view, jobColumns, `job/${id}`))
+      if (view.message !== undefined) session.io.note(`message: ${visibleText(view.message)}`)
+      if (view.state === 'failed' && view.reason !== undefined)
+        session.io.note(`reason: ${visibleText(view.reason)}`)
       if (view.supersededBy !== undefined) session.io.note(`superseded-by ${view.supersededBy}`)
       tellStanding(session.io, view)
     })
