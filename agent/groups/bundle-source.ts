@@ -44,15 +44,19 @@ export interface BundleSourceOptions {
   readonly logger: Logger
 }
 
-export function createBundleSource(options: BundleSourceOptions): BundleSource {
-  const { store, clock, faults, logger } = options
-  // Storing and collecting take turns: what is being stored must not be collected between two looks.
+function takingTurns(): <T>(work: () => Promise<T>) => Promise<T> {
   let turn: Promise<unknown> = Promise.resolve()
-  function inTurn<T>(work: () => Promise<T>): Promise<T> {
+  return work => {
     const done = turn.then(work)
     turn = done.catch(() => undefined)
     return done
   }
+}
+
+export function createBundleSource(options: BundleSourceOptions): BundleSource {
+  const { store, clock, faults, logger } = options
+  // Storing and collecting take turns: what is being stored must not be collected between two looks.
+  const inTurn = takingTurns()
 
   let cancelFiling: CancelTimer = () => {}
   let isStopped = false
