@@ -1,11 +1,14 @@
 import test from 'ava'
+import { nodeClock } from '../ports/node/node-clock.ts'
 import { governed, manifests } from './central.test.kit.ts'
 
 const rules = (code: string): string => `Schema /rules { schema: { properties: { code: { ${code} } } } }`
 const STRICT = rules('type: string, minLength: 3')
+/** Central looks at the values for a second at most: on a loaded machine that may pass between two of them. */
+const STILL = { ...nodeClock, monotonicMs: () => 0 }
 
 async function begun(t: Parameters<typeof governed>[0]) {
-  const { first, person } = await governed(t)
+  const { first, person } = await governed(t, { clock: STILL })
   const ana = await person('ana', 'devs')
   const declared = await first(
     'POST',

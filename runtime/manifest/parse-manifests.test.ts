@@ -212,7 +212,7 @@ test('unknown and missing fields are named, with a hint', t => {
     ),
     [
       '4 /spec expected the field "policy"',
-      '6 /spec/polcy unknown field; expected one of sets, policy, absentAfter, processes (did you mean "policy"?)',
+      '6 /spec/polcy unknown field; expected one of sets, policy, absentAfter, nodes, nodesOf, processes (did you mean "policy"?)',
     ],
   )
   t.deepEqual(
