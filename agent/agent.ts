@@ -15,7 +15,7 @@ import type { Random } from '../runtime/ports/random.ts'
 import { type AgentHost, nodeAgentHost } from './agent-host.ts'
 import type { AppsHost, LinkedRunner } from './central-link/central-link-options.ts'
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
-import { mustHaveToken, refusalOfName, withTokens } from './central-link/joining.ts'
+import { mustHaveToken, tellRefusedName, withTokens } from './central-link/joining.ts'
 import type { News } from './groups/group-views.ts'
 import { createBundleSource, openBundles } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
@@ -43,7 +43,7 @@ export interface AgentOptions {
   readonly tokens: readonly string[]
   /**
    * The name that the node wishes for; default: its host name. A node that has joined keeps its name until it was
-   * removed and joins again, and another one is refused.
+   * removed and joins again, and another one is refused: the agent says so, to central too, and serves on.
    */
   readonly name?: string
   /** Default: those of the last start. */
@@ -122,10 +122,7 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
     const startOf = (state: NodeState): NodeState =>
       begun(withTokens(state, tokens), name, options.name !== undefined, options.labels)
     // Looked at before anything is served, so that a mistake of the person who starts it is told at once.
-    const started = startOf(store.state)
-    mustHaveToken(started)
-    const misnamed = refusalOfName(options.name, started.name)
-    if (misnamed !== undefined) throw misnamed
+    mustHaveToken(startOf(store.state))
     const rejoinWith = tokens.filter(({ ephemeral }) => ephemeral)
     const agent = new Agent({ ...options, host, rejoinWith }, name, store, release)
     await agent.start(startOf)
@@ -303,6 +300,7 @@ class Agent implements RunningAgent {
       try {
         await this.#store.update(startOf)
         if (this.#stopping !== undefined) return
+        tellRefusedName(logger, this.#options.name, this.node)
         this.#membership.start()
         this.#linkDown()
         return this.#central.start()

@@ -59,6 +59,7 @@ export const groupChart = defineChart<GroupContext>({
     entry: 'announceDeclared',
     on: {
       RESPEC: { actions: ['respec', 'announceDeclared'] },
+      REKEY: { actions: 'countRekey' },
       RETRY: { actions: 'countRetry' },
       SHOWN: { actions: 'noteShown' },
       DELETE: { target: '.deleted', actions: 'endEverything' },
@@ -208,6 +209,7 @@ export const groupChart = defineChart<GroupContext>({
       processes,
       selector,
     }),
+    countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     countRetry: ({ retry }) => ({ retry: retry + 1 }),
     countNodes: (context, { before, after }: SubEvent) => ({
       ...recountNodes(context, before, after),

@@ -63,6 +63,8 @@ export interface GroupContext {
   readonly processes?: readonly string[] | undefined
   /** Takes the nodes to which tokens bound these labels, beside those that have a token of the group. */
   readonly selector?: NodeLabels | undefined
+  /** How often a selector took the group from nodes. Its key for peers is another one each time; left out for never. */
+  readonly rekeyed?: number
   /** Highest revision ever used, or seen at an agent: the next one is above it. */
   readonly lastRevision: Revision
   /** The newest revision that a node has shown as committed at a take-over: older ones are never adopted. */
@@ -116,6 +118,7 @@ export type GroupEvent =
       readonly processes?: readonly string[]
       readonly selector?: NodeLabels
     }
+  | { readonly type: 'REKEY' }
   | { readonly type: 'ROLL'; readonly job: string; readonly kind: RevisionKind; readonly plan: GroupPlan }
   | {
       readonly type: 'ROLLBACK'

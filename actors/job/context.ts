@@ -41,7 +41,10 @@ export interface LogPart {
   readonly digest: Digest
 }
 
-/** What a job made of a plain document; the digest is null when it removed it. */
+/**
+ * What a job made of a plain document; the digest is null when it removed it. With the address of a group it stands for
+ * a change of its selector, and has version 0.
+ */
 export interface JobDocument {
   readonly address: Address
   readonly version: number

@@ -18,6 +18,8 @@ export interface NodeContext {
   readonly bound?: NodeLabels
   readonly platform: Readonly<Record<string, string>>
   readonly version: string
+  /** The `--name` that its agent runs with, where that is not the name of the node. */
+  readonly refusedName?: string | undefined
   /** Group → phase of its subscription, as the subscription tells it. */
   readonly groups: Readonly<Record<string, string>>
   /** Highest sequence of a report that was folded: a repeated one is ignored. */
@@ -40,6 +42,7 @@ export type NodeEvent =
       readonly labels: Readonly<Record<string, string>>
       readonly platform: Readonly<Record<string, string>>
       readonly version: string
+      readonly refusedName?: string
       /** Groups that the node still belongs to. */
       readonly groups: readonly string[]
     }
@@ -150,10 +153,14 @@ export const nodeChart = defineChart<NodeContext>({
     isTo: (_, event: Liveness, { to: wanted }: { readonly to: string }) => event.to === wanted,
   },
   updates: {
-    noteHello: ({ groups, bound }, { labels, platform, version, groups: known }: On<NodeEvent, 'HELLO'>) => ({
+    noteHello: (
+      { groups, bound, refusedName: before },
+      { labels, platform, version, refusedName, groups: known }: On<NodeEvent, 'HELLO'>,
+    ) => ({
       labels: bound === undefined ? labels : { ...labels, ...bound.labels },
       platform,
       version,
+      ...(refusedName !== before && { refusedName }),
       // A deleted group told nobody: what it left here would keep the node busy for ever.
       groups: Object.fromEntries(Object.entries(groups).filter(([group]) => known.includes(group))),
     }),

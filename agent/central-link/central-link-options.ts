@@ -54,6 +54,6 @@ export interface CentralLinkOptions {
   /** Central welcomed the node; the link on which it did is down. */
   readonly onUp: () => void
   readonly onDown: () => void
-  /** Central refused every token, or knows the node by another name: nothing will come of this agent. */
+  /** Central refused every token: nothing will come of this agent. */
   readonly onHopeless: (error: Error) => void
 }

@@ -24,7 +24,7 @@ import {
 } from '../../runtime/links/protocol.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import type { FollowedHistory } from './followed-history.ts'
-import { refusalOfName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
+import { tellRefusedName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyAsks } from './value-key-asks.ts'
 
@@ -164,6 +164,8 @@ export class CentralSession implements LinkHandler {
 
   async #redeemed({ token, group, name }: Redeemed): Promise<void> {
     const { store, groups, logger } = this.#options
+    // Beside a new token the chosen name was stored as a wish, since the node might have been removed.
+    tellRefusedName(logger, store.state.name ?? undefined, name)
     // Durable before hello: a token is redeemed again until this agent knows that it was.
     await store.update(state => ({ ...withTokenSettled(state, token, 'redeemed'), name }))
     logger.info({ tokenId: token, group, node: name }, group === undefined ? 'joined' : 'joined a group')
@@ -180,13 +182,6 @@ export class CentralSession implements LinkHandler {
         new KonorError('KONOR_LINK_MALFORMED', `central chose protocol ${protocol}, this agent has ${range}`),
       )
       return
-    }
-    const { store, chosenName, onHopeless } = this.#options
-    // Beside a new token the chosen name was stored as a wish, since the node might have been removed.
-    const misnamed = refusalOfName(chosenName, welcome.node)
-    if (misnamed !== undefined) {
-      await store.update(state => ({ ...state, name: welcome.node }))
-      return onHopeless(misnamed)
     }
     this.#heartbeat.stop()
     this.#heartbeat = this.#watch(heartbeatMs)
@@ -322,7 +317,7 @@ export class CentralSession implements LinkHandler {
   }
 
   #helloWhenSettled(): void {
-    const { store, platform, version } = this.#options
+    const { store, platform, version, chosenName } = this.#options
     const { cluster, name, timeline, epoch, tokens, labels } = store.state
     if (this.#unsettled.size > 0 || cluster === null || name === null) return
     if (!tokens.some(token => token.state === 'redeemed')) return
@@ -339,6 +334,7 @@ export class CentralSession implements LinkHandler {
       version,
       opens: true,
       regroups: true,
+      ...(chosenName !== undefined && { chosenName }),
       run: this.#options.run,
       ...this.#options.history.inHello,
     })

@@ -5,6 +5,7 @@ import { emptyNodeState, withRecord } from '../store/node-state.ts'
 import { createMemoryTransport } from '../../runtime/links/memory-link.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { TestCentral } from '../testing/test-central.ts'
+import { silentLogger } from '../../runtime/ports/logger.ts'
 import { TOKENS_MAX, withTokenSettled, withTokens } from './joining.ts'
 import { agentStarter } from './linked-agent.test.kit.ts'
 
@@ -54,6 +55,13 @@ test('a token brings the bundle key of its group, in the place of an older one',
   t.deepEqual(held.bundleKeys, [{ group: 'web', key: older }])
   const again = withTokens(held, [tokenOf('web', { bundleKey: newer })])
   t.deepEqual(again.bundleKeys, [{ group: 'web', key: newer }])
+})
+
+test('a redeemed token that is given again leaves the key that central told since', t => {
+  const given = tokenOf('web', { bundleKey: new Uint8Array(32) })
+  const bundleKeys = [{ group: 'web', key: new Uint8Array(32).fill(1) }]
+  const joined = withTokenSettled(withTokens(emptyNodeState, [given]), given.id, 'redeemed')
+  t.deepEqual(withTokens({ ...joined, bundleKeys }, [given]).bundleKeys, bundleKeys)
 })
 
 test('tokens are bounded, and one of a group that was left makes room', t => {
@@ -111,14 +119,20 @@ test('an agent follows a central that moves twice, and finds it where it still i
   await central.close()
 })
 
-test('a new name is refused, and taken by a node that was removed and joins again', async t => {
+test('a new name is refused by an agent that serves on, and taken by a node that was removed and joins again', async t => {
   const transport = createMemoryTransport()
   const central = new TestCentral()
   await central.listen(transport)
   t.teardown(() => central.close())
   const start = agentStarter(t, transport, [central.token('web')])
-  await (await start()).stop()
-  await t.throwsAsync(start({ name: 'n2' }), { code: 'KONOR_AGENT_BAD_NAME', message: /joined as n1/ })
+  const errors: string[] = []
+  const logger = { ...silentLogger, error: (_: object, message: string) => void errors.push(message) }
+  await (await start({ logger })).stop()
+  t.deepEqual(errors, [])
+  const misnamed = await start({ name: 'n2', logger })
+  t.is(misnamed.node, 'n1')
+  t.regex(errors[0] ?? '', /--name n2 is refused.*joined as n1.*konor node remove n1/)
+  await misnamed.stop()
   const joined = await start({ name: 'n2', tokens: [central.token('web', 'token-of-web-2')] })
   t.is(joined.node, 'n2')
 })

@@ -2,6 +2,7 @@
 
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Token } from '../../actors/vocabulary/token.ts'
+import type { Logger } from '../../runtime/ports/logger.ts'
 import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'
 
 /** Tokens that one agent keeps. */
@@ -67,7 +68,8 @@ function withToken(state: NodeState, token: Token): NodeState {
       key,
     },
     tokens,
-    bundleKeys: withBundleKey(state, token),
+    // A unit gives its token at each start, and central may have told a newer key since.
+    bundleKeys: before?.state === 'redeemed' ? state.bundleKeys : withBundleKey(state, token),
   }
 }
 
@@ -129,17 +131,13 @@ export function centralAddresses({ cluster }: NodeState): string {
   return [...new Set([...(cluster?.address ?? '').split(','), ...(cluster?.centrals ?? [])])].join(',')
 }
 
-/** The refusal of `--name` for a node that has another name; undefined when none was chosen, or that one. */
-export function refusalOfName(chosen: string | undefined, name: string | null): KonorError | undefined {
-  if (chosen === undefined || name === null || chosen === name) return undefined
-  return new KonorError(
-    'KONOR_AGENT_BAD_NAME',
-    `this node has joined as ${name} and cannot become ${chosen}: rollouts, alerts and the audit know it by its name`,
-    {
-      help:
-        `Start the agent without --name. Or run "konor node remove ${name}", and start it with --name ${chosen} ` +
-        'and a new token.',
-    },
+/** Another `--name` for a node that has joined is refused. That does not end the agent: its programs depend on it. */
+export function tellRefusedName(logger: Logger, chosen: string | undefined, name: string): void {
+  if (chosen === undefined || chosen === name) return
+  logger.error(
+    { code: 'KONOR_AGENT_BAD_NAME', node: name, wish: chosen },
+    `--name ${chosen} is refused: this node has joined as ${name}, and goes on under that name. Start the agent without ` +
+      `--name, or run "konor node remove ${name}" and start it with --name ${chosen} and a new token`,
   )
 }
 

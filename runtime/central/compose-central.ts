@@ -11,6 +11,7 @@ import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
 import type { LinkHostOptions } from './link-host/link-host-options.ts'
 import { ClusterGossip } from './membership/cluster-gossip.ts'
 import { gossipControl } from './membership/gossip-control.ts'
+import { rekeyedOf } from '../engine/selection.ts'
 import { deriveBundleKey } from './membership/gossip-keys.ts'
 import { KeyRotation } from './membership/key-rotation.ts'
 import { openAnalytics } from './open-analytics.ts'
@@ -88,7 +89,7 @@ export async function composeLeader(
     leader: options.leaderForPeople?.(leader) ?? leader,
     clock,
     random,
-    tokens: tokenMintOf(options, clusterId, linkAddress),
+    tokens: tokenMintOf(options, leader, clusterId, linkAddress),
     isLinked: (node: string) => links.connected(node),
     kinds,
     reads,
@@ -115,13 +116,18 @@ export async function composeLeader(
   return { ...parts, control }
 }
 
-function tokenMintOf({ keys, addressesFor }: ComposeOptions, cluster: string, linkAddress: string) {
+function tokenMintOf(
+  { keys, addressesFor }: ComposeOptions,
+  leader: RunningLeader,
+  cluster: string,
+  linkAddress: string,
+) {
   return createTokenMint({
     secret: keys.tokenSecret,
     cluster,
     publicKey: keys.keyPair.publicKey,
     address: () => addressesFor?.(linkAddress) ?? linkAddress,
-    bundleKey: group => deriveBundleKey(keys.tokenSecret, group),
+    bundleKey: group => deriveBundleKey(keys.tokenSecret, group, rekeyedOf(leader.view, group)),
   })
 }
 

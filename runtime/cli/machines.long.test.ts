@@ -10,10 +10,12 @@ test('a machine joins with one line, gains and loses services untouched, and fol
   t.timeout(5 * 60_000)
   const { home, up, agent, konor } = await startCluster(t)
   const central = await up()
-  const declare = async (name: string, role: string) => {
-    const group = `Group ${name} {sets: [/${name}], policy: eventual, nodes: {role: ${role}}}`
+  const declare = async (name: string, role?: string) => {
+    const group = `Group ${name} {sets: [/${name}], policy: eventual, ${role === undefined ? '' : `nodes: {role: ${role}}`}}`
     writeFileSync(join(home, 'group.yaml'), manifests(group))
     const diff = await konor(['diff', '-f', 'group.yaml'])
+    if (/ 1 node/.test(diff.out))
+      t.notRegex((await konor(['plan', '-f', 'group.yaml'])).err, /no process gets another value/)
     t.is((await konor(['apply', '-f', 'group.yaml', '--wait'])).code, 0)
     return diff.out
   }
@@ -37,20 +39,22 @@ test('a machine joins with one line, gains and loses services untouched, and fol
   const moved = `127.0.0.1:${await freePort()}`
   await first.stop()
   t.regex((await konor(['centrals', 'announce', moved])).out, /not linked.*n1/)
-  t.regex(await declare('shop', 'db'), /group\/shop is taken at once from 1 node: n1/)
-  const again = ['agent', '--data', 'n1', '--socket', join(home, 'n1.sock'), '--gossip', '127.0.0.1:0']
-  t.regex((await konor([...again, '--name', 'n2'])).err, /joined as n1 and cannot become n2/)
-  const beside = await konor([
-    ...again,
-    '--name',
-    'n2',
-    '--token',
-    (await konor(['token', 'create', 'search'])).out,
-  ])
-  t.regex(beside.err, /joined as n1 and cannot become n2/)
+  t.regex(await declare('shop'), /group\/shop is taken at once from 1 node: n1/)
+  const refusedName = async () =>
+    JSON.parse((await konor(['get', 'node', 'n1', '-o', 'json'])).out).refusedName
+  const misnamed = await agent('n1', undefined, ['--name', 'n2'])
+  await pollUntil('it has heard where central moves', () => misnamed.stderr.includes(moved))
+  t.regex(misnamed.stderr, /--name n2 is refused/)
+  t.is(await refusedName(), 'n2')
+  await misnamed.stop()
+  const beside = await agent('n1', (await konor(['token', 'create', 'search'])).out.trim(), ['--name', 'n3'])
+  await pollUntil('a new token does not rename it', async () => (await refusedName()) === 'n3')
+  t.regex(beside.stderr, /--name n3 is refused/)
+  await serves('search')
+  await beside.stop()
 
   const second = await agent('n1')
-  await pollUntil('it has heard where central moves', () => `${beside.err}${second.stderr}`.includes(moved))
+  await pollUntil('central shows no refused name', async () => (await refusedName()) === undefined)
   await pollUntil('shop is gone', async () => /does not belong/.test((await read('shop')).err))
   await second.stop()
   await declare('mail', 'web')

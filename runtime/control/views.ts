@@ -265,6 +265,8 @@ export interface NodeView {
   readonly platform: Readonly<Record<string, string>>
   /** It is forgotten when it ends. */
   readonly ephemeral?: true
+  /** The `--name` that its agent runs with, where that is another: a node keeps the name that it joined with. */
+  readonly refusedName?: string
   /** Of its agent, when it last said hello; left out before the first. */
   readonly version?: string
   /** How that stands to the version of the central that answers; left out for the same, and in a past state. */

@@ -22,7 +22,7 @@ import {
 import { sameValue } from '../planner/resolve-bundle.ts'
 import type { Preparation } from './leader.ts'
 import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
-import { selectorOf } from './selection.ts'
+import { plannedSelectors, selectorOf } from './selection.ts'
 import { liveVersions } from './baseline.ts'
 
 /** The declared head of a path with its content, or nothing when it was never declared. */
@@ -188,14 +188,19 @@ export function offerBlobs(
   })
 }
 
-/** The changes as a plan names them. */
-export function plannedDocuments(changes: readonly DocumentChange[]): readonly JobDocument[] {
+/** The changes of plain documents, and of selectors among `documents`, as a plan names them. */
+export function plannedDocuments(
+  view: StateView,
+  changes: readonly DocumentChange[],
+  documents: readonly ManifestDocument[],
+): readonly JobDocument[] {
   return changes
-    .map(({ kind, name, base, declare }) => ({
+    .map<JobDocument>(({ kind, name, base, declare }) => ({
       address: documentAddress(kind, name),
       version: base + 1,
       digest: declare?.digest ?? null,
     }))
+    .concat(plannedSelectors(view, declaredGroups(documents)))
     .sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 

@@ -103,7 +103,7 @@ export function prepareApply(
   const { changes, blobs, unchanged } = newVersions(preparation, request, declared)
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
-  const planned = plannedDocuments(plain)
+  const planned = plannedDocuments(preparation.view, plain, declared)
   const compiled = compileJob(preparation, {
     documents,
     touched: [],

@@ -1,7 +1,9 @@
 // Which groups take which nodes by labels. Two indexes answer that, so neither a join nor an apply walks the fleet.
 
+import type { JobDocument } from '../../actors/job/context.ts'
 import type { NodeContext } from '../../actors/node/chart.ts'
-import { subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
+import { groupAddress, subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { isSameSelector, labelsText, type NodeLabels, selects } from '../../actors/vocabulary/node-labels.ts'
 import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
@@ -17,6 +19,12 @@ const NODES_BY_LABEL: ActorIndex<'node'> = {
 const GROUPS_BY_LABEL: ActorIndex<'group'> = {
   kind: 'group',
   keysOf: record => (isDone(record) ? [] : keysOf(contextOf(record).selector).slice(0, 1)),
+}
+
+/** A group as it is about to be declared. */
+interface Selecting {
+  readonly name: string
+  readonly selector?: NodeLabels
 }
 
 /** What a changed selector does to a group: names of nodes, in order. */
@@ -38,7 +46,7 @@ export function specOfSelector(selector: NodeLabels | undefined): Pick<GroupDocu
 }
 
 /** The nodes that a selector takes, by name. It looks only at those that have its rarest label. */
-function nodesSelected(view: StateView, selector: NodeLabels | undefined): readonly NodeContext[] {
+export function nodesSelected(view: StateView, selector: NodeLabels | undefined): readonly NodeContext[] {
   const countOf = (key: string): number => view.totalUnder(NODES_BY_LABEL, key).count
   const [rarest] = keysOf(selector).sort((a, b) => countOf(a) - countOf(b))
   if (rarest === undefined) return []
@@ -61,14 +69,15 @@ export function heldBy(view: StateView, group: string, node: string): 'token' | 
   return subscription && (subscription.via ?? 'token')
 }
 
+/** The number of the key with which the nodes of a group pass its values to one another. */
+export function rekeyedOf(view: StateView, group: string): number {
+  return groupNamed(view, group)?.rekeyed ?? 0
+}
+
 /** Who comes and who goes when groups are declared like this. A group in which nobody moves is left out. */
-export function movesOf(
-  view: StateView,
-  groups: readonly { readonly name: string; readonly selector?: NodeLabels }[],
-): readonly NodeMoves[] {
-  return groups.flatMap(({ name: group, selector }) => {
+export function movesOf(view: StateView, groups: readonly Selecting[]): readonly NodeMoves[] {
+  return reselecting(view, groups).flatMap(({ name: group, selector }) => {
     const before = groupNamed(view, group)?.selector
-    if (isSameSelector(before, selector)) return []
     const joining = nodesSelected(view, selector)
       .map(({ name }) => name)
       .filter(node => heldBy(view, group, node) === undefined)
@@ -76,6 +85,32 @@ export function movesOf(
       .filter(({ name, bound }) => !selects(selector, bound) && heldBy(view, group, name) === 'labels')
       .map(({ name }) => name)
     return joining.length + leaving.length === 0 ? [] : [{ group, joining, leaving }]
+  })
+}
+
+/** The groups that get another selector, or lose theirs, when they are declared like this. */
+export function reselecting<Group extends Selecting>(
+  view: StateView,
+  groups: readonly Group[],
+): readonly Group[] {
+  return groups.filter(({ name, selector }) => !isSameSelector(groupNamed(view, name)?.selector, selector))
+}
+
+/** Changed selectors as a plan names them, so that `--plan` and approvals hold for this change and no other. */
+export function plannedSelectors(view: StateView, groups: readonly Selecting[]): readonly JobDocument[] {
+  return reselecting(view, groups).map(({ name, selector }) => ({
+    address: groupAddress(name),
+    version: 0,
+    digest: digestOf([groupNamed(view, name)?.selector ?? null, selector ?? null]),
+  }))
+}
+
+/** Tells of nodes that have lost a group. Their job may still wait, fail or be cancelled: that changes nothing. */
+export function lossesOf(moves: readonly NodeMoves[]): readonly string[] {
+  return moves.flatMap(({ group, leaving: { length } }) => {
+    if (length === 0) return []
+    const nodes = length === 1 ? '1 node' : `${length} nodes`
+    return `group ${group} is taken from ${nodes} now, however this job ends: to undo that, apply its former spec.nodes`
   })
 }
 

@@ -76,6 +76,66 @@ test('a selector takes nodes by what tokens bound, says so first, and leaves a t
   await pollUntil('a newer token moves db out', async () => (await members(first, 'shop')).length === 1)
 })
 
+/** A group `shop` that runs on `w1`, beside a machine `d1` of another role. */
+async function runningShop(t: ExecutionContext) {
+  const central = await governed(t)
+  const { first } = central
+  const sets = ['/shop', '/open'].map(path => `ConfigSet ${path} {entries: {a: 1}}`)
+  const made = await apply(first, ...sets, group('shop', '/shop', 'nodes: {role: web}'))
+  await first('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
+  await machine(t, 'w1', [await tokenOf(first, { labels: WEB })])
+  await machine(t, 'd1', [await tokenOf(first, { labels: { role: 'db' } })])
+  return central
+}
+
+test('a selector is refused that would match nobody any more, or hand out a path that was dropped', async t => {
+  const { first } = await runningShop(t)
+  const typo = await apply(first, group('shop', '/shop', 'nodes: {role: wbe}'))
+  t.regex(typo.body.detail, /role=wbe, which matches no node.*leave out spec\.nodes/)
+  const both = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
+  t.regex(both.body.detail, /still runs \/shop/)
+  await apply(first, group('shop', '/open', 'nodes: {role: web}'))
+  const early = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
+  t.regex(early.body.detail, /still runs \/shop/, 'w1 has not taken the rollout')
+  t.deepEqual(await members(first, 'shop'), ['w1 by labels'])
+
+  t.regex((await apply(first, group('shop', '/open'))).body.warnings[0], /shop is taken from 1 node now/)
+  t.deepEqual(await members(first, 'shop'), [])
+})
+
+test('a group that is taken from a node gets another key for peers, which only its nodes are told', async t => {
+  const { first } = await runningShop(t)
+  const tokenOfShop = () => tokenOf(first, { group: 'shop' })
+  const before = await tokenOfShop()
+  const [stays, lost] = [
+    await machine(t, 'stays', [before]),
+    await machine(t, 'lost', [await tokenOf(first, { labels: WEB })]),
+  ]
+  await apply(first, group('shop', '/shop', 'nodes: {role: db}'))
+  const told = await pollUntil('it is told', () => stays.heard.find(one => one.t === 'groups'))
+  const key = told.bundleKeys?.[0]?.key
+  t.notDeepEqual(key, decodeToken(before).bundleKey)
+  t.deepEqual(key, decodeToken(await tokenOfShop()).bundleKey)
+  await pollUntil('it is lost', () => lost.heard.some(one => one.t === 'desire' && one.desire.removed))
+  t.false(lost.heard.some(one => one.t === 'groups'))
+})
+
+test('the digest of a plan, and so an approval, holds for one change of a selector', async t => {
+  const { first } = await runningShop(t)
+  const [same, moved, none] = ['nodes: {role: web}', 'nodes: {role: db}', ''].map(more =>
+    manifests(group('shop', '/shop', more)),
+  )
+  const planOf = async (text?: string): Promise<string> => (await first('POST', 'plan', text)).body.digest
+  const [ofSame, ofMoved] = [await planOf(same), await planOf(moved)]
+  const codeOf = async (plan: string, text?: string) =>
+    (await first('POST', `apply?plan=${plan}`, text)).body.code
+  t.is(await codeOf(ofSame, moved), 'KONOR_ENGINE_PLAN_MOVED')
+  t.is(await codeOf(ofMoved, none), 'KONOR_ENGINE_PLAN_MOVED')
+  t.is(await codeOf(ofMoved, moved), undefined)
+  t.is(await codeOf(ofSame, same), 'KONOR_ENGINE_PLAN_MOVED', 'by now that would move nodes back')
+  t.deepEqual(await members(first, 'shop'), ['d1 by labels'])
+})
+
 test('a node that is away, draining or of an older agent is selected as what it is', async t => {
   const { first } = await governed(t)
   const web = await tokenOf(first, { labels: WEB, uses: 3 })
@@ -136,6 +196,9 @@ test('a team neither configures the machines of another team nor gets its values
   )
   t.regex(refused[0]?.body.detail, /For your own machines say --namespace \/a/)
   t.is((await ana('POST', 'tokens', { labels: WEB, namespace: '/a/typo' })).status, 404)
+  t.regex((await apply(bo, on('b', '/b/later'))).body.detail, /\/b\/later, which is no Namespace/)
+  await apply(first, 'Namespace /b/fleet {}', on('b', '/b/fleet'))
+  t.regex((await bo('DELETE', 'namespaces/b/fleet')).body.detail, /in use by the group b/)
 
   a1.redeem(await tokenOf(bo, { labels: WEB, namespace: '/b' }))
   const answer = await pollUntil('it is refused', () => a1.heard.find(one => one.t === 'refused'))

@@ -104,6 +104,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     version: fields.text('version', LINK_TEXT_LENGTH_MAX),
     ...(fields.has('opens') ? { opens: fields.boolean('opens') } : {}),
     ...(fields.has('regroups') ? { regroups: fields.boolean('regroups') } : {}),
+    ...(fields.has('chosenName') ? { chosenName: fields.name('chosenName') } : {}),
     ...(fields.has('run') ? { run: fields.text('run', LINK_TEXT_LENGTH_MAX) } : {}),
     ...decodeFollowed(fields),
   }),

@@ -35,6 +35,8 @@ export interface AgentHello {
   readonly opens?: boolean
   /** It takes `groups`. An older agent learns of a group from a welcome alone, so central ends its link for that. */
   readonly regroups?: boolean
+  /** The `--name` that it was started with, if any. Central shows it where the node has another. */
+  readonly chosenName?: string
   /** Another one at each start of the agent: two at once are two agents with one key. An older agent says none. */
   readonly run?: string
   /** How far it has heard a history; null: no central told it. An older agent says nothing, and answers no `survey`. */
@@ -221,7 +223,7 @@ export interface Welcome {
   readonly keeps?: readonly string[]
 }
 
-/** A selector has given the node another group while it is linked: all its groups anew, as a welcome names them. */
+/** A selector has given a linked node another group, or a group another key: all groups, as in a welcome. */
 export interface GroupsMessage extends Pick<Welcome, 'timeline' | 'epoch' | 'groups' | 'bundleKeys'> {
   readonly t: 'groups'
 }

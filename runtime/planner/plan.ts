@@ -33,7 +33,7 @@ export interface PlanBody {
   readonly kind: PlanKind
   /** Heads after the job of the paths that it declares or removes, by path. */
   readonly heads: readonly PlannedHead[]
-  /** Plain documents that the job declares or removes, by address; left out where there are none. */
+  /** Plain documents and selectors that the job changes, by address; left out where there are none. */
   readonly documents?: readonly JobDocument[]
   /** Groups whose vector moves, by name. */
   readonly groups: readonly PlannedGroup[]

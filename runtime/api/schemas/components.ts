@@ -144,6 +144,7 @@ const node = object(
   {
     ephemeral: { ...boolean, description: 'it is forgotten when it ends' },
     bound: { ...nodeLabels, description: 'those of `labels` that tokens bound: groups select by them' },
+    refusedName: text('the `--name` of its agent, where that is another than the node joined with'),
     version: text('of its agent'),
     versionSkew: {
       ...oneOf('behind', 'ahead', 'differs'),

@@ -3,7 +3,7 @@ import { subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { SentCandidate } from '../../engine/candidate-for.ts'
 import type { Leader } from '../../engine/leader.ts'
-import { heldBy } from '../../engine/selection.ts'
+import { heldBy, rekeyedOf } from '../../engine/selection.ts'
 import { encodeCentralMessage } from '../../links/link-codec.ts'
 import type { Link } from '../../links/link.ts'
 import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../links/message-bounds.ts'
@@ -40,6 +40,8 @@ interface GroupOnLink {
   told: SentCandidate | null
   /** Whether the agent has said, on this link, where it stands, and the journal knows. */
   reported: boolean
+  /** The number of the group's key for peers that the agent was told. */
+  rekeyed: number
 }
 
 /** A link that desires go to, with the little that is remembered of it. */
@@ -56,7 +58,7 @@ export interface DesireFeedOptions {
   readonly proofs: CommittedProofs
   readonly faults: Faults
   readonly logger: Logger
-  /** Comes before the first desire of a group that a selector gave; false when the link is over. */
+  /** Comes before a desire of a group that is new to the node, or has another key; false when the link is over. */
   readonly tellGroups: (receiver: DesireReceiver) => boolean
 }
 
@@ -169,13 +171,22 @@ export class DesireFeed {
     const subscriptions = [...this.#dirtySubscriptions]
     this.#dirtyGroups.clear()
     this.#dirtySubscriptions.clear()
+    const regrouped = new Set<DesireReceiver>()
     for (const group of groups) {
       const before = this.#current.get(group)
       // Most changes of a group are its counters, which no agent needs to hear of.
       if (before !== undefined && this.#renew(group).key === before.key) continue
-      for (const receiver of this.#members.get(group) ?? []) this.#refresh(receiver, group)
+      const rekeyed = rekeyedOf(this.#leader.view, group)
+      for (const receiver of this.#members.get(group) ?? []) {
+        const onLink = receiver.groups.get(group)
+        if (onLink !== undefined && onLink.rekeyed < rekeyed) {
+          onLink.rekeyed = rekeyed
+          const stays = heldBy(this.#leader.view, group, receiver.node) !== undefined
+          if (stays && !this.#regroup(receiver, regrouped)) continue
+        }
+        this.#refresh(receiver, group)
+      }
     }
-    const regrouped = new Set<DesireReceiver>()
     for (const address of subscriptions) {
       const rest = restOf(address)
       const slash = rest.indexOf('/')
@@ -183,16 +194,19 @@ export class DesireFeed {
       if (receiver === undefined) continue
       const group = rest.slice(0, slash)
       if (!receiver.groups.has(group) && heldBy(this.#leader.view, group, receiver.node) === 'labels') {
-        if (!regrouped.has(receiver) && !this.#tellGroups(receiver)) {
-          this.remove(receiver)
-          continue
-        }
-        regrouped.add(receiver)
+        if (!this.#regroup(receiver, regrouped)) continue
         // The node has not begun with anything here, so a held rollout need not wait for its report.
         this.#join(receiver, group).reported = true
       }
       this.#refresh(receiver, group)
     }
+  }
+
+  /** Tells a receiver its groups and their keys, unless it is among `told`. False when its link is over. */
+  #regroup(receiver: DesireReceiver, told: Set<DesireReceiver>): boolean {
+    if (told.has(receiver) || this.#tellGroups(receiver)) told.add(receiver)
+    else this.remove(receiver)
+    return told.has(receiver)
   }
 
   #refresh(receiver: DesireReceiver, group: string): void {
@@ -236,7 +250,8 @@ export class DesireFeed {
     const { view, position } = this.#leader
     const wish = groupWishOf(view, group)
     const { timeline, epoch } = position
-    const key = `${timeline} ${wish.isGone} ${wish.isHeld} ${reachOf(wish)} ${keyOf(wish)}`
+    const rekeyed = rekeyedOf(view, group)
+    const key = `${timeline} ${wish.isGone} ${wish.isHeld} ${rekeyed} ${reachOf(wish)} ${keyOf(wish)}`
     const before = this.#current.get(group)
     if (before?.key === key && before.epoch === epoch) return before
     const renewed: Current = { wish, key, timeline, epoch, offers: new Map() }
@@ -279,7 +294,8 @@ export class DesireFeed {
   }
 
   #join(receiver: DesireReceiver, group: string): GroupOnLink {
-    const onLink: GroupOnLink = { sent: undefined, told: null, reported: false }
+    const rekeyed = rekeyedOf(this.#leader.view, group)
+    const onLink: GroupOnLink = { sent: undefined, told: null, reported: false, rekeyed }
     receiver.groups.set(group, onLink)
     const members = this.#members.get(group) ?? new Set()
     this.#members.set(group, members.add(receiver))

@@ -20,8 +20,9 @@ export function redeemInput({ token, secret, name }: Redeem, key: string): Input
 
 /** An agent's hello as an input; `node` is the node that its key belongs to. */
 export function helloInput(hello: AgentHello, key: string, node: string): Input {
-  const { name, labels, platform, version, timeline, epoch } = hello
-  return nodeInput('hello', node, { key, name, labels, platform, version, timeline, epoch })
+  const { name, labels, platform, version, timeline, epoch, chosenName = node } = hello
+  const refused = chosenName === node ? {} : { refusedName: chosenName }
+  return nodeInput('hello', node, { key, name, labels, platform, version, timeline, epoch, ...refused })
 }
 
 /** An agent's report as an input. */

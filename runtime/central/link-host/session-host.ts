@@ -4,6 +4,7 @@ import type { HeartbeatSink } from '../../analytics/health-fleet.ts'
 import type { OnMeasured } from '../../checks/measured-store.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { historyField } from '../../engine/own-history.ts'
+import { rekeyedOf } from '../../engine/selection.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Position } from '../../kernel/kernel-state.ts'
 import { encodeCentralMessage } from '../../links/link-codec.ts'
@@ -104,13 +105,17 @@ export function welcomeOf(
     // All that the node needs to take part in gossip, and to read what its groups pass on to one another.
     ...(membership && {
       gossip: { ...membership.invitation(), ...membership.postFor(node) },
-      bundleKeys: groups.map(group => ({ group, key: membership.bundleKey(group) })),
+      bundleKeys: groups.map(group => ({
+        group,
+        key: membership.bundleKey(group, rekeyedOf(leader.view, group)),
+      })),
     }),
   }
 }
 
 /**
- * Tells a linked agent that a selector has given its node another group. Where it cannot be told, its link is ended:
+ * Tells a linked agent that a selector has given its node another group, or one of its groups another key.
+ * Where it cannot be told, its link is ended:
  * it comes again at once, and the welcome names the group. False then.
  */
 export function tellGroups(
@@ -120,7 +125,10 @@ export function tellGroups(
   const { timeline, epoch } = leader.position
   const groups = groupsOf(leader.view, node)
   const keys = membership && {
-    bundleKeys: groups.map(group => ({ group, key: membership.bundleKey(group) })),
+    bundleKeys: groups.map(group => ({
+      group,
+      key: membership.bundleKey(group, rekeyedOf(leader.view, group)),
+    })),
   }
   if (regroups === true && link.send(encodeCentralMessage({ t: 'groups', timeline, epoch, groups, ...keys })))
     return true

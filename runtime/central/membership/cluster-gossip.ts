@@ -95,8 +95,8 @@ export class ClusterGossip implements LinkMembership {
     this.#parcels = this.#parcelsFor(node => !isLinked(node))
   }
 
-  bundleKey(group: string): Uint8Array {
-    return deriveBundleKey(this.#options.secret, group)
+  bundleKey(group: string, rekeyed: number): Uint8Array {
+    return deriveBundleKey(this.#options.secret, group, rekeyed)
   }
 
   watch(listener: Listener): () => void {

@@ -53,8 +53,8 @@ export function groupKeys(
 }
 
 /** The key that seals a group's bundles between agents; members of the group alone are told it. */
-export function deriveBundleKey(secret: Uint8Array, group: string): Uint8Array {
-  return derive(secret, `konorkestra/bundle/v1/${group}`)
+export function deriveBundleKey(secret: Uint8Array, group: string, rekeyed = 0): Uint8Array {
+  return derive(secret, `konorkestra/bundle/v1/${group}${rekeyed === 0 ? '' : `/${rekeyed}`}`)
 }
 
 /** The key that seals gossip keys for one member; that member alone is told it. */

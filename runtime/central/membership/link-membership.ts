@@ -18,7 +18,7 @@ export interface LinkMembership {
   packParcels(isLinked: (node: string) => boolean): void
   /** Number of the keys in the invitation; it grows as they move on. */
   readonly keyStage: number
-  bundleKey(group: string): Uint8Array
+  bundleKey(group: string, rekeyed: number): Uint8Array
   /**
    * Tells what gossip holds of each node, now and whenever it changes; undefined when it knows nothing of it any more.
    * Answers how to stop.

@@ -83,7 +83,7 @@ function jobFields(view: StateView, id: string, asked: Asked | undefined): objec
   return {
     by: job.by,
     action: asked?.action ?? job.kind,
-    what: named(changed) ?? asked?.resource,
+    what: named([...new Set(changed)]) ?? asked?.resource,
     why: job.message ?? titleOf(view, request),
     request,
     groups: named(outcomes.map(one => outcomeText(view, id, one))),

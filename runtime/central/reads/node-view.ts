@@ -29,6 +29,7 @@ export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVe
     ...(node.bound && { bound: node.bound }),
     platform: node.platform,
     ...(node.ephemeral && { ephemeral: true }),
+    ...(node.refusedName !== undefined && { refusedName: node.refusedName }),
     ...(node.version === '' ? {} : { version: node.version }),
     ...(skew === undefined ? {} : { versionSkew: skew }),
     groups: subscriptions.map(sub => {

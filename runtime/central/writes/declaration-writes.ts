@@ -3,6 +3,7 @@ import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
 import type { Caller } from '../../control/caller.ts'
 import type { JobView } from '../../control/views.ts'
 import type { ApplyOptions, ControlWrites, DryRunView } from '../../control/writes.ts'
+import { declaredGroups } from '../../engine/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
 import {
@@ -14,7 +15,7 @@ import {
   prepareEntries,
 } from '../../engine/prepare-apply.ts'
 import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
-import { idleSelectors } from '../../engine/selection.ts'
+import { idleSelectors, lossesOf, movesOf } from '../../engine/selection.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { hiddenFrom, kept } from '../../governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
@@ -57,12 +58,17 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const documents = await checked(sources, caller)
       const asked = jobRequest(context, caller, 'apply', options)
       const rules = rulesChanged(leader.view, documents)
-      const job = await submitJob(context, asked, preparation => prepareApply(preparation, asked, documents))
+      let losses: readonly string[] = []
+      const job = await submitJob(context, asked, preparation => {
+        losses = lossesOf(movesOf(preparation.view, declaredGroups(documents)))
+        return prepareApply(preparation, asked, documents)
+      })
       const broken = await valuesThatBreak(context, caller.principal, documents, rules)
       const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return warned(job, [
         ...mistakes,
+        ...losses,
         ...idleSelectors(leader.view, documents),
         ...deploymentWarnings(leader.view, caller.principal, documents),
         ...broken,

@@ -151,7 +151,7 @@ function compileDocuments(preparation: Preparation, documents: readonly Manifest
     const head = declaredSet(preparation, document.path)
     return changeOf(document.path, head, document.entries, document.labels) !== undefined
   })
-  const planned = plannedDocuments(documentChanges(preparation.view, documents))
+  const planned = plannedDocuments(preparation.view, documentChanges(preparation.view, documents), documents)
   const wish = { documents: moving, touched: [], removed: [], relayered: [], planned }
   return compileJob(preparation, wish).compiled
 }

@@ -24,6 +24,7 @@ export const nodeColumns: readonly Column<NodeView>[] = [
   { title: 'PLATFORM', cell: ({ platform }) => platformText(platform), wide: true },
   { title: 'SINCE', cell: node => node.since },
   { title: 'BOUND', cell: ({ bound }) => bound && labelsText(bound) },
+  { title: 'REFUSED-NAME', cell: node => node.refusedName },
 ]
 
 export const gossipMemberColumns: readonly Column<GossipMemberView>[] = [

@@ -13,7 +13,9 @@ import { previewText } from './deployment-text.ts'
  * policies and fields of groups are no part of a plan, and are told from `diff`.
  */
 export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string {
-  const { heads, documents = [], groups, unchanged } = plan as unknown as Plan
+  const { heads, documents: planned = [], groups, unchanged } = plan as unknown as Plan
+  // Of a changed selector the plan has only a digest.
+  const documents = planned.filter(({ address }) => !address.startsWith('group/'))
   const begun = groups.filter(({ base }) => base === null).map(({ group }) => `group/${group}`)
   const others = (diff?.documents ?? []).filter(
     ({ address, changes }) =>
@@ -69,11 +71,11 @@ const NODES_NAMED_MAX = 10
 export async function tellPlan(
   { io }: Pick<Session, 'io'>,
   client: Pick<Client, 'get'>,
-  { groups, changed, hidden = [], deployments = [] }: DiffView,
+  { groups, changed, hidden = [], deployments = [], nodes = [] }: DiffView,
 ): Promise<void> {
   const moving = groups.filter(({ changes }) => changes.length > 0)
   // What a deployment gives out is known after its apply.
-  if (moving.length + hidden.length === 0 && (!changed || deployments.length === 0))
+  if (moving.length + hidden.length + nodes.length === 0 && (!changed || deployments.length === 0))
     io.note(changed ? 'no process gets another value' : 'nothing would change')
   // Colours follow standard output, and this goes to standard error.
   const colours = io.watched ? { paint: io.paint } : {}

@@ -31,11 +31,11 @@ import {
   versionOf,
 } from './declare-body.ts'
 import { remember, settledBefore } from './idempotency.ts'
-import { refuseListedSet, refuseOnlyNamespace } from './in-use.ts'
+import { refuseListedSet, refuseNamespaceOfMachines, refuseOnlyNamespace } from './in-use.ts'
 import { overQuota } from './quotas.ts'
 import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
-import { moveNodes, whyNotMove } from './selectors.ts'
+import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
 import { releaseDocuments } from './sources.ts'
 
 /** Jobs that may be under way at once: past it an apply is told to come back. */
@@ -76,7 +76,7 @@ export const declareRoute: Route = (view, input, _, position) => {
     tooMany(view, audit)
   if (refused !== undefined) return refused
   const moves = movesOf(view, body.groups)
-  const unmoved = whyNotMove(view, moves)
+  const unmoved = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
   if (unmoved !== undefined) return { refuse: unmoved, audit }
   return {
     audit,
@@ -176,7 +176,8 @@ function stillUsed(
       : documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)
   return (
     (set && refuseListedSet(view, set.path, audit)) ??
-    (namespace && refuseOnlyNamespace(view, namespace.name, audit, foldVersion))
+    (namespace && refuseOnlyNamespace(view, namespace.name, audit, foldVersion)) ??
+    (namespace && refuseNamespaceOfMachines(view, namespace.name, audit))
   )
 }
 

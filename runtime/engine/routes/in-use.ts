@@ -61,6 +61,25 @@ export function refuseOnlyNamespace(
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
 
+/** Refuses to delete a namespace that has machines: they would belong to the next team that is given this path. */
+export function refuseNamespaceOfMachines(view: StateView, path: string, audit: Audit): Routed | undefined {
+  const nodes = view
+    .list('node')
+    .flatMap(one => (!isDone(one) && contextOf(one).bound?.namespace === path ? contextOf(one).name : []))
+  const tokens = view
+    .list('token')
+    .flatMap(one => (!isDone(one) && contextOf(one).binds?.namespace === path ? contextOf(one).id : []))
+  const groups = view
+    .list('group')
+    .flatMap(one => (!isDone(one) && contextOf(one).selector?.namespace === path ? contextOf(one).name : []))
+  const users = Object.entries({ node: nodes, token: tokens, group: groups })
+    .filter(([, names]) => names.length > 0)
+    .map(([what, names]) => named(names.toSorted(), what))
+  if (users.length === 0) return undefined
+  const message = `the machines of ${path} are in use by ${users.join('; ')}: a new namespace of this path would take them over`
+  return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
+}
+
 /** A deleted ConfigSet counts, since its history stays. */
 export function hasBelow(view: StateView, kind: 'stack' | 'configset', path: string): boolean {
   return view.get(addressNamed(kind, path)) !== undefined || view.listBelow(`${kind}${path}/`).length > 0

@@ -21,11 +21,12 @@ interface HelloBody {
   readonly labels: Readonly<Record<string, string>>
   readonly platform: Readonly<Record<string, string>>
   readonly version: string
+  readonly refusedName?: string
 }
 
 /** A known node's link is up. An unknown or removed key gets nothing. */
 export const helloRoute: Route = (view, input, _, { foldVersion }) => {
-  const { key, labels, platform, version } = input.body as unknown as HelloBody
+  const { key, labels, platform, version, refusedName } = input.body as unknown as HelloBody
   const identity = view.get(identityAddress(key))
   if (identity === undefined) return refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node is known by this key')
   const { node } = contextOf(identity)
@@ -34,7 +35,14 @@ export const helloRoute: Route = (view, input, _, { foldVersion }) => {
   return {
     reply: { node, groups },
     instructions: [
-      tell(nodeAddress(node), { type: 'HELLO', labels, platform, version, groups }),
+      tell(nodeAddress(node), {
+        type: 'HELLO',
+        labels,
+        platform,
+        version,
+        groups,
+        ...(refusedName !== undefined && { refusedName }),
+      }),
       ...(foldVersion < SINCE.waves ? [] : tellRollouts(view, groups)),
     ],
   }

@@ -1,16 +1,56 @@
 // Nodes come to groups and go by labels in the record that changed a selector, or the labels of a node.
 
-import { nodeAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, nodeAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type InputRefusal, type Instruction, tell } from '../../../actors/vocabulary/instruction.ts'
-import { BOUND_LABELS_MAX, boundAfter, type NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import {
+  BOUND_LABELS_MAX,
+  boundAfter,
+  labelsText,
+  type NodeLabels,
+} from '../../../actors/vocabulary/node-labels.ts'
+import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { LINK_GROUPS_MAX } from '../../links/message-bounds.ts'
 import { freezeOf, groupNamed } from '../lookups.ts'
-import { groupsSelecting, heldBy, type NodeMoves } from '../selection.ts'
+import { groupsSelecting, heldBy, type NodeMoves, nodesSelected, reselecting } from '../selection.ts'
+import type { DeclareBody } from './declare-body.ts'
 
 /** Nodes that one apply may add to groups and take from them; in a larger fleet, as many as there are nodes. */
 export const NODE_MOVES_MAX = 5_000
+
+/** Why groups cannot have these selectors now. A selector acts at once, so a warning would come too late. */
+export function whyNotSelect(
+  view: StateView,
+  { groups, documents = [] }: DeclareBody,
+  moves: readonly NodeMoves[],
+): InputRefusal | undefined {
+  for (const { name: group, sets, selector } of reselecting(view, groups)) {
+    if (selector === undefined) continue
+    const { namespace } = selector
+    const isDeclaredHere = documents.some(({ kind, name }) => kind === 'namespace' && name === namespace)
+    // A team that is given this path later would get the values of the group.
+    if (namespace !== undefined && !isDeclaredHere && namespacesOf(view, namespace)[0]?.path !== namespace) {
+      const message = `group ${group} selects machines of ${namespace}, which is no Namespace: declare it, or correct spec.nodesOf`
+      return { code: 'KONOR_ENGINE_INVALID', message, details: { group, path: namespace } }
+    }
+    const lost = moves.find(one => one.group === group)?.leaving.length ?? 0
+    if (lost > 0 && nodesSelected(view, selector).length === 0) {
+      const message =
+        `group ${group} would select ${labelsText(selector)}, which matches no node, and be taken at once from the ${lost} that it selects now: ` +
+        'correct the labels, or join the new machines first. To take it from them on purpose, leave out spec.nodes'
+      return { code: 'KONOR_ENGINE_INVALID', message, details: { group, count: lost } }
+    }
+    // New nodes get what runs, before any rollout takes a path out of it, and also when that rollout fails.
+    const { committed, candidate } = groupNamed(view, group) ?? {}
+    const path = [...(committed?.sets ?? []), ...(candidate?.sets ?? [])].find(one => !sets.includes(one))
+    if (path !== undefined) {
+      const message = `group ${group} still runs ${path}, and the nodes of a new selector would get those values: roll out its spec.sets first, then change spec.nodes`
+      return { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { group, path } }
+    }
+  }
+  return undefined
+}
 
 /** Why the nodes cannot move like this now. */
 export function whyNotMove(view: StateView, moves: readonly NodeMoves[]): InputRefusal | undefined {
@@ -38,6 +78,8 @@ export function moveNodes(view: StateView, moves: readonly NodeMoves[]): Instruc
   return moves.flatMap(({ group, joining, leaving }) => [
     ...joining.map(node => select(view, group, node)),
     ...leaving.map(node => tell(nodeAddress(node), { type: 'LEAVE_GROUP', group })),
+    // A node that is cut off from central does not hear of its loss, and would go on getting values from its peers.
+    ...(leaving.length === 0 ? [] : [tell(groupAddress(group), { type: 'REKEY' })]),
   ])
 }
 

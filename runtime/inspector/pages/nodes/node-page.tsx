@@ -38,6 +38,12 @@ export function NodePage({ name }: { readonly name: string }) {
             {found.bound !== undefined && (
               <p>A token bound {labelsText(found.bound)}: groups select by that alone.</p>
             )}
+            {found.refusedName !== undefined && (
+              <p>
+                Its agent runs with --name {found.refusedName}, which is refused: a node keeps the name that
+                it joined with. To rename it, remove it and let it join again.
+              </p>
+            )}
             <NodeActions node={found} path={path} />
             <Panel title="Groups">
               <Table
