@@ -1,11 +1,11 @@
-import type { TestFn } from 'ava'
+import type { SerialFn, TestFn } from 'ava'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { CHECKPOINTS_KEPT_MAX } from './journal.ts'
 import type { MakeJournal } from './journal-harness.test.kit.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 
-export function readConformance(test: TestFn, makeJournal: MakeJournal): void {
+export function readConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
   test('a read is bounded by both its ends, and by the head', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 700)
@@ -48,7 +48,7 @@ export function readConformance(test: TestFn, makeJournal: MakeJournal): void {
   })
 }
 
-export function besideTheChainConformance(test: TestFn, makeJournal: MakeJournal): void {
+export function besideTheChainConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
   test('a record is found by its id', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 300)
@@ -113,7 +113,7 @@ export function besideTheChainConformance(test: TestFn, makeJournal: MakeJournal
   })
 }
 
-export function lifeConformance(test: TestFn, makeJournal: MakeJournal): void {
+export function lifeConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
   test('a closed journal answers nothing, and closing it again is harmless', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 300)

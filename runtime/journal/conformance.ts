@@ -1,4 +1,4 @@
-import type { ExecutionContext, TestFn } from 'ava'
+import type { ExecutionContext, SerialFn, TestFn } from 'ava'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -20,7 +20,7 @@ import { fillJournal, readAll, sampleBlob, sampleDraft, sampleDrafts } from './s
  * What every adapter of the journal port must do, as tests. `makeJournal` gives an empty journal and is told
  * the test, to clean up with its `teardown`. Run it from the adapter's own test file.
  */
-export function journalConformance(test: TestFn, makeJournal: MakeJournal): void {
+export function journalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
   appendConformance(test, makeJournal)
   refusalConformance(test, makeJournal)
   readConformance(test, makeJournal)
@@ -28,7 +28,7 @@ export function journalConformance(test: TestFn, makeJournal: MakeJournal): void
   lifeConformance(test, makeJournal)
 }
 
-function appendConformance(test: TestFn, makeJournal: MakeJournal): void {
+function appendConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
   test('an empty journal begins at sequence 0, timeline 1', async t => {
     const { journal } = await makeJournal(t)
     t.deepEqual(await journal.head(), { seq: 0, hash: GENESIS_HASH, timeline: 1, epoch: 0, timeMs: 0 })
@@ -108,7 +108,7 @@ function appendConformance(test: TestFn, makeJournal: MakeJournal): void {
   })
 }
 
-function refusalConformance(test: TestFn, makeJournal: MakeJournal): void {
+function refusalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
   test('another expected sequence refuses the whole append', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 5)

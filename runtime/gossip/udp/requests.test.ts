@@ -3,6 +3,8 @@ import { createServer, connect, type Socket } from 'node:net'
 import test from 'ava'
 import { pollUntil } from '../../../simulations/kit/poll-until.ts'
 import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
+import type { Clock } from '../../ports/clock.ts'
+import { VirtualClock } from '../../ports/virtual-clock.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import { nodeRandom } from '../../ports/node/node-random.ts'
 import { SeededRandom } from '../../ports/seeded-random.ts'
@@ -34,12 +36,12 @@ function credentialsOf(name: string) {
 }
 
 /** A member with a clock that a test moves. */
-async function open(t: TeardownContext, name: string, progressTimeoutMs = 10_000) {
+async function open(t: TeardownContext, name: string, clock: Clock = nodeClock) {
   const credentials = credentialsOf(name)
   const time = { nowMs: 0 }
   const desk = new RequestDesk(() => time.nowMs)
-  const ports = { sockets: nodeSockets, clock: nodeClock, random: nodeRandom }
-  const options = { ...ports, credentials, onMessage: () => {}, desk, progressTimeoutMs }
+  const ports = { sockets: nodeSockets, clock, random: nodeRandom }
+  const options = { ...ports, credentials, onMessage: () => {}, desk, progressTimeoutMs: 10_000 }
   const streams = await GossipStreams.listen({ host: LOOPBACK, port: 0 }, options)
   t.teardown(() => streams.close())
   const ask = async (of: { address: string }, what = 'echo', payload = Uint8Array.of(1)) => {
@@ -161,10 +163,22 @@ test('a peer that goes away in the middle ends the answer; a full host asks no m
 })
 
 test('neither who reads nothing nor who answers nothing holds a stream for ever', async t => {
-  const [a, mute, server] = [await open(t, 'a', 200), await open(t, 'mute'), await open(t, 'server', 200)]
+  // Time passes only once the handshakes are over: on a loaded machine they would be what takes too long.
+  const clock = new VirtualClock()
+  const inTime = (what: string, holds: () => boolean) =>
+    pollUntil(what, () => {
+      clock.advanceBy(1_000)
+      return holds()
+    })
+  const [a, mute, server] = [await open(t, 'a', clock), await open(t, 'mute'), await open(t, 'server', clock)]
   const wait = held()
   mute.desk.serve('wait', wait.handler)
-  await t.throwsAsync(a.ask(mute, 'wait'), { code: 'KONOR_GOSSIP_STREAM', message: /took too long/ })
+  let isRefused = false
+  const asked = a.ask(mute, 'wait').finally(() => (isRefused = true))
+  const refusal = t.throwsAsync(asked, { code: 'KONOR_GOSSIP_STREAM', message: /took too long/ })
+  await pollUntil('the handler has begun', () => wait.begun() === 1)
+  await inTime('the asker gave up', () => isRefused)
+  await refusal
   wait.release()
   await pollUntil('the handler was told', () => wait.ended() === 1)
   let isOver = false
@@ -178,7 +192,7 @@ test('neither who reads nothing nor who answers nothing holds a stream for ever'
   const patient = await open(t, 'patient')
   const answer = patient.streams.request(server.address, { name: 'endless', payload: Uint8Array.of() })
   t.is((await answer.next()).done, false)
-  await pollUntil('the server gave up', () => isOver)
+  await inTime('the server gave up', () => isOver)
   await answer.return()
 })
 

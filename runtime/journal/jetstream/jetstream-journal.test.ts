@@ -43,8 +43,8 @@ else {
     }
     return { journal: await open(), reopen: open }
   }
-  journalConformance(test, makeJournal)
   // One at a time: beside the largest appends, on a busy machine, the hasty clock would run out.
+  journalConformance(test.serial, makeJournal)
   historyConformance(test.serial, async t => {
     const { journal, reopen } = await makeJournal(t)
     return { history: journal.history, reopen: async () => (await reopen()).history }
