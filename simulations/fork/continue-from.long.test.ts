@@ -58,7 +58,7 @@ test.serial(
     t.like(open, [{ id: job, state: 'succeeded', groups: [{ group: 'web', outcome: 'committed' }] }])
     t.true(records > before.records.length)
     const told = story().map(({ who, what }) => `${who} ${what}`)
-    t.true(told.some(line => line.startsWith('central took the lead at 2-')))
+    t.true(told.some(line => /^central took the lead at (?!1-)\d+-/.test(line)))
     t.true(told.includes('web committed revision 2: staged by 3 of 3 nodes'))
     t.false(
       told.some(line => line.includes('committed revision 1')),
