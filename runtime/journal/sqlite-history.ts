@@ -61,7 +61,6 @@ export async function collectBlobs(
       // Appends may have made new blobs from old ones since the last turn.
       for (const { base } of await connection.all('SELECT base FROM blob WHERE key > ?', [newestKey]))
         bases.add(base)
-      newestKey = numberIn((await connection.get('SELECT ifnull(max(key), 0) AS key FROM blob')) ?? {}, 'key')
       const rows = await connection.all(PAGE_SQL, [beforeKey])
       const dead: number[] = []
       for (const row of rows) {
@@ -76,6 +75,8 @@ export async function collectBlobs(
       }
       if (dead.length > 0)
         await connection.run(`DELETE FROM blob WHERE key IN (${dead.map(() => '?').join(', ')})`, dead)
+      // After the removal: SQLite gives the keys of removed newest rows out again.
+      newestKey = numberIn((await connection.get('SELECT ifnull(max(key), 0) AS key FROM blob')) ?? {}, 'key')
       report.kept += rows.length - dead.length
       report.removed += dead.length
       const last = rows.at(-1)

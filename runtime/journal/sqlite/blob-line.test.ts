@@ -115,6 +115,20 @@ test('a blob is read whole though what it is like was collected, or changed by i
   t.like(await verifyJournal(journal), { blobs: 3, problemCount: 0 })
 })
 
+test('a blob that comes during a collection keeps its base, also under the key of one just removed', async t => {
+  const journal = await open(t)
+  const blobs = versions(2)
+  // More than a page of dead blobs after the base: the newest go in the first turn, the base would in the second.
+  const dead = Array.from({ length: 300 }, (_, index) => sampleBlob(index, 40))
+  await appendWith(journal, [...blobs.slice(0, 1), ...dead])
+  let turn = 0
+  await collectBlobs(journal, new Set(), 1, async () => {
+    if (++turn === 2) await appendWith(journal, blobs.slice(1))
+  })
+  for (const { digest, bytes } of blobs.slice(1)) t.deepEqual(await journal.getBlob(digest), bytes)
+  t.like(await verifyJournal(journal), { problemCount: 0 })
+})
+
 test('an old version that comes again after a restart stays as it is stored, and others follow from it', async t => {
   const dataDir = await temporaryDirectory(t)
   const [blobs, before] = [versions(12), await SqliteJournal.open(dataDir)]
