@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import { processorMs } from '../kit/resources.ts'
 import { nowMs, type Pack } from './pack.ts'
 
 /** What a pack has used, by counters of the kernel; differences of two say what it used in between. */
@@ -12,17 +13,15 @@ export interface Usage {
   readonly bytes: number
 }
 
-/** Clock ticks a second in /proc: fixed at 100 by the interface of Linux. */
-const TICKS_PER_SECOND = 100
-
 /** Reads the counters; those of the network mean something only when the pack has a namespace to itself. */
 export async function readUsage(pack: Pack): Promise<Usage> {
   const pids = [...pack.pids]
-  const cpu = await Promise.all(pids.map(cpuMsOf))
+  const cpuMs = await processorMs(...pids)
+  if (Number.isNaN(cpuMs)) throw new Error('a process of the pack has ended')
   const [first = 0] = pids
   return {
     atMs: nowMs(),
-    cpuMs: cpu.reduce((sum, ms) => sum + ms, 0),
+    cpuMs,
     datagrams: udpOut(await readFile(`/proc/${first}/net/snmp`, 'utf8')),
     bytes: loopbackOut(await readFile(`/proc/${first}/net/dev`, 'utf8')),
   }
@@ -44,13 +43,6 @@ export function rateBetween(before: Usage, after: Usage, members: number): Rate 
     datagrams: each(after.datagrams - before.datagrams),
     bytes: each(after.bytes - before.bytes),
   }
-}
-
-async function cpuMsOf(pid: number): Promise<number> {
-  const stat = await readFile(`/proc/${pid}/stat`, 'utf8')
-  // Behind the name of the program, which may hold anything: fields 14 and 15 of proc(5).
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return ((Number(fields[11]) + Number(fields[12])) * 1_000) / TICKS_PER_SECOND
 }
 
 function udpOut(snmp: string): number {

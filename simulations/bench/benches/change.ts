@@ -13,7 +13,7 @@ import {
 } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
 import { expectStatus, followEvents } from '../programs/http-client.ts'
-import { processorMs, residentBytes } from '../resources.ts'
+import { processorMs, residentBytes } from '../../kit/resources.ts'
 import { quantile } from '../../kit/statistics.ts'
 import { measureSyncFloor } from './disk.ts'
 

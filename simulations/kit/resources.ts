@@ -9,10 +9,11 @@ export async function residentBytes(pid: number): Promise<number | undefined> {
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1_024
 }
 
-/** Processor time that these processes have used so far, in all their threads; NaN where there is no /proc. */
+/** Processor time that these processes have used so far, in all their threads; NaN where /proc lacks one. */
 export async function processorMs(...pids: readonly number[]): Promise<number> {
   let ticks = 0
   for (const pid of pids) {
+    // Behind the name of the program, which may hold anything: fields 14 and 15 of proc(5).
     const fields = (await procFile(pid, 'stat')).split(') ').at(-1)?.split(' ') ?? []
     ticks += Number(fields[11]) + Number(fields[12])
   }
