@@ -49,3 +49,20 @@ test('it ends when the first files cannot be written, and does not wait without 
   run.groups.activate('g', { a: 1 })
   await t.throwsAsync(keep(run, [join(run.folder, 'nowhere', 'all.json')]), { code: 'KONOR_RUN_FILE_FAILED' })
 })
+
+test('it says when its files get no changes any more, and when they do again', async t => {
+  const run = await prepared(t)
+  const [stop, said] = [new AbortController(), [] as string[]]
+  run.groups.activate('g', { a: 1 })
+  const done = keep(run, [join(run.path, '..', 'kept.json')], {
+    signal: stop.signal,
+    say: line => void said.push(line),
+  })
+  await run.groups.until(() => outcomes(run).length === 1)
+  run.groups.setStale('g', 1)
+  await until(() => said.some(line => line.includes('gets no changes')))
+  run.groups.setStale('g', undefined)
+  await until(() => said.at(-1) === 'gets changes again')
+  stop.abort()
+  await t.notThrowsAsync(done)
+})

@@ -4,6 +4,7 @@ import { connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { type GivenFile, parseGivenFile, textOfGivenFile } from './run-command-options.ts'
 import { rememberFile, writeEntriesFile } from './write-entries-file.ts'
+import { stalenessText } from './running-command.ts'
 
 /** The files are for another program, often of another user: the group may read them. */
 const SHARED_FILE_MODE = 0o640
@@ -64,6 +65,7 @@ export async function keepFiles(options: KeepFilesOptions): Promise<void> {
     { warn: say, onStart: write, signal },
   ).catch((thrown: unknown) => (signal.aborted ? undefined : Promise.reject(thrown)))
   if (client === undefined) return
+  client.onStale(isStale => say(stalenessText(isStale)))
   client.onChange(({ next }) => write(next))
   if (client.snapshot.activation === 0)
     say(`group ${group} holds nothing yet: waiting for its first revision`)

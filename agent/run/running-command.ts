@@ -203,9 +203,9 @@ export async function checkValues(
   throw new KonorError('KONOR_RUN_CHECK_FAILED', `the check ${how}`)
 }
 
-/** What `konor run` says when nobody keeps the values of its command fresh, and when that is over. */
+/** What `konor run` says when nobody keeps its values fresh, and when that is over. */
 export function stalenessText(isStale: boolean): string {
   return isStale
-    ? 'the command keeps its values and gets no changes: the agent or central is away, or this node has lost the group'
-    : 'the command gets changes again'
+    ? 'keeps its values and gets no changes: the agent or central is away, or this node has lost the group'
+    : 'gets changes again'
 }

@@ -24,6 +24,7 @@ test('the log of central tells each change in one line, and counts a removed nod
   const set = ['config', 'set', '/teams/payments', 'region=antarctica', '--wait', '-o', 'json']
   const job = JSON.parse((await konor([...set, '--message', why])).out) as JobView
   t.is(job.message, why)
+  t.true((await konor(['job', 'show', job.id])).err.includes(`message: ${why}`))
   const remove = (node: string, message: string) =>
     call(`/api/v1/nodes/${node}`, { method: 'DELETE', headers: { 'konor-message': message } })
   t.is((await remove('n1', 'two%0Alines')).status, 400)
