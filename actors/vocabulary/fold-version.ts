@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 10
+export const FOLD_VERSION = 11
 
 /**
  * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
@@ -98,6 +98,8 @@ export const SINCE = {
   alertsForPeople: 10,
   /** A version of a ConfigSet keeps the `--message` of its job. */
   versionsKeepMessage: 10,
+
+  // Version 11: delivery through Git, upgrades of offers in waves, daily looks for drift.
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */
