@@ -100,6 +100,8 @@ export const SINCE = {
   versionsKeepMessage: 10,
 
   // Version 11: delivery through Git, upgrades of offers in waves, daily looks for drift.
+  /** Rollbacks and tokens need rights at the paths of the revisions that they hand out. */
+  formerLayersNeedRights: 11,
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

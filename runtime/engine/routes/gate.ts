@@ -18,7 +18,6 @@ import { namedBy } from '../../../policies/resolve-policy.ts'
 import {
   approvalsIn,
   isAtLeast,
-  type Namespace,
   namespacePaths,
   namespacesOf,
   needsApprovalToGoBack,
@@ -26,7 +25,6 @@ import {
   rulesAt,
 } from '../../governance/namespaces.ts'
 import { isPerson, type Person, personOf } from '../../governance/person.ts'
-import type { Role } from '../../governance/vocabulary.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -40,8 +38,10 @@ import {
   rollingGroups,
   SEAL_ACTION,
 } from './declare-body.ts'
+import { checkGroup, checkNewMachines, checkRollback, setsOf } from './group-rights.ts'
 import { boundTo, checkOwnsMachines, checkSelectsMachines } from './machine-rights.ts'
 import { quotaAt } from './quotas.ts'
+import { checkEditor, checkPaths, firstOf, lacks, needsRequest, operatorsOnly } from './role-checks.ts'
 
 /**
  * What namespaces have against an input: undefined means nothing. It is asked inside the fold, so a role that was taken
@@ -61,10 +61,11 @@ type Check = (view: StateView, person: Person, body: never, foldVersion: number)
 
 const CHECKS: Readonly<Record<string, Check>> = {
   declare: checkDeclared,
-  rollback: (view, person, { group }: { readonly group: string }) =>
-    checkGroup(view, person, group) ?? checkGoingBack(view, group),
+  rollback: checkRollback,
   control: checkGroupOf,
-  'create-token': checkToken,
+  'create-token': (view, person, token: TokenContext, foldVersion) =>
+    checkToken(view, person, token) ??
+    (token.group === undefined ? undefined : checkNewMachines(view, person, token.group, foldVersion)),
   reveal: (view, person, { path }: { readonly path: string }) => checkPaths(view, person, [path]),
   'delete-group': checkGroupOf,
   'drain-node': checkNode,
@@ -223,11 +224,6 @@ function checkOrder(view: StateView, person: Person, { path, order }: PlacedOrde
   )
 }
 
-function checkEditor(view: StateView, person: Person, path: string): InputRefusal | undefined {
-  const namespaces = namespacesOf(view, path)
-  return namespaces.length === 0 ? undefined : lacks(namespaces, person, 'editor', path)
-}
-
 function checkRelayered(
   view: StateView,
   person: Person,
@@ -318,78 +314,4 @@ function checkNode(view: StateView, person: Person, { node }: { readonly node: s
 
 function checkEveryGroup(view: StateView, person: Person): InputRefusal | undefined {
   return firstOf(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
-}
-
-/** A person who steers what reaches the nodes of a group has to be publisher of all that it layers. */
-function checkGroup(view: StateView, person: Person, group: string): InputRefusal | undefined {
-  return checkPaths(view, person, setsOf(view, group))
-}
-
-function checkPaths(view: StateView, person: Person, paths: readonly string[]): InputRefusal | undefined {
-  return firstOf(paths, path => {
-    const namespaces = namespacesOf(view, path)
-    return namespaces.length === 0 ? undefined : lacks(namespaces, person, 'publisher', path)
-  })
-}
-
-function checkGoingBack(view: StateView, group: string): InputRefusal | undefined {
-  return firstOf(setsOf(view, group), path => {
-    const namespaces = namespacesOf(view, path)
-    return needsApprovalToGoBack(namespaces) ? needsRequest(namespaces, path) : undefined
-  })
-}
-
-function setsOf(view: StateView, group: string): readonly string[] {
-  const record = view.get(groupAddress(group))
-  return record === undefined || isDone(record) ? [] : contextOf(record).sets
-}
-
-function operatorsOnly(_: StateView, { principal, isOperator }: Person): InputRefusal | undefined {
-  if (isOperator) return undefined
-  return {
-    code: 'KONOR_ENGINE_DENIED',
-    message: `${principal} may not do this: since namespaces are declared, rights in the whole cluster are given with its first key only`,
-    details: { needed: 'admin' },
-  }
-}
-
-/** The refusal of a person who has less than the role that is needed. */
-export function lacks(
-  namespaces: readonly Namespace[],
-  person: Person,
-  needed: Role,
-  path: string,
-): InputRefusal | undefined {
-  const role = roleIn(namespaces, person)
-  if (isAtLeast(role, needed)) return undefined
-  const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
-  const has = role === undefined ? 'has no role' : `is ${role}`
-  const ask = owner === undefined ? '' : `; ask ${owner}`
-  return {
-    code: 'KONOR_ENGINE_DENIED',
-    message: `${person.principal} ${has} at ${path}, and this needs ${needed}${ask}`,
-    details: { path, needed, role: role ?? null },
-  }
-}
-
-function needsRequest(namespaces: readonly Namespace[], path: string): InputRefusal | undefined {
-  const approvals = approvalsIn(namespaces)
-  if (approvals === 0) return undefined
-  const of = approvals === 1 ? 'an approval' : `${approvals} approvals`
-  return {
-    code: 'KONOR_REQUEST_NEEDED',
-    message: `a change of ${path} needs ${of}: konor request create ${path} KEY=VALUE`,
-    details: { path, approvals },
-  }
-}
-
-export function firstOf<Item>(
-  items: readonly Item[],
-  check: (item: Item) => InputRefusal | undefined,
-): InputRefusal | undefined {
-  for (const item of items) {
-    const refusal = check(item)
-    if (refusal !== undefined) return refusal
-  }
-  return undefined
 }

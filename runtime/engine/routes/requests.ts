@@ -21,7 +21,7 @@ import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import type { DeclareBody } from './declare-body.ts'
-import { firstOf, lacks } from './gate.ts'
+import { firstOf, lacks } from './role-checks.ts'
 import { type Idempotency, remember, settledBefore } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 

@@ -7,6 +7,7 @@ import type { JobInput } from '../../../actors/job/context.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import { acceptJob, tooMany } from './declare.ts'
+import { rollbackTarget } from './group-rights.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 
@@ -94,18 +95,17 @@ export const rollbackRoute: Route = (view, input, _, position) => {
   if (record === undefined || isDone(record)) return notFound('group', group, audit)
   const moved = movedSince(record, seen, audit)
   if (moved !== undefined) return moved
-  const context = contextOf(record)
-  const target = to === null ? context.previous : context.revisions.find(one => one.revision === to)
+  const target = rollbackTarget(contextOf(record), to)
   const isRolling = isIn(record, 'rolling')
   if (to !== null && target === undefined) return notFound(`revision of ${group}`, String(to), audit)
-  if (!isRolling && (target === undefined || target === null)) {
+  if (!isRolling && target === undefined) {
     const message = `group ${group} has nothing before what it committed: there is nothing to go back to`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
   }
   // The way back is open however much is under way: only older records were refused for that.
   const full = position.foldVersion < SINCE.rollbackAlwaysFits ? tooMany(view, audit) : undefined
   if (full !== undefined) return full
-  const restore = to === null || target === undefined || target === null ? null : contentOf(target)
+  const restore = to === null || target === undefined ? null : contentOf(target)
   return {
     audit,
     reply: { job: job.id },

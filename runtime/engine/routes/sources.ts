@@ -13,7 +13,7 @@ import {
   SEAL_ACTION,
   versionOf,
 } from './declare-body.ts'
-import { firstOf } from './gate.ts'
+import { firstOf } from './role-checks.ts'
 
 /** Each one is a copy on the disk of central, and a secret that every webhook is tried with. */
 export const SOURCES_MAX = 32

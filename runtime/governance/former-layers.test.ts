@@ -1,0 +1,43 @@
+import test, { type ExecutionContext } from 'ava'
+import { type Ask, governed, manifests } from './central.test.kit.ts'
+
+const apply = (ask: Ask, ...lines: readonly string[]) =>
+  ask('POST', 'apply', manifests(...lines), { prefer: 'wait=30' })
+const layering = (sets: string): string => `Group web {sets: [${sets}], policy: eventual}`
+
+/** The group `web` runs a ConfigSet of the shop and one of the bank. */
+async function twoTeams(t: ExecutionContext) {
+  const { first, person } = await governed(t)
+  const shop = await person('ana', 'shop')
+  await apply(
+    first,
+    'ConfigSet /shop/app {entries: {a: 1}}',
+    'ConfigSet /bank/db {entries: {host: vault}}',
+    layering('/shop/app, /bank/db'),
+    'Namespace /shop {approvals: 0, roles: {admin: [shop]}}',
+    'Namespace /bank {approvals: 0, roles: {admin: [bank]}}',
+  )
+  return { first, shop }
+}
+
+test('a rollback to a revision with the path of another team needs a role at that path', async t => {
+  const { first, shop } = await twoTeams(t)
+  await apply(first, layering('/shop/app'))
+  for (const body of [{}, { to: 1 }])
+    t.like(await shop('POST', 'groups/web/rollback', body), { status: 403 }, JSON.stringify(body))
+  await apply(shop, 'ConfigSet /shop/app {entries: {a: 2}}')
+  t.is((await shop('POST', 'groups/web/rollback', {})).status, 202)
+})
+
+test('a group that still runs the path of another team gives no token without a role there', async t => {
+  const { first, shop } = await twoTeams(t)
+  await apply(first, layering('/shop/app'))
+  const { id } = (await shop('POST', 'tokens', { group: 'web' })).body
+  t.is(typeof id, 'string')
+  await first('POST', 'groups/web/rollback', {}, { prefer: 'wait=30' })
+
+  const refused = await shop('POST', 'tokens', { group: 'web' })
+  t.is(refused.status, 403)
+  t.regex(refused.body.detail, /web still runs .*\/bank\/db/)
+  t.true((await shop('DELETE', `tokens/${id}`)).status < 300)
+})
