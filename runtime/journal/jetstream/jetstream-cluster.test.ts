@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { type NatsServer, startNats } from '../../../simulations/kit/nats-servers.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.ts'
 import { testWith } from '../../../simulations/kit/test-with.ts'
 import { silentLogger } from '../../ports/logger.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
@@ -11,7 +11,10 @@ import { awaitJetStream } from './open-jetstream.ts'
 import { natsAddressOf } from './nats-address.ts'
 
 const ROUNDS = process.env['KONOR_TEST'] === 'full' ? 10 : 1
-const BETWEEN_MS = 1_500
+/** More than one, since the first answer after a fault may have been on its way before it. */
+const APPENDS_A_PHASE = 3
+/** An election takes NATS up to nine seconds, and may have to be held again. */
+const ELECTIONS = { timeoutMs: 120_000 }
 
 const testWithNats = await testWith('nats-server')
 
@@ -37,41 +40,50 @@ testWithNats(
       onBroken: error => t.fail(error.message),
     })
     const stopping = new AbortController()
-    const appending = appendUntil(writer, stopping.signal)
-    for (let round = 0; round < ROUNDS; round++) for (const server of servers) await trouble(server, round)
+    t.teardown(() => stopping.abort())
+    const acknowledged: string[] = []
+    const appending = appendUntil(writer, acknowledged, stopping.signal)
+    const goesOn = (when: string): Promise<unknown> => {
+      const enough = acknowledged.length + APPENDS_A_PHASE
+      const taken = pollUntil(`appends are taken ${when}`, () => acknowledged.length >= enough, ELECTIONS)
+      return Promise.race([taken, appending])
+    }
+    await goesOn('by all three')
+    for (let round = 0; round < ROUNDS; round++)
+      for (const server of servers) await trouble(server, round, goesOn)
     stopping.abort()
-    const acknowledged = await appending
-    t.true(acknowledged.length > 10, `only ${acknowledged.length} were taken`)
+    await appending
     const there = (await readAll(await open('reader'))).map(({ id }) => id)
     t.deepEqual(there, acknowledged)
-    while (heard.length < there.length) await sleep(50)
+    await pollUntil('the follower has heard all', () => heard.length >= there.length, ELECTIONS)
     t.deepEqual(heard, there)
   },
 )
 
-/** Killed and started again, or stopped for as long. */
-async function trouble(server: NatsServer, round: number): Promise<void> {
+/** Killed or stopped until the other two have taken appends without it, and then back. */
+async function trouble(server: NatsServer, round: number, goesOn: (when: string) => Promise<unknown>) {
   if (round % 2 === 0) await server.child.kill()
   else server.child.signal('SIGSTOP')
-  await sleep(BETWEEN_MS)
-  if (round % 2 === 0) server.start()
-  else server.child.signal('SIGCONT')
-  await sleep(2 * BETWEEN_MS)
+  await goesOn(`without the server at ${server.port}`)
+  if (round % 2 === 0) {
+    server.start()
+    await server.child.waitForOutput(/Server is ready/)
+  } else server.child.signal('SIGCONT')
+  await goesOn('when it is back')
 }
 
-/** Appends one record after the other; answers the ids of those that are known to be there, in order. */
-async function appendUntil(journal: StreamJournal, signal: AbortSignal): Promise<readonly string[]> {
-  const ids: string[] = []
+/** Appends one record after the other, and adds to `ids` those that are known to be there. */
+async function appendUntil(journal: StreamJournal, ids: string[], signal: AbortSignal): Promise<void> {
   for (let n = 1; !signal.aborted; n++) {
     const draft = sampleDraft(n)
-    const expectedSeq = ids.length
     try {
-      await journal.append({ expectedSeq, records: [draft], blobs: [] })
+      await journal.append({ expectedSeq: ids.length, records: [draft], blobs: [] })
     } catch (error) {
       if (!isKonorError(error)) throw error
-      if ((await journal.find(draft.id)) === undefined) continue
+      const find = async () => ({ seq: await journal.find(draft.id) })
+      const { seq } = await pollUntil('the journal says what became of an append', find, ELECTIONS)
+      if (seq === undefined) continue
     }
     ids.push(draft.id)
   }
-  return ids
 }
