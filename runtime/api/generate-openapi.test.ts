@@ -7,8 +7,10 @@ interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, object>> }
 }
 
+const generated = generateOpenApi('0.0.0-test')
+
 test('the document is OpenAPI 3.1 and every reference in it leads somewhere', async t => {
-  const text = await generateOpenApi('0.0.0-test')
+  const text = await generated
   const document = JSON.parse(text) as Document
   t.is(document.openapi, '3.1.0')
   const references = [...text.matchAll(/"\$ref": "([^"]+)"/g)].map(([, target]) => target ?? '')
@@ -20,7 +22,7 @@ test('the document is OpenAPI 3.1 and every reference in it leads somewhere', as
 })
 
 test('it has the routes of the contract, as the contract writes them', async t => {
-  const { paths } = JSON.parse(await generateOpenApi('0.0.0-test')) as Document
+  const { paths } = JSON.parse(await generated) as Document
   const expected: Readonly<Record<string, readonly string[]>> = {
     '/health': ['get'],
     '/health/ready': ['get'],
@@ -67,11 +69,12 @@ test('it has the routes of the contract, as the contract writes them', async t =
 })
 
 test('clients can be generated from it: each operation has a name of its own, and its headers', async t => {
-  const { paths } = JSON.parse(await generateOpenApi('0.0.0-test')) as {
+  const { paths } = JSON.parse(await generated) as {
     readonly paths: Readonly<Record<string, Readonly<Record<string, Described>>>>
   }
   const operations = Object.values(paths).flatMap(path => Object.values(path))
   t.is(new Set(operations.map(({ operationId }) => operationId)).size, operations.length)
+  t.notRegex(JSON.stringify(paths), /"properties":/, 'every object that is sent or answered has a name')
   const put = paths['/api/v1/config/{path}/{key}']?.['put']
   const headers = put?.parameters.filter(one => one.in === 'header').map(({ name }) => name)
   t.deepEqual(headers, ['Prefer', 'Idempotency-Key', 'Konor-Message', 'If-Match', 'If-None-Match'])

@@ -3,14 +3,18 @@ import type { FastifyContextConfig } from 'fastify'
 import { API_VERSION } from '../manifest/schemas.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
-import { JSON_TYPE, YAML_TYPE } from './representations.ts'
+import { PROBLEM_MEDIA_TYPE } from '../control/problem.ts'
+import { EVENT_STREAM } from './event-stream.ts'
+import { nameSchemas, named, type OpenApiDocument, type Operation } from './openapi-names.ts'
+import { JSON_TYPE, RAW_TYPE, YAML_TYPE } from './representations.ts'
 
 const DESCRIPTION = `Rolls configuration out to every process on every node, safely, and can show that it did.
 
 Errors are RFC 9457 problems with a stable \`code\`; every code has a page. Writes answer 202 with the job,
 or wait for its end with \`Prefer: wait=SECONDS\`. Every answer carries \`Konor-Index\`; \`?index=\` waits until
 the replica has folded it and \`?fresh=true\` reads behind a barrier. \`If-Match\` with a version is a
-compare-and-set; \`Idempotency-Key\` makes a repeated write one write.`
+compare-and-set; \`Idempotency-Key\` makes a repeated write one write. A write that does not list that header
+happens again when it is sent again. Parameters of a path may be percent-encoded as a whole, slashes included.`
 
 /** How the OpenAPI 3.1 document is made from the route schemas. */
 export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
@@ -24,6 +28,7 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
         version,
         license: { name: 'MIT', identifier: 'MIT' },
       },
+      servers: [{ url: '/', description: 'the central that serves this document' }],
       components: {
         securitySchemes: {
           apiKey: { type: 'apiKey', in: 'header', name: 'X-API-Key' },
@@ -46,20 +51,6 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
   }
 }
 
-/** The parts of an OpenAPI document that are written here. */
-interface OpenApiDocument {
-  readonly paths?: Readonly<Record<string, Readonly<Record<string, Operation>>>>
-}
-
-interface Operation {
-  operationId?: string
-  parameters?: unknown[]
-  requestBody?: { content: Readonly<Record<string, { readonly schema: Schema }>> }
-  responses: Readonly<
-    Record<string, { headers?: object; readonly content?: Readonly<Record<string, unknown>> }>
-  >
-}
-
 /**
  * Completes the document with what route schemas do not say: names of operations, headers of requests and answers, and
  * the bodies that a parser turns into another shape before they are validated. Clients are generated from it.
@@ -70,15 +61,22 @@ function documentEdges(
 ): OpenApiDocument {
   for (const [path, operations] of Object.entries(document.paths ?? {}))
     for (const [method, operation] of Object.entries(operations)) {
-      const { isVersioned = false, takesManifests = false } = facts.get(`${method} ${path}`) ?? {}
+      const said = facts.get(`${method} ${path}`) ?? {}
+      const { isVersioned = false, takesManifests = false } = said
       operation.operationId = operationId(method, path)
-      const headers = requestHeaders(method, isVersioned, operation)
+      const headers =
+        method === 'get' ? readHeaders(path, isVersioned) : writeHeaders(method, said, operation)
       if (headers.length > 0) operation.parameters = [...(operation.parameters ?? []), ...headers]
       if (takesManifests) documentManifests(operation)
-      for (const [status, response] of Object.entries(operation.responses))
+      if (makesJob(operation)) operation.responses['422'] = jobFailed()
+      documentOptionalBody(operation)
+      for (const [status, response] of Object.entries(operation.responses)) {
         response.headers = answerHeaders(status, method, isVersioned, operation)
+        documentTexts(response.content ?? {})
+      }
     }
-  return document
+  Object.assign(document.components.schemas, { Manifest: manifest })
+  return nameSchemas(document)
 }
 
 /** `GET /api/v1/groups/{name}/nodes` is `getGroupsNameNodes`; a slash at the end makes a path a list. */
@@ -91,19 +89,24 @@ function operationId(method: string, path: string): string {
   return `${method}${named}${path.endsWith('/') && path !== '/' ? 'List' : ''}`
 }
 
-function requestHeaders(method: string, isVersioned: boolean, operation: Operation): object[] {
-  const isRead = method === 'get' || method === 'head'
-  if (isRead)
-    return isVersioned
-      ? [header('If-None-Match', 'the `ETag` that the reader has: 304 when it still holds')]
-      : []
-  if (!makesJob(operation)) return []
+function readHeaders(path: string, isVersioned: boolean): object[] {
+  if (path === '/api/v1/events')
+    return [header('Last-Event-ID', 'the `id` after which to go on; it counts before `since`')]
+  return isVersioned
+    ? [header('If-None-Match', 'the `ETag` that the reader has: 304 when it still holds')]
+    : []
+}
+
+function writeHeaders(method: string, said: FastifyContextConfig, operation: Operation): object[] {
+  if (operation.security?.length === 0) return []
+  const once = header('Idempotency-Key', 'makes a repeated write one write, for 24 hours')
   const writes = [
-    header('Prefer', '`wait=SECONDS`: answer when the job has ended, or when the time is up'),
-    header('Idempotency-Key', 'makes a repeated write one write, for 24 hours'),
+    ...(said.happensAgain === true ? [] : [once]),
     header('Konor-Message', 'why, in one line, percent-encoded: for the job, the audit and the log'),
   ]
-  if (!isVersioned && method !== 'delete') return writes
+  if (!makesJob(operation)) return writes
+  writes.unshift(header('Prefer', '`wait=SECONDS`: answer when the job has ended, or when the time is up'))
+  if (said.isVersioned !== true && method !== 'delete') return writes
   return [
     ...writes,
     header('If-Match', 'the `ETag` that must still hold, as `"7"`; 412 when it does not'),
@@ -124,7 +127,8 @@ function answerHeaders(status: string, method: string, isVersioned: boolean, ope
   return { ...all, ETag: answered('the version'), Vary: answered('`Accept`') }
 }
 
-const makesJob = ({ responses }: Operation): boolean => responses['202'] !== undefined
+const makesJob = ({ responses }: Operation): boolean =>
+  responses['202']?.content?.[JSON_TYPE]?.schema['$ref'] === named('Job').$ref
 const text: Schema = { type: 'string' }
 const header = (name: string, description: string): object => ({
   name,
@@ -135,22 +139,45 @@ const header = (name: string, description: string): object => ({
 })
 const answered = (description: string): object => ({ schema: text, description })
 
+const manifest: Schema = {
+  type: 'object',
+  required: ['apiVersion', 'kind', 'metadata', 'spec'],
+  properties: {
+    apiVersion: { const: API_VERSION },
+    kind: text,
+    metadata: { type: 'object' },
+    spec: { type: 'object' },
+  },
+  description: 'One document, as docs/reference/manifest.schema.json has it',
+}
+
+const jobFailed = (): Operation['responses'][string] => ({
+  description:
+    'A problem. With `Prefer: wait` also `KONOR_API_JOB_FAILED`: that problem has every member of the `Job`, too',
+  content: { [PROBLEM_MEDIA_TYPE]: { schema: named('Problem') } },
+})
+
+/** A route takes a missing body as null; to a client it is a body that may be left out. */
+function documentOptionalBody({ requestBody }: Operation): void {
+  const json = requestBody?.content[JSON_TYPE]
+  const type = json?.schema['type']
+  if (requestBody === undefined || json === undefined || !Array.isArray(type) || !type.includes('null'))
+    return
+  requestBody.required = false
+  json.schema = { ...json.schema, type: 'object' }
+}
+
+/** A route has one schema for all its media types, but a stream and a bare value are text. */
+function documentTexts(content: Record<string, { schema: Schema }>): void {
+  if (content[JSON_TYPE] === undefined) return
+  for (const type of [EVENT_STREAM, RAW_TYPE]) if (type in content) content[type] = { schema: text }
+}
+
 function documentManifests(operation: Operation): void {
   const sources = operation.requestBody?.content[JSON_TYPE]?.schema
   if (operation.requestBody === undefined || sources === undefined) return
-  const manifest: Schema = {
-    type: 'object',
-    required: ['apiVersion', 'kind', 'metadata', 'spec'],
-    properties: {
-      apiVersion: { const: API_VERSION },
-      kind: text,
-      metadata: { type: 'object' },
-      spec: { type: 'object' },
-    },
-    description: 'One document, as docs/reference/manifest.schema.json has it',
-  }
   operation.requestBody.content = {
-    [JSON_TYPE]: { schema: { anyOf: [manifest, { type: 'array', items: manifest }] } },
+    [JSON_TYPE]: { schema: { anyOf: [named('Manifest'), { type: 'array', items: named('Manifest') }] } },
     [YAML_TYPE]: { schema: { type: 'string', description: 'Documents as YAML, with `---` between them' } },
     [SOURCES_MEDIA_TYPE]: { schema: sources },
   }

@@ -22,6 +22,8 @@ declare module 'fastify' {
     takesManifests?: boolean
     /** For the OpenAPI document: it is read and written under a version, with `ETag` and `If-Match`. */
     isVersioned?: boolean
+    /** For the OpenAPI document: no `Idempotency-Key` makes two of these writes one, so clients never repeat it. */
+    happensAgain?: boolean
   }
 }
 

@@ -148,6 +148,7 @@ function testRoute(app: FastifyInstance, { control }: ApiContext): void {
   app.post(
     '/api/v1/alerts/test',
     {
+      config: { happensAgain: true },
       schema: routeSchema({
         tag,
         summary: 'Send a test to each receiver of alerts, and tell what each answered',

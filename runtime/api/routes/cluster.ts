@@ -129,6 +129,7 @@ export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): voi
   app.post(
     '/api/v1/gossip/rotation',
     {
+      config: { happensAgain: true },
       schema: routeSchema({
         tag: 'gossip',
         summary: 'Rotate the group key of gossip; no member is dropped',

@@ -18,6 +18,12 @@ interface EventsQuery {
   readonly typed: boolean
 }
 
+const STREAM =
+  'Each message has an `id`, the type of the event as `event`, and an `Event` as `data`. ' +
+  'Where the position asked for is compacted or of another timeline, the message `reset` with a `Reset` comes in place of what is lost. ' +
+  'A message without `data` only moves the position. Before the first `id`, the position is `Konor-Index` followed by `.999999999`. ' +
+  'To resume at another central, also send TIMELINE-SEQ of the position as `?index=`: one that is behind would answer `reset`.'
+
 /** How soon a reader connects again, in milliseconds. */
 const RECONNECT_MS = 1000
 
@@ -35,7 +41,7 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
         description: 'false: every event is a `message`, for browsers, which hear only types that they name',
       },
     }),
-    answers: { 200: text() },
+    answers: { 200: text(STREAM) },
     produces: [EVENT_STREAM],
   })
   app.get<{ Querystring: EventsQuery }>(

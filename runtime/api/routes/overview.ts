@@ -3,6 +3,7 @@ import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import { FOUND_KINDS, NEED_TONES } from '../../control/overview-views.ts'
 import type { StateReads } from '../../control/reads.ts'
 import type { Reader } from '../../governance/vocabulary.ts'
+import { heldPaths } from '../../kinds/group/components.ts'
 import {
   array,
   boolean,
@@ -37,7 +38,7 @@ const oneCase = object(
     verbs: array(oneOf('promote', 'resume', 'retry', 'abort')),
     revision: integer,
     committed: integer,
-    held: array({ type: 'object' }),
+    held: heldPaths,
     job: text(),
     by: text(),
     message: text(),

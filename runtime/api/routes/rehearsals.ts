@@ -63,6 +63,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals',
     {
       bodyLimit: MANIFEST_BODY_BYTES_MAX,
+      config: { happensAgain: true },
       schema: routeSchema({
         tag,
         summary: 'Play manifests on a simulated copy of this cluster; nothing changes',
@@ -128,7 +129,7 @@ function progressRoute(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Its progress as it is played (SSE): `progress`, and `ended` with the report',
     params,
-    answers: { 200: text() },
+    answers: { 200: text('Messages `progress` and at last `ended`, each with a `Rehearsal` as `data`') },
     produces: [EVENT_STREAM],
   })
   app.get<ById>('/api/v1/rehearsals/:id/events', { schema, exposeHeadRoute: false }, (request, reply) => {

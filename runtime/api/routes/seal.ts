@@ -31,6 +31,7 @@ export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void 
   app.post(
     '/api/v1/seal/keys',
     {
+      config: { happensAgain: true },
       schema: routeSchema({
         tag,
         summary: 'A new key, which seals values from then on',

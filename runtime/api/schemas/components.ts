@@ -367,6 +367,11 @@ const common: Readonly<Record<string, Schema>> = {
   Problem: problem,
   Rehearsal: rehearsal,
   Request: request,
+  Reset: object({
+    id: text('TIMELINE-SEQ.K: where the events go on'),
+    groups: array(ref('Group')),
+    nodes: array(ref('Node')),
+  }),
   Token: token,
 }
 

@@ -14,6 +14,14 @@ import {
   time,
 } from '../../manifest/json-schema.ts'
 
+/** Paths of which a group runs another version than the head. */
+export const heldPaths = array(
+  object(
+    { path: text(), pinned: nullable(integer), head: integer },
+    { job: text('the job that may still bring the head') },
+  ),
+)
+
 const pin = object({ version: integer, digest })
 
 const revision = object(
@@ -80,12 +88,7 @@ const group = object(
     labels: mapOf(text()),
     state: oneOf('steady', 'rolling', 'paused', 'degraded'),
     committed: nullable(ref('Revision')),
-    held: array(
-      object(
-        { path: text(), pinned: nullable(integer), head: integer },
-        { job: text('the job that may still bring the head') },
-      ),
-    ),
+    held: heldPaths,
     counts: object(
       {
         nodes: integer,
