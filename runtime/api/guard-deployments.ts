@@ -30,6 +30,8 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     dependencies: path => reads.dependencies(path && demanded(path, isShown), { isShown, isOpen }),
     quota: path => reads.quota(demanded(path)),
     quotas: page => reads.quotas(page, isOpen),
+    teamQuotas: (team, page) => reads.teamQuotas(team, page, isOpen),
+    teamRoles: team => reads.teamRoles(team, isOpen),
     job: id => hideOrders(reader, reads.job(id, reader.seesJob)),
     jobs(page, filter) {
       const { items, next } = reads.jobs(page, filter, reader.seesJob)

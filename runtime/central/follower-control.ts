@@ -39,12 +39,10 @@ export function followerControl(
   })
   const fleet = new HealthFleet(clock)
   const health = createAnalyticsReads({ leader: follower, fleet, store: createMemoryHealthStore(), clock })
-  const refuse = async (): Promise<never> => {
-    throw follower.refusal()
-  }
   const refuseNow = (): never => {
     throw follower.refusal()
   }
+  const refuse = async (): Promise<never> => refuseNow()
   const writes: ControlWrites = {
     apply: refuse,
     dryRun: refuse,
@@ -63,6 +61,7 @@ export function followerControl(
     cancelJob: refuse,
     retryJob: refuse,
     steerDeployment: refuse,
+    validateOrders: refuse,
     createToken: refuse,
     revokeToken: refuse,
     createApiKey: refuse,

@@ -40,6 +40,25 @@ export interface Touched {
   readonly hasOthers: boolean
 }
 
+export const ORDER_CHECKS = ['order', 'form', 'reference', 'cycle', 'rights', 'quota', 'rule'] as const
+
+/** One reason why orders would be refused. `order` is all that has no check of its own, as an unknown offer. */
+export interface Violation {
+  readonly check: (typeof ORDER_CHECKS)[number]
+  /** Of the deployment; of a quota, its namespace. Left out where it is about several deployments. */
+  readonly path?: string
+  readonly message: string
+  /** Where it stands in the document of the deployment. */
+  readonly pointer?: string
+}
+
+export interface ValidationView {
+  readonly valid: boolean
+  readonly violations: readonly Violation[]
+  /** The paths in the order of making; empty where they are not valid. */
+  readonly order: readonly string[]
+}
+
 /** The quotas of one namespace. */
 export interface QuotaView {
   readonly path: string

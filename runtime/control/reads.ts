@@ -2,7 +2,7 @@ import type { RequestContext } from '../../actors/request/chart.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Reader } from '../governance/vocabulary.ts'
+import type { Reader, RoleAt } from '../governance/vocabulary.ts'
 import type { ApiKeyView } from './access-views.ts'
 import type { ActorAtView, ActorView } from './actor-views.ts'
 import type { Admitted, Caller, Holder } from './caller.ts'
@@ -96,6 +96,9 @@ export interface PlatformReads {
   /** Of the namespaces that have a quota. */
   quotas(page: PageRequest, keep?: (path: string) => boolean): Page<QuotaView>
   quota(path: string): QuotaView
+  /** Those that bind a team: of the namespaces where it may order, and of those above them. */
+  teamQuotas(team: string, page: PageRequest, keep?: (path: string) => boolean): Page<QuotaView>
+  teamRoles(team: string, keep?: (path: string) => boolean): readonly RoleAt[]
 }
 
 export interface DeploymentReads {

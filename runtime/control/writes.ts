@@ -6,6 +6,7 @@ import type { Entries, ManifestSource } from '../manifest/manifest-document.ts'
 import type { NewApiKey, SealKeyView, SealRenewalView, SealView } from './access-views.ts'
 import type { Admitted, Caller } from './caller.ts'
 import type { DeploymentAction } from './deployment-views.ts'
+import type { ValidationView } from './platform-views.ts'
 import type { DiffView, PlanView } from './reads.ts'
 import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
@@ -50,6 +51,8 @@ export interface RolloutWrites {
 export interface DeploymentWrites {
   /** With `seen`, the digest of a plan or its beginning, a promotion of another plan is refused. */
   steerDeployment(path: string, action: DeploymentAction, caller: Caller, seen?: string): Promise<JobView>
+  /** All that would refuse these Deployments, for the caller or for a member of `team`. No engine is asked. */
+  validateOrders(sources: readonly ManifestSource[], caller: Caller, team?: string): Promise<ValidationView>
 }
 
 /** Changes that wait for approvals. */

@@ -40,41 +40,52 @@ export function ordersOf(
   { job, by }: { readonly job: string; readonly by: string },
   documents: readonly ManifestDocument[],
 ): readonly PlacedOrder[] {
-  const orders = plainOf(documents, 'deployment').map(({ name: path, labels, spec: given }): PlacedOrder => {
-    if (hiddenAt(preparation.view, by, path)) throw kept(path)
-    const spec = given as unknown as DeploymentSpec
-    const stack = contextAt(preparation.view, stackAddress(path))
-    const offer = offerFor(preparation, by, spec, stack, documents)
-    const { engine, module, runners, options } = engineFor(spec.uses, offer.spec, path, {
-      ...labels,
-      ...labelsAbove(preparation.view, path, documents),
-    })
-    refuseOtherMaker(stack, spec.uses, engine)
-    if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
-      throw invalid(
-        `with these labels the state of ${path} would go to other runners: keep its labels`,
-        '/metadata/labels',
-      )
-    const { form = {} } = offer.spec
-    const values = withDefaults(form, spec.with ?? {}) as Entries
-    const { needs } = referencesIn(values)
-    refuseUnfitValues(spec.uses, form, values, needs)
-    const inputs = digestOf([offer.digest, engine, module, values, ...(options ? [options] : [])])
-    const pin = { version: offer.version, digest: offer.digest }
-    const made = {
-      offer: pin,
-      engine,
-      module,
-      ...(options && { options }),
-      runners,
-      values,
-      inputs,
-      digest: digestOf([inputs, given, labels]),
-      ...(needs.length > 0 && { needs }),
-    }
-    return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made } }
-  })
+  const orders = plainOf(documents, 'deployment').map(one =>
+    orderOf(preparation, { job, by }, one, documents),
+  )
   return withReferencesChecked(preparation.view, by, orders)
+}
+
+/** What one Deployment among `documents` orders. Its references are not checked yet. */
+export function orderOf(
+  preparation: Preparation,
+  { job, by }: { readonly job: string; readonly by: string },
+  { name: path, labels, spec: given }: PlainDocument,
+  documents: readonly ManifestDocument[],
+  checkForm = refuseUnfitValues,
+): PlacedOrder {
+  if (hiddenAt(preparation.view, by, path)) throw kept(path)
+  const spec = given as unknown as DeploymentSpec
+  const stack = contextAt(preparation.view, stackAddress(path))
+  const offer = offerFor(preparation, by, spec, stack, documents)
+  const { engine, module, runners, options } = engineFor(spec.uses, offer.spec, path, {
+    ...labels,
+    ...labelsAbove(preparation.view, path, documents),
+  })
+  refuseOtherMaker(stack, spec.uses, engine)
+  if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
+    throw invalid(
+      `with these labels the state of ${path} would go to other runners: keep its labels`,
+      '/metadata/labels',
+    )
+  const { form = {} } = offer.spec
+  const values = withDefaults(form, spec.with ?? {}) as Entries
+  const { needs } = referencesIn(values)
+  checkForm(spec.uses, form, values, needs)
+  const inputs = digestOf([offer.digest, engine, module, values, ...(options ? [options] : [])])
+  const pin = { version: offer.version, digest: offer.digest }
+  const made = {
+    offer: pin,
+    engine,
+    module,
+    ...(options && { options }),
+    runners,
+    values,
+    inputs,
+    digest: digestOf([inputs, given, labels]),
+    ...(needs.length > 0 && { needs }),
+  }
+  return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made } }
 }
 
 /** A manifest need not list what deployments gave a ConfigSet or a group: to apply it again takes no address away. */

@@ -23,7 +23,7 @@ export function withReferencesChecked(
   if (orders.every(({ order }) => order.needs === undefined)) return orders
   const coming = new Map(orders.map(({ path, order }) => [path, order]))
   const checked = orders.map(({ path, order }) => {
-    const needs = order.needs?.map(need => allowed(view, by, path, need, coming.get(need.path)))
+    const needs = order.needs?.map(need => allowedNeed(view, by, path, need, coming.get(need.path)))
     return { path, order: needs === undefined ? order : { ...order, needs } }
   })
   refuseCycle(view, by, coming)
@@ -49,7 +49,13 @@ export function refuseUsedDeployment(view: StateView, by: string, path: string):
 }
 
 /** What is not there and what is not shared get the same words: the refusal tells nobody what other teams have. */
-function allowed(view: StateView, by: string, user: string, need: Need, coming: Order | undefined): Need {
+export function allowedNeed(
+  view: StateView,
+  by: string,
+  user: string,
+  need: Need,
+  coming: Order | undefined,
+): Need {
   const { path, output } = need
   const stack = contextAt(view, stackAddress(path))
   const { teams } = personOf(view, by)
@@ -84,7 +90,7 @@ function needsNoShare(view: StateView, by: string, user: string, path: string): 
   return isAtLeast(role, isNear || approvalsIn(namespaces) === 0 ? 'editor' : 'publisher')
 }
 
-function refuseCycle(view: StateView, by: string, coming: ReadonlyMap<string, Order>): void {
+export function refuseCycle(view: StateView, by: string, coming: ReadonlyMap<string, Order>): void {
   const { cycle } = stepsOf(coming.keys(), path => {
     const [stack, order] = [contextAt(view, stackAddress(path)), coming.get(path)]
     if (order === undefined) return stack === undefined ? [] : neededPaths(stack)

@@ -70,7 +70,8 @@ function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): 
   })
 }
 
-function teamsIn(view: StateView): readonly string[] {
+/** Those that a Team declares, or that a key was made with. */
+export function teamsIn(view: StateView): readonly string[] {
   const declared = view.list('team').filter(record => !isIn(record, 'deleted'))
   const keys = view.list('key').filter(record => !isDone(record))
   return [

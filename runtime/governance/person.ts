@@ -21,10 +21,15 @@ export interface Person {
 /** Every key is in this team, and everybody whom a team takes in by their claims. */
 export const EVERYONE = 'everyone'
 
+/** Stands for a member of this team and of no other, where a question is about the team. Nobody signs in as it. */
+export function memberOf(team: string): string {
+  return `team/${team}`
+}
+
 /** Whether rights are asked of this principal at all: nodes and the cluster itself have their own. */
 export function isPerson(principal: string): boolean {
   const kind = kindOf(principal as Address)
-  return kind === 'key' || kind === 'person'
+  return kind === 'key' || kind === 'person' || kind === 'team'
 }
 
 export function personOf(view: StateView, principal: string): Person {
@@ -33,6 +38,14 @@ export function personOf(view: StateView, principal: string): Person {
   if (kindOf(principal as Address) === 'source')
     return { principal, identity: principal, teams: new Set([EVERYONE]), isOperator: true, isReader: false }
   const name = restOf(principal as Address)
+  if (kindOf(principal as Address) === 'team')
+    return {
+      principal,
+      identity: principal,
+      teams: new Set([EVERYONE, name]),
+      isOperator: false,
+      isReader: false,
+    }
   const own = isPerson(principal) ? view.get(principal as Address<'key'>) : undefined
   const key = own === undefined ? undefined : contextOf(own)
   const identity = identityOf(view, key?.person ?? name)

@@ -1,4 +1,6 @@
 import { type Address, addressNamed } from '../../actors/vocabulary/address.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { StateReads } from '../control/reads.ts'
 import type { DocumentView, FromSource } from '../control/views.ts'
 import { atLeastBytes } from '../manifest/canonical-entries.ts'
 import type { Checks } from '../manifest/document-kind.ts'
@@ -20,6 +22,8 @@ export interface PlainKind<Spec> {
   readonly spec: Schema
   /** Its answers are no plain documents, so a field of `spec` may be called as one of theirs. */
   readonly hasOwnView?: boolean
+  /** What its routes tell of one beside its document, as the field `status`. */
+  readonly status?: { readonly schema: Schema; of(reads: StateReads, name: string): object }
   /** Columns between its name and its version. */
   readonly columns: readonly Column<Spec>[]
   /** What is wrong with a spec that its schema cannot say; pointers begin at the document. */
@@ -54,7 +58,7 @@ export function shortCommit(commit: string | undefined): string | undefined {
  * kind with behaviour has an actor of its own and is a `defineKind`.
  */
 export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
-  const { kind, plural, namedBy, spec } = shape
+  const { kind, plural, namedBy, spec, status } = shape
   const singular = kind.toLowerCase()
   const { properties = {}, required = [] } = spec as MemberSchemas
   const isOwn = (name: string): boolean => (name in OWN || name === 'source') && !shape.hasOwnView
@@ -66,7 +70,11 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   const optional = Object.entries(properties).filter(([name]) => !required.includes(name))
   const always = Object.entries(properties).filter(([name]) => required.includes(name))
   /** So that what is shown can be declared again. */
-  const named = (view: DocumentView): DocumentView => ({ kind, ...view })
+  const named = (reads: StateReads, view: DocumentView): DocumentView => ({
+    kind,
+    ...view,
+    ...(status && { status: status.of(reads, nameOf(view)) as CborValue }),
+  })
   return defineKind<DocumentView>({
     kind,
     singular,
@@ -91,15 +99,15 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     components: {
       [kind]: object(
         { [namedBy]: text(), ...Object.fromEntries(always), ...OWN },
-        { ...Object.fromEntries(optional), source: fromSource },
+        { ...Object.fromEntries(optional), source: fromSource, ...(status && { status: status.schema }) },
       ),
     },
     routes: {
       list(control, page) {
         const { items, next } = control.documents(singular, page)
-        return { items: items.map(named), next }
+        return { items: items.map(one => named(control, one)), next }
       },
-      one: (control, name) => named(control.document(singular, name)),
+      one: (control, name) => named(control, control.document(singular, name)),
       summaries: { list: `Every ${kind}`, one: `One ${kind}`, remove: `Delete a ${kind}` },
     },
     refersTo,

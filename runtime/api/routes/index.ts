@@ -17,6 +17,7 @@ import { jobRoutes } from './jobs.ts'
 import { kindRoutes } from './kinds.ts'
 import { manifestRoutes } from './manifests.ts'
 import { nodeRoutes } from './nodes.ts'
+import { orderRoutes } from './orders.ts'
 import { overviewRoutes } from './overview.ts'
 import { pageRoutes } from './pages.ts'
 import { auditRoutes, recordRoutes } from './records.ts'
@@ -60,6 +61,7 @@ export const routes: readonly DeclareRoutes[] = [
   catalogRoutes,
   dependencyRoutes,
   quotaRoutes,
+  orderRoutes,
   deploymentRoutes,
   jobLogRoutes,
   sourceRoutes,

@@ -5,7 +5,7 @@ import { atQuery, readsAt } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 
 const tag = 'deployments'
 
@@ -16,15 +16,12 @@ export function dependencyRoutes(app: FastifyInstance, context: ApiContext): voi
     query: query({ path: text('only what this one needs, and what a change of it would touch'), ...atQuery }),
     answers: { 200: ref('Dependencies') },
   })
-  app.get<{ Querystring: { readonly path?: string } }>(
-    '/api/v1/dependencies',
-    { schema },
-    async (request, reply) => {
+  for (const url of ['/api/v1/dependencies', '/api/v1/dependencies/graph'])
+    app.get<{ Querystring: { readonly path?: string } }>(url, { schema }, async (request, reply) => {
       const { path } = request.query
       const reads = await readsAt(context, request, reply)
       return reads.dependencies(path === undefined ? undefined : assertConfigPath(path))
-    },
-  )
+    })
 }
 
 export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -38,6 +35,21 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
     const reads = await readsAt(context, request, reply)
     return sealPage('quotas', reads.quotas(pageRequest('quotas', request.query)))
   })
+  const ofTeam = routeSchema({
+    tag: 'teams',
+    summary: 'The quotas of the namespaces where a team may order, and of those above them',
+    query: pageQuery(atQuery),
+    params: nameParam,
+    answers: { 200: pageOf('Quota') },
+  })
+  app.get<{ Querystring: PageQuery; Params: { readonly name: string } }>(
+    '/api/v1/teams/:name/quotas',
+    { schema: ofTeam },
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      return sealPage('quotas', reads.teamQuotas(request.params.name, pageRequest('quotas', request.query)))
+    },
+  )
   const one = routeSchema({
     tag,
     summary: 'The quota of one namespace',

@@ -11,7 +11,10 @@ import type { PlatformReads } from '../../control/reads.ts'
 import { isUsed, neededPaths, needsOf, stepsOf, usersOf } from '../../engine/dependencies.ts'
 import type { PositionedState } from '../../engine/leader.ts'
 import { quotaAt, usedOf } from '../../engine/routes/quotas.ts'
-import { namespacePaths } from '../../governance/namespaces.ts'
+import { teamsIn } from '../../governance/likely-mistakes.ts'
+import { isAtLeast, namespacePaths } from '../../governance/namespaces.ts'
+import { EVERYONE, memberOf } from '../../governance/person.ts'
+import { rolesOf } from '../../governance/reader.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { conditionOf, heldText, isHeldIn } from './deployment-reads.ts'
@@ -23,19 +26,34 @@ type Sight = NonNullable<Parameters<PlatformReads['dependencies']>[1]>
 const SEES_ALL: Sight = { isShown: () => true, isOpen: () => true }
 
 export function createPlatformReads(standing: PositionedState): PlatformReads {
+  const quotas: PlatformReads['quotas'] = (page, keep = () => true) => {
+    const { view } = standing
+    const items = namespacePaths(view).filter(path => quotaAt(view, path) !== undefined && keep(path))
+    return pageOf({ items, keyOf: path => path, view: path => quotaView(view, path) }, page)
+  }
   return {
     dependencies: (path, sight = SEES_ALL) =>
       path === undefined ? wholeGraph(standing.view, sight) : graphAround(standing.view, path, sight),
-    quotas(page, keep = () => true) {
+    quotas,
+    teamQuotas(team, page, keep = () => true) {
       const { view } = standing
-      const items = namespacePaths(view).filter(path => quotaAt(view, path) !== undefined && keep(path))
-      return pageOf({ items, keyOf: path => path, view: path => quotaView(view, path) }, page)
+      refuseUnknownTeam(view, team)
+      const own = rolesOf(view, memberOf(team), false).filter(({ role }) => isAtLeast(role, 'editor'))
+      const binds = (at: string): boolean => own.some(({ path }) => `${path}/`.startsWith(`${at}/`))
+      return quotas(page, path => keep(path) && binds(path))
     },
+    teamRoles: (team, keep = () => true) =>
+      rolesOf(standing.view, memberOf(team), false).filter(({ path }) => keep(path)),
     quota(path) {
       if (namespacePaths(standing.view).includes(path)) return quotaView(standing.view, path)
       throw notFound('namespace', path, 'konor get quotas lists those that have a quota')
     },
   }
+}
+
+export function refuseUnknownTeam(view: StateView, team: string): void {
+  if (team !== EVERYONE && !teamsIn(view).includes(team))
+    throw notFound('team', team, 'no Team declares it, and no key is in it')
 }
 
 function quotaView(view: StateView, path: string): QuotaView {

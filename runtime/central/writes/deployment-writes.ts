@@ -28,6 +28,7 @@ import type { ManifestDocument, ManifestSource, PlainDocument } from '../../mani
 import { undoOrderOf } from '../reads/deployment-reads.ts'
 import { notFound } from '../reads/look-up.ts'
 import { withBlobs } from './preview.ts'
+import { validateOrders } from './validate-orders.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 
 /** Plans that one diff asks for at a time: as many as a runner makes side by side. */
@@ -37,6 +38,7 @@ const USED_NAMED_MAX = 3
 export function deploymentWrites(context: WritesContext): DeploymentWrites {
   const { leader, reads } = context
   return {
+    validateOrders: (sources, caller, team) => validateOrders(context, sources, caller, team),
     async steerDeployment(path, action, caller, seen) {
       const steer = async (what: string) => {
         const body = {

@@ -208,7 +208,11 @@ function checkOffer(view: StateView, person: Person, name: string): InputRefusal
 }
 
 /** Approvals are given later, to its plan. Its outputs add keys to the groups that it is for. */
-function checkOrder(view: StateView, person: Person, { path, order }: PlacedOrder): InputRefusal | undefined {
+export function checkOrder(
+  view: StateView,
+  person: Person,
+  { path, order }: PlacedOrder,
+): InputRefusal | undefined {
   const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
   const mayAddKeys = (set: string): boolean => {
     const namespaces = namespacesOf(view, set)

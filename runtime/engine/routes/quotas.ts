@@ -34,6 +34,16 @@ export function quotaAt(view: StateView, namespace: string): NamespaceSpec['quot
 
 /** Refuses a job whose new deployments do not all fit. What exists stays changeable, also above a lowered quota. */
 export function overQuota(view: StateView, by: string, body: DeclareBody, audit: Audit): Routed | undefined {
+  const [first] = quotasExceeded(view, by, body)
+  return first && refuse('KONOR_ENGINE_QUOTA', first.message, first.details, audit)
+}
+
+/** Each limit that the orders would go past. */
+export function* quotasExceeded(
+  view: StateView,
+  by: string,
+  body: Pick<DeclareBody, 'orders' | 'documents'>,
+) {
   const added = new Map<string, { readonly at: string; readonly of: string; count: number }>()
   for (const { path, order } of body.orders ?? []) {
     const before = contextAt(view, stackAddress(path))?.declared.spec.uses
@@ -53,9 +63,8 @@ export function overQuota(view: StateView, by: string, body: DeclareBody, audit:
     if (max === undefined || used + count <= max) continue
     const more = count === 1 ? 'another one' : `${count} more`
     const message = `the quota of ${at} has no room for ${more}: ${of} ${used} of ${max}${usersText(view, by, at, of)}`
-    return refuse('KONOR_ENGINE_QUOTA', message, { namespace: at, of, used, max, wanted: count }, audit)
+    yield { message, details: { namespace: at, of, used, max, wanted: count } }
   }
-  return undefined
 }
 
 function usersText(view: StateView, by: string, namespace: string, of: string): string {

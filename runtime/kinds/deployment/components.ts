@@ -1,5 +1,6 @@
 import { CHANGE_ACTIONS, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import { DEPLOYMENT_ACTIONS, DEPLOYMENT_STATES } from '../../control/deployment-views.ts'
+import { ORDER_CHECKS } from '../../control/platform-views.ts'
 import {
   anyValue,
   array,
@@ -126,6 +127,19 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
   Quota: object({
     path: text(),
     limits: array(object({ of: text('`deployments`, or an offer'), max: integer, used: integer })),
+  }),
+  Validation: object({
+    valid: boolean,
+    violations: array(
+      object(
+        { check: oneOf(...ORDER_CHECKS), message: text() },
+        {
+          path: text('of the deployment; of a quota, its namespace'),
+          pointer: text('where it stands in the document of the deployment'),
+        },
+      ),
+    ),
+    order: { ...texts, description: 'the paths in the order of making; empty where they are not valid' },
   }),
   EnginePlan: enginePlan,
   JobLog: object({

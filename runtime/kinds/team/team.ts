@@ -1,6 +1,6 @@
 import { ruleText } from '../../governance/claim-rules.ts'
-import type { TeamSpec } from '../../governance/vocabulary.ts'
-import { array, boolean, closed, type Schema } from '../../manifest/json-schema.ts'
+import { ROLES, type TeamSpec } from '../../governance/vocabulary.ts'
+import { array, boolean, closed, object, oneOf, type Schema, text } from '../../manifest/json-schema.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { plainKind } from '../plain-kind.ts'
 
@@ -35,6 +35,12 @@ export const team = plainKind<TeamSpec>({
       },
     ),
     minProperties: 1,
+  },
+  status: {
+    schema: object({
+      roles: array(object({ path: text('a namespace that the caller may see'), role: oneOf(...ROLES) })),
+    }),
+    of: (reads, name) => ({ roles: reads.teamRoles(name) }),
   },
   columns: [
     { title: 'MEMBERS', cell: ({ members = [] }) => members.join(',') },

@@ -1,0 +1,100 @@
+import test, { type ExecutionContext } from 'ava'
+import { type Answer, governed, manifests } from './central.test.kit.ts'
+
+const db = (path: string, chosen: object = {}) => ({ path, uses: 'db', with: chosen })
+const from = (path: string) => ({ peer: { $output: `${path}#id` } })
+
+function checksIn({ body }: Answer): readonly string[] {
+  return body.violations
+    .map(({ check, path = '' }: Record<string, string>) => `${check} ${path}`.trim())
+    .sort()
+}
+
+async function start(t: ExecutionContext) {
+  const { first, person, withNewKey } = await governed(t)
+  const form = '{ properties: { size: { enum: [small, large] }, count: { type: integer }, peer: {} } }'
+  const setUp = manifests(
+    'Team a { members: [ana] }',
+    `Rule /rules/small { expression: "!has(deployment.with.size) || deployment.with.size != 'large'", message: Stay small. }`,
+    'Namespace /org { quota: { db: 9 }, roles: { viewer: [nobody] } }',
+    'Namespace /org/a { approvals: 0, quota: { db: 2 }, rules: [/rules/small], roles: { editor: [a] } }',
+    'Namespace /b { approvals: 0, quota: { db: 5 }, roles: { admin: [b], viewer: [a] } }',
+    'Namespace /zoo { roles: { admin: [b] } }',
+    `Offer db { form: ${form}, engines: [{ script: /db }] }`,
+    'Deployment /zoo/zebra { uses: db }',
+  )
+  t.is((await first('POST', 'apply', setUp)).status, 202)
+  const ci = await withNewKey({ name: 'ci', teams: ['a'], readOnly: true })
+  return { first, ci, ana: await person('ana'), ben: await person('ben', 'b') }
+}
+
+test('a validation tells every violation, changes nothing, and agrees with the order', async t => {
+  const { first, ana, ben, ci } = await start(t)
+  const audited = async () => (await first('GET', 'audit?limit=1')).body.items
+  const before = await audited()
+  const deployments = [
+    db('/org/a/one', { size: 'large', count: 'x', colour: 1, ...from('/org/a/two') }),
+    db('/org/a/two', from('/org/a/one')),
+    db('/org/a/three', from('/zoo/zebra')),
+    { path: '/org/a/four', uses: 'nothing' },
+    db('/b/seen'),
+    db('/zoo/hidden'),
+  ]
+  const all = [
+    'cycle',
+    'form /org/a/one',
+    'form /org/a/one',
+    'order /org/a/four',
+    'quota /org/a',
+    'reference /org/a/three',
+    'rights /b/seen',
+    'rights /zoo/hidden',
+    'rule /org/a/one',
+  ]
+  t.deepEqual(checksIn(await ana('POST', 'validate-dependencies', { deployments })), all)
+  for (const ask of [first, ci])
+    t.deepEqual(checksIn(await ask('POST', 'teams/a/validate', { deployments })), all)
+  t.is((await ben('POST', 'teams/a/validate', { deployments })).status, 403)
+  t.is((await first('POST', 'teams/typo/validate', { deployments })).status, 404)
+  const lost = { deployments: [{ ...db('/org/a/one'), for: ['no-group'] }] }
+  t.regex((await ana('POST', 'validate-dependencies', lost)).body.violations[0].message, /no-group/)
+
+  const good = [db('/org/a/two', from('/org/a/one')), db('/org/a/one')]
+  for (const [ask, route] of [
+    [ana, 'validate-dependencies'],
+    [ci, 'teams/a/validate'],
+  ] as const)
+    t.deepEqual((await ask('POST', route, { deployments: good })).body, {
+      valid: true,
+      violations: [],
+      order: ['/org/a/one', '/org/a/two'],
+    })
+  t.like((await ci('POST', 'validate-dependencies', { deployments: good.slice(1) })).body.violations, [
+    { check: 'rights' },
+  ])
+  t.deepEqual(await audited(), before)
+
+  t.is((await ci('POST', 'deploy', db('/org/a/one'))).status, 403)
+  t.is((await ana('POST', 'deploy', db('/b/seen'))).status, 403)
+  for (const one of good.toReversed())
+    t.like(await ana('POST', 'deploy', one), { status: 202, body: { kind: 'deploy' } })
+  t.like((await ana('POST', 'deploy', db('/org/a/three'))).body, { code: 'KONOR_ENGINE_QUOTA' })
+  t.like((await ana('GET', 'dependencies/graph')).body.edges, [{ from: '/org/a/two', to: '/org/a/one' }])
+  t.deepEqual((await ben('GET', 'dependencies/graph')).body.nodes, [])
+})
+
+test('a team is told with its roles and quotas, as far as the caller may see them', async t => {
+  const { first, ana, ben } = await start(t)
+  const [team] = (await ana('GET', 'teams')).body.items
+  const roles = [
+    { path: '/b', role: 'viewer' },
+    { path: '/org/a', role: 'editor' },
+  ]
+  t.like(team, { name: 'a', members: ['ana'], status: { roles } })
+  t.deepEqual((await ben('GET', 'teams/a')).body.status.roles, roles.slice(0, 1))
+  t.is((await first('POST', 'apply', team)).status, 202)
+  const pathsFor = async (ask: typeof first) =>
+    (await ask('GET', 'teams/a/quotas')).body.items.map(({ path }: Record<string, string>) => path)
+  t.deepEqual(await Promise.all([first, ana, ben].map(pathsFor)), [['/org', '/org/a'], ['/org/a'], []])
+  t.is((await first('GET', 'teams/typo/quotas')).status, 404)
+})
