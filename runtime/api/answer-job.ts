@@ -1,6 +1,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { JobState, JobView } from '../control/views.ts'
+import { hasEnded } from '../control/job-end.ts'
+import type { JobView } from '../control/views.ts'
 import { PREFER_WAIT_SECONDS_MAX } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { sendProblem } from './error-handler.ts'
@@ -27,10 +28,6 @@ export async function answerJob(
   const why = job.reason ?? 'see `groups` for each outcome'
   const failed = new KonorError('KONOR_API_JOB_FAILED', `job ${job.id} ended ${job.state}: ${why}`)
   return sendProblem(failed, request, reply, job)
-}
-
-export function hasEnded(state: JobState): boolean {
-  return state === 'succeeded' || state === 'failed' || state === 'cancelled'
 }
 
 /** A server that closes answers what it has: the job is durable and its caller can ask another central. */

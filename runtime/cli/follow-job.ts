@@ -1,11 +1,12 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type DeploymentView, overriddenText } from '../control/deployment-views.ts'
-import type { GroupOutcome, GroupView, JobState, JobView } from '../control/views.ts'
+import { hasEnded, isCausedBy } from '../control/job-end.ts'
+import type { GroupOutcome, GroupView, JobView } from '../control/views.ts'
 import { spreadOf } from '../kinds/group/spread.ts'
 import { visibleText } from '../ports/printable-text.ts'
 import { tellOnInterrupt } from './cli-io.ts'
 import { type Client, patientClient } from './client/client.ts'
-import { RemoteError } from './client/remote-error.ts'
+import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
 import { oneOf } from './output/print.ts'
 import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
@@ -15,7 +16,6 @@ import { sleep } from './sleep.ts'
 
 const POLL_MS = 200
 const BAR_WIDTH = 24
-const ENDED: ReadonlySet<JobState> = new Set(['succeeded', 'failed', 'cancelled'])
 
 /**
  * Follows a job to its end, with a bar where a person watches and a line for each change elsewhere, prints it, and
@@ -37,10 +37,9 @@ export async function followJob(
   if (job.state === 'succeeded') {
     // It went through, and still some process may have refused it, or died of it.
     for (const outcome of job.groups) if (outcome.reason !== undefined) io.note(outcomeText(outcome))
-    // Outputs that stay the same name the job that rolled them out back then.
     for (const { path, rollout } of job.deployments ?? [])
       if (rollout !== undefined)
-        await followOutputs(session, client, { path, rollout }, ({ createdAt }) => createdAt >= job.createdAt)
+        await followOutputs(session, client, { path, rollout }, found => isCausedBy(found, job))
     return job
   }
   if (fine === 'any-end') return job
@@ -70,7 +69,7 @@ export async function followOutputs(
   const stopTelling = tellOnInterrupt(io, `${what} roll out by themselves: konor job show ${rollout}`)
   const job = await untilEnded(session, client, found).finally(stopTelling)
   io.progress(undefined)
-  const isOld = !isNew(found) && ENDED.has(found.state)
+  const isOld = !isNew(found) && hasEnded(found.state)
   if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
   const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
   io.note(`${what}${isOld ? ' went out earlier' : ''}: job ${job.id} ${job.state}, ${groups}`)
@@ -105,8 +104,8 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   let job = accepted
   let told = ''
   const tellOrders = createOrderNotes(io)
-  if (!ENDED.has(job.state)) await client.learnOthers()
-  while (!ENDED.has(job.state)) {
+  if (!hasEnded(job.state)) await client.learnOthers()
+  while (!hasEnded(job.state)) {
     if (isOver(job)) {
       io.progress(undefined)
       const byItself =

@@ -2,7 +2,7 @@ import process from 'node:process'
 import { type Command, CommanderError } from 'commander'
 import { printableText } from '../ports/printable-text.ts'
 import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { RemoteError } from './client/remote-error.ts'
+import { RemoteError } from '../client/remote-error.ts'
 
 /** Runs the program with the arguments of this process; what goes wrong becomes its text and its exit code. */
 export async function runProgram(program: Command): Promise<void> {

@@ -1,7 +1,7 @@
 import type { GroupView, JobView, KeyView, PathView } from '../control/views.ts'
 import { isSealed } from '../sealing/sealed-value.ts'
 import type { Client } from './client/client.ts'
-import { RemoteError } from './client/remote-error.ts'
+import { RemoteError } from '../client/remote-error.ts'
 import { linesOf, NEW_KEYS_MAX, newKeysText, tellChange } from './output/change-text.ts'
 import type { EntryRow } from './output/columns.ts'
 import type { Session } from './session.ts'

@@ -1,4 +1,4 @@
-import { readEventStream } from '../../runtime/cli/client/event-stream.ts'
+import { readEventStream } from '../../runtime/client/event-stream.ts'
 import type { Central } from './centrals-cluster.ts'
 
 /** Follows the events of a cluster as a browser does: it goes on after the last id that it saw, wherever it can. */

@@ -61,6 +61,16 @@ test('an agent loads nothing of central, not even through others', t => {
   )
 })
 
+test('the client loads nothing of central and no package, not even through others', t => {
+  const central = ['runtime/central', 'runtime/engine', 'runtime/kernel', 'runtime/journal', 'runtime/api']
+  const packages = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies })
+  expectNone(
+    t,
+    'Programs of users load these with it:',
+    findLoads(files, 'runtime/client', [...central, ...packages]),
+  )
+})
+
 test('each layer refuses what lies above it', t => {
   const refused: readonly (readonly [path: string, specifier: string])[] = [
     ['actors/vocabulary/a.ts', '../job/machine.ts'],

@@ -49,6 +49,12 @@ export const LAYERS: readonly Layer[] = [
     why: 'The command line composes central and agent; the simulator declares its verbs itself.',
   },
   {
+    folder: 'runtime/client',
+    mayImport: ['actors/vocabulary', 'runtime/control', 'runtime/ports'],
+    packages: PURE,
+    why: 'The client lives in other people’s processes: it knows the terms of the API, and brings no package.',
+  },
+  {
     folder: 'runtime',
     mayImport: ['actors', 'policies'],
     why: 'Central speaks with agents over links; their code is not its own.',

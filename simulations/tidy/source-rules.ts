@@ -80,6 +80,7 @@ function breaches(file: SourceFile, rule: SourceRule): string[] {
 }
 
 function sizes(file: SourceFile): string[] {
+  if (file.path.endsWith('.generated.ts')) return []
   const lines = file.text.trimEnd().split('\n')
   const code = file.code.split('\n')
   const uncommented = file.uncommented.split('\n')

@@ -1,11 +1,22 @@
-import { PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
+import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
+import type { CentralView } from '../../control/fleet-views.ts'
+import { continueTrace, PAGE_ITEMS_MAX, rootState } from '../../control/rest-terms.ts'
 import type { Page } from '../../control/views.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
 import type { CliIo } from '../cli-io.ts'
 import { sleep } from '../sleep.ts'
-import { createRequester, type Query, readJson, refusalIn, type RequesterOptions } from './requester.ts'
-import { RemoteError } from './remote-error.ts'
+import type { StreamedEvent } from '../../client/event-stream.ts'
+import { followEvents, type Following } from '../../client/follow-events.ts'
+import { pagesOf } from '../../client/pages.ts'
+import { createRequester, jsonOf, type Query, type RequesterOptions } from '../../client/requester.ts'
+import { AWAY_MS_MAX, isAway, WHEN_BUSY } from '../../client/retry-rules.ts'
+
+export interface ClientOptions extends Omit<RequesterOptions, 'clock' | 'headers' | 'retries'> {
+  /** The span of the program that started this one, whose trace is continued. */
+  readonly traceparent?: string | undefined
+  /** Why its writes are made. */
+  readonly message?: string | undefined
+}
 
 export interface Body {
   readonly type: string
@@ -22,7 +33,7 @@ export interface WriteOptions {
 export interface Client {
   /** The central that is asked now. */
   readonly url: string
-  /** As `Requester.learnOthers`; what fails is no matter. */
+  /** Asks for the other centrals, since the one that a long command began with may go. What fails is no matter. */
   learnOthers(): Promise<void>
   get<View>(path: string, query?: Query): Promise<View>
   /** All items of a list, page by page. */
@@ -35,53 +46,49 @@ export interface Client {
   ): Promise<View>
   /** An open answer of server-sent events; ends with the signal. */
   stream(path: string, query: Query, lastEventId: string | undefined, signal: AbortSignal): Promise<Response>
+  /** Public events without a gap, until the signal. */
+  events(following: Following): AsyncIterable<StreamedEvent>
 }
 
-export function createClient(options: RequesterOptions): Client {
-  const requester = createRequester(options)
-  const { base, ask } = requester
-  const get = async <View>(path: string, query: Query = {}): Promise<View> =>
-    readJson<View>(await ask(path, { ...query, index: requester.index() }, {}), base())
+export function createClient(options: ClientOptions): Client {
+  const given = traceIdOf(options.traceparent) === undefined ? undefined : options.traceparent
+  const traceparent = given ?? continueTrace(undefined, options.random)
+  const requester = createRequester({
+    ...options,
+    clock: nodeClock,
+    retries: WHEN_BUSY,
+    headers: { traceparent, ...(given === undefined ? { tracestate: rootState(traceparent) } : {}) },
+  })
+  const { ask, centrals } = requester
+  const get = <View>(path: string, query: Query = {}): Promise<View> =>
+    ask({ path, query, index: requester.index() }, jsonOf<View>)
 
   return {
     get url() {
-      return base()
+      return centrals.url
     },
-    learnOthers: () => requester.learnOthers().catch(() => {}),
+    learnOthers: () =>
+      ask({ path: '/api/v1/centrals', isAskedOnce: true }, jsonOf<Page<CentralView>>)
+        .then(({ items }) => centrals.learn(items.map(({ url }) => url)))
+        .catch(() => {}),
     get,
     async list<Item>(path: string, query: Query = {}) {
       const items: Item[] = []
-      let cursor: string | undefined
-      do {
-        const page = await get<Page<Item>>(path, { ...query, limit: PAGE_ITEMS_MAX, cursor })
-        items.push(...page.items)
-        cursor = page.next ?? undefined
-      } while (cursor !== undefined)
+      const pages = pagesOf(cursor => get<Page<Item>>(path, { ...query, limit: PAGE_ITEMS_MAX, cursor }))
+      for await (const page of pages) items.push(...page)
       return items
     },
-    async write<View>(method: string, path: string, { query = {}, body, headers }: WriteOptions = {}) {
-      const idempotencyKey = Buffer.from(options.random.bytes(16)).toString('hex')
-      const response = await ask(path, query, {
-        method,
-        headers: {
-          'idempotency-key': idempotencyKey,
-          ...(options.message ? { 'konor-message': encodeURIComponent(options.message) } : {}),
-          ...(body === undefined ? {} : { 'content-type': body.type }),
-          ...headers,
-        },
-        ...(body === undefined ? {} : { body: body.text }),
-      })
-      return response.status === 204 ? (undefined as View) : readJson<View>(response, base())
-    },
-    async stream(path, query, lastEventId, signal) {
-      const headers = {
-        accept: 'text/event-stream',
-        ...(lastEventId === undefined ? {} : { 'last-event-id': lastEventId }),
-      }
-      const response = await requester.send(path, query, { headers, signal })
-      if (!response.ok) throw await refusalIn(response, base())
-      return response
-    },
+    write: <View>(method: string, path: string, { query = {}, body, headers = {} }: WriteOptions = {}) =>
+      ask({ method, path, query, body, headers, message: options.message }, jsonOf<View>),
+    stream: (path, query, lastEventId, signal) =>
+      requester.open({
+        path,
+        query,
+        headers: lastEventId === undefined ? {} : { 'last-event-id': lastEventId },
+        signal,
+        isAskedOnce: true,
+      }),
+    events: following => followEvents(requester, following),
   }
 }
 
@@ -90,8 +97,6 @@ export function jsonBody(value: unknown): Body {
   return { type: 'application/json', text: JSON.stringify(value) }
 }
 
-/** A central that restarts is back before; one that is lost for good is told then. */
-const AWAY_MS_MAX = 5 * 60_000
 const RETRY_MS = 500
 
 type Reads = Pick<Client, 'get' | 'list'>
@@ -133,10 +138,4 @@ export function patientClient(
     get: <View>(...asked: Parameters<Client['get']>) => patiently(() => client.get<View>(...asked)),
     list: <Item>(...asked: Parameters<Client['list']>) => patiently(() => client.list<Item>(...asked)),
   }
-}
-
-/** Whether it may answer later: nobody is there, or nobody leads yet. */
-function isAway(error: unknown): boolean {
-  if (error instanceof RemoteError) return error.problem.retryable
-  return isKonorError(error, 'KONOR_CLI_UNREACHABLE') || isKonorError(error, 'KONOR_CLI_TIMED_OUT')
 }

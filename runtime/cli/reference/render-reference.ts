@@ -4,6 +4,7 @@ import { generateOpenApi } from '../../api/generate-openapi.ts'
 import { KINDS } from '../../kinds/kinds.ts'
 import { manifestSchema } from '../../manifest/manifest-schema.ts'
 import { releaseVersion } from '../program-version.ts'
+import { renderClient } from './render-client.ts'
 import { lessonOf } from '../verb.ts'
 import { type Setting, type SettingSection, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
@@ -12,16 +13,18 @@ import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
 import { AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../../api/metrics/metric-table.ts'
 
-/** Every generated file below `docs/reference`, by its path there; `program` is the whole of `konor`. */
+/** Every generated file, by its path from `docs/reference`; `program` is the whole of `konor`. */
 export async function renderReference(program: Command): Promise<ReadonlyMap<string, string>> {
   const pages = ERROR_CODES.map(code => [`errors/${errorPageName(code)}.md`, errorPage(code)] as const)
+  const openApi = await generateOpenApi(releaseVersion())
   return new Map([
     ['cli.md', renderCliReference(program)],
     ['config.md', renderConfigReference()],
     ['errors/README.md', renderErrorIndex()],
     ['metrics.md', renderMetricsReference()],
     ['manifest.schema.json', `${JSON.stringify(manifestSchema(KINDS), null, 2)}\n`],
-    ['openapi.json', await generateOpenApi(releaseVersion())],
+    ['openapi.json', openApi],
+    ['../../runtime/client/api.generated.ts', renderClient(openApi)],
     ...pages,
   ])
 }

@@ -2,7 +2,7 @@ import type { DeploymentView, EnginePlanView, OfferView } from '../../control/de
 import type { Column } from '../../kinds/column.ts'
 import { deployment } from '../../kinds/deployment/deployment.ts'
 import type { Client } from '../client/client.ts'
-import { unlessMissing } from '../client/remote-error.ts'
+import { unlessMissing } from '../../client/remote-error.ts'
 import { fieldColumns, fieldsOf } from '../offer-form.ts'
 import { coveredEntries, entryColumns } from '../output/columns.ts'
 import { block, troubleText } from '../output/deployment-text.ts'

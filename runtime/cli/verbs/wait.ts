@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { patientClient } from '../client/client.ts'
-import { unlessMissing } from '../client/remote-error.ts'
+import { unlessMissing } from '../../client/remote-error.ts'
 import { conditionOf, type ConditionState } from '../condition.ts'
 import { ExitWith } from '../run-program.ts'
 import type { GroupView } from '../../control/views.ts'

@@ -2,7 +2,7 @@ import process from 'node:process'
 import type { Command } from 'commander'
 import type { EventView } from '../../control/views.ts'
 import { nodeClock } from '../../ports/node/node-clock.ts'
-import { followEvents, type StreamedEvent } from '../client/event-stream.ts'
+import type { StreamedEvent } from '../../client/event-stream.ts'
 import { openSession, type Session } from '../session.ts'
 import { teach } from '../verb.ts'
 
@@ -23,11 +23,20 @@ export function declareWatch(program: Command): void {
       if (session.settings.durationMs('timeout') !== undefined)
         nodeClock.startTimer(session.followTimeoutMs, () => stopped.abort())
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
-      const events = followEvents(session.client(), {
+      const client = session.client()
+      const events = client.events({
         group,
         since: options.since,
         signal: stopped.signal,
-        io: session.io,
+        awayMsMax: Infinity,
+        onConnected: async isAgain =>
+          isAgain
+            ? session.io.note('connected again: what happened meanwhile follows')
+            : client.learnOthers(),
+        onLost(cause) {
+          if (cause !== undefined) session.io.detail(`the stream broke: ${String(cause)}`)
+          session.io.note('connection lost; connecting again …')
+        },
       })
       for await (const event of events) session.io.out(`${lineOf(session, event)}\n`)
     })

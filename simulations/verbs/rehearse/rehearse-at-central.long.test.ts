@@ -7,7 +7,7 @@ import { testInFull } from '../../kit/test-in-full.ts'
 import { startCluster } from '../../../runtime/cli/cluster.test.kit.ts'
 import type { RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
 import type { RehearsalView } from '../../../runtime/rehearsals/rehearsal-view.ts'
-import { readEventStream } from '../../../runtime/cli/client/event-stream.ts'
+import { readEventStream } from '../../../runtime/client/event-stream.ts'
 
 const manifest = (rateLimit: number): string => `apiVersion: konorkestra/v1
 kind: ConfigSet

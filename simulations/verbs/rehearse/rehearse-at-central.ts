@@ -2,7 +2,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
 import type { RehearsalView } from '../../../runtime/rehearsals/rehearsal-view.ts'
 import { type Client, jsonBody } from '../../../runtime/cli/client/client.ts'
-import { readEventStream } from '../../../runtime/cli/client/event-stream.ts'
+import { readEventStream } from '../../../runtime/client/event-stream.ts'
 import { readManifests } from '../../../runtime/cli/manifest-files.ts'
 import type { RehearseWish } from './rehearse-flags.ts'
 

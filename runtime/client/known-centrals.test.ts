@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KnownCentrals } from './requester.ts'
+import { KnownCentrals } from './known-centrals.ts'
 
 test('given centrals are asked one after the other, and named ones after them', t => {
   const centrals = new KnownCentrals('https://a:7600/, https://b:7600')

@@ -1,0 +1,95 @@
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
+import { forUsers } from './client-error.ts'
+import { type Asking, jsonOf, newIdempotencyKey, type Query, type Requester } from './requester.ts'
+import type { Route, VersionedWriteOptions } from './route.ts'
+
+/** The parameters of path and query by their names, and `body`. */
+export type Parameters = Readonly<Record<string, unknown>>
+
+/** Calls one operation; throws `ClientError`. */
+export async function callRoute(
+  requester: Requester,
+  route: Route,
+  parameters: Parameters = {},
+  options: VersionedWriteOptions = {},
+): Promise<unknown> {
+  const isWrite = route.method !== 'GET'
+  const isKeyed = isWrite && route.happensAgain !== true
+  const idempotencyKey = isKeyed ? (options.idempotencyKey ?? newIdempotencyKey(requester.random)) : undefined
+  let mayHaveHappened = false
+  try {
+    const asking = askingOf(requester, route, parameters, options)
+    return await requester.ask(
+      { ...asking, idempotencyKey, onDoubt: () => void (mayHaveHappened = isWrite) },
+      route.answers === 'text' ? response => response.text() : jsonOf,
+    )
+  } catch (thrown) {
+    throw forUsers(thrown, { idempotencyKey, mayHaveHappened })
+  }
+}
+
+export function askingOf(
+  requester: Requester,
+  route: Route,
+  { body, ...named }: Parameters,
+  { signal, timeoutMs, message, ifVersion, headers }: VersionedWriteOptions,
+): Asking {
+  const query = { ...named }
+  const path = route.path.replaceAll(/\{(\w+)\}/g, (_, name: string) => {
+    delete query[name]
+    return segmentOf(name, named[name])
+  })
+  const readsOwnWrites = route.takesIndex === true && query['index'] === undefined
+  return {
+    method: route.method,
+    path,
+    query: query as Query,
+    index: readsOwnWrites ? requester.index() : undefined,
+    body: bodyOf(route, body),
+    headers: {
+      ...(route.answers === 'text' ? { accept: '*/*' } : {}),
+      ...conditionOf(ifVersion),
+      ...headers,
+    },
+    happensAgain: route.happensAgain === true,
+    alsoAnswers: route.alsoAnswers,
+    message,
+    signal,
+    timeoutMs,
+  }
+}
+
+/** An address drops the segments `.` and `..`, however they are encoded: deleting the key `.` would delete its path. */
+function segmentOf(name: string, value: unknown): string {
+  const text = typeof value === 'string' || typeof value === 'number' ? String(value) : ''
+  if (!/^\.{0,2}$/.test(text) && text.isWellFormed()) return encodeURIComponent(text)
+  throw new KonorError(
+    'KONOR_API_INVALID_REQUEST',
+    `${name} cannot be ${JSON.stringify(value)} in an address`,
+  )
+}
+
+function conditionOf(version: number | undefined): Readonly<Record<string, string>> {
+  if (version === undefined) return {}
+  return version === 0 ? { 'if-none-match': '*' } : { 'if-match': `"${version}"` }
+}
+
+function bodyOf({ takesManifests }: Route, body: unknown): Asking['body'] {
+  if (body === undefined) return undefined
+  if (takesManifests === true && typeof body === 'string') return { type: 'application/yaml', text: body }
+  const isFiles = takesManifests === true && Object.hasOwn(Object(body) as object, 'sources')
+  return {
+    type: isFiles ? SOURCES_MEDIA_TYPE : 'application/json',
+    text: JSON.stringify(body, refuseNonFinite),
+  }
+}
+
+/** JSON would write `null` for them, and that would be rolled out. */
+function refuseNonFinite(key: string, value: unknown): unknown {
+  if (typeof value !== 'number' || Number.isFinite(value)) return value
+  throw new KonorError(
+    'KONOR_API_INVALID_REQUEST',
+    `${JSON.stringify(key)} is ${value}, which JSON cannot hold`,
+  )
+}

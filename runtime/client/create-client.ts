@@ -1,0 +1,136 @@
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Page } from '../control/views.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Random } from '../ports/random.ts'
+import { type Event, type Job, type Operations, type Reset, ROUTES } from './api.generated.ts'
+import { askingOf, callRoute, type Parameters } from './call-route.ts'
+import { ClientError, forUsers } from './client-error.ts'
+import type { Client, ClientOptions, EventOptions, EventOrGap, Gap, StreamMessage } from './client.ts'
+import { chunksOf, readEventStream } from './event-stream.ts'
+import { unexpected, unreachable } from './failures.ts'
+import { followEvents, positionAt } from './follow-events.ts'
+import { pagesOf } from './pages.ts'
+import { createRequester, type Requester } from './requester.ts'
+import { AWAY_MS_MAX, whenRetryable } from './retry-rules.ts'
+import type { CallOptions, Route } from './route.ts'
+import { waitForJob } from './wait-for-job.ts'
+
+const TIMEOUT_MS_DEFAULT = 30_000
+const RETRIES_DEFAULT = 10
+
+/** As `createClient`, with the clock and the randomness given. */
+export function createClientOn(clock: Clock, random: Random, options: ClientOptions): Client {
+  const { token, apiKey, timeoutMs = TIMEOUT_MS_DEFAULT, retries = RETRIES_DEFAULT } = options
+  if (!(timeoutMs > 0)) throw invalid('timeoutMs must be above 0')
+  if (!(retries >= 0)) throw invalid('retries must be 0 or more')
+  const requester = createRequester({
+    url: addressesOf(options.url),
+    apiKey,
+    bearer: token === undefined ? undefined : async () => token(),
+    timeoutMs,
+    retries: whenRetryable(retries),
+    clock,
+    random,
+    trace: options.log ?? (() => {}),
+  })
+  const methods = Object.entries<Route>(ROUTES)
+    .filter(([, route]) => route.answers !== 'stream')
+    .map(([name, route]) => [
+      name,
+      (parameters?: Parameters, call?: CallOptions) => callRoute(requester, route, parameters, call),
+    ])
+  const api = Object.fromEntries(methods) as Operations
+  return {
+    ...api,
+    apply: (body, { plan, onFailure, supersede, ...write } = {}) =>
+      api.postApply({ body, plan, onFailure, supersede }, write) as Promise<Job>,
+    waitForJob: (job, wait) => waitForJob(api, clock, typeof job === 'string' ? job : job.id, wait),
+    list: (name, ...[parameters, call]) =>
+      itemsOf(requester, ROUTES[name], { ...parameters } as Parameters, call),
+    events: following => eventsOf(requester, following ?? {}),
+    async position(call) {
+      await api.getFreeze({}, call)
+      const index = requester.index()
+      if (index === undefined) throw new ClientError(unexpected('the answer has no Konor-Index'))
+      return positionAt(index)
+    },
+    stream: (name, ...[parameters, call]) =>
+      messagesOf(requester, ROUTES[name], { ...parameters } as Parameters, call ?? {}),
+  }
+}
+
+/** An address is not quoted where it is refused: a key may have got into it. */
+function addressesOf(given: ClientOptions['url']): string {
+  const all = [given].flat().join(',')
+  for (const [at, text] of all.split(',').entries()) {
+    const url = URL.canParse(text) ? new URL(text) : undefined
+    if (url === undefined || !/^https?:$/.test(url.protocol))
+      throw invalid(`address ${at + 1} of url must begin with http:// or https://`)
+    if (url.username + url.password + url.search + url.hash !== '')
+      throw invalid(`address ${at + 1} of url may have no user, password, query or fragment`)
+  }
+  return all
+}
+
+function invalid(message: string): ClientError {
+  return new ClientError(new KonorError('KONOR_CLI_CONFIG_INVALID', message))
+}
+
+async function* itemsOf<Item>(
+  requester: Requester,
+  route: Route,
+  parameters: Parameters,
+  options: CallOptions | undefined,
+): AsyncGenerator<Item> {
+  const read = (cursor: unknown = parameters['cursor']) =>
+    callRoute(requester, route, { ...parameters, cursor }, options) as Promise<Page<Item>>
+  for await (const page of pagesOf(read)) yield* page
+}
+
+async function* eventsOf(requester: Requester, options: EventOptions): AsyncGenerator<EventOrGap> {
+  const { awayMsMax = AWAY_MS_MAX, onConnection } = options
+  const events = followEvents(requester, {
+    ...options,
+    awayMsMax,
+    onConnected: () => onConnection?.('connected'),
+    onLost: () => onConnection?.('lost'),
+  })
+  try {
+    for await (const { event, data, after } of events)
+      yield event === 'reset'
+        ? gapOf(JSON.parse(data) as Reset, after)
+        : { kind: 'event', ...(JSON.parse(data) as Event) }
+  } catch (thrown) {
+    throw forUsers(thrown)
+  }
+}
+
+function gapOf(reset: Reset, after = reset.id): Gap {
+  const [timeline, seq = 0] = after.split(/[-.]/).map(Number)
+  const [timelineNow, seqNow = 0] = reset.id.split(/[-.]/).map(Number)
+  return {
+    kind: 'gap',
+    reason: timeline === timelineNow && seq <= seqNow ? 'compacted' : 'other-history',
+    ...reset,
+  }
+}
+
+async function* messagesOf(
+  requester: Requester,
+  route: Route,
+  parameters: Parameters,
+  options: CallOptions,
+): AsyncGenerator<StreamMessage> {
+  const { signal } = options
+  try {
+    const response = await requester.open(askingOf(requester, route, parameters, options))
+    // Not every stream has a heartbeat, so silence says nothing here.
+    for await (const message of readEventStream(chunksOf(response, requester.clock, Infinity, signal)))
+      yield { ...message, data: JSON.parse(message.data) }
+  } catch (thrown) {
+    signal?.throwIfAborted()
+    // `fetch` tells of a body that broke with a `TypeError`.
+    throw forUsers(thrown instanceof TypeError ? unreachable(requester.centrals.names, thrown) : thrown)
+  }
+  signal?.throwIfAborted()
+}

@@ -1,0 +1,50 @@
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { PROBLEM_MEDIA_TYPE, type Problem } from '../control/problem.ts'
+import { RemoteError } from './remote-error.ts'
+
+/** What a proxy answers when nothing behind it does. */
+const GATEWAY_STATUSES: ReadonlySet<number> = new Set([502, 503, 504])
+
+/** What an answer that is no success means. */
+export async function refusalIn(response: Response, base: string): Promise<RemoteError | KonorError> {
+  const { status, headers } = response
+  if (headers.get('content-type')?.startsWith(PROBLEM_MEDIA_TYPE) === true) {
+    const problem = (await response.json()) as Problem | null
+    if (typeof problem?.code === 'string') return new RemoteError(problem)
+  } else await response.body?.cancel()
+  if (GATEWAY_STATUSES.has(status))
+    return new KonorError('KONOR_CLI_UNREACHABLE', `${base} answered ${status}: no central is behind it`)
+  const location = headers.get('location')
+  if (status >= 400 || location === null || !URL.canParse(location, base))
+    return unexpected(`${base} answered ${status} without a problem document`)
+  const { origin, pathname } = new URL(location, base)
+  return unexpected(
+    `${base} redirects to ${origin}${pathname}, and a key is sent to no redirect's target: give the address of central itself`,
+  )
+}
+
+export function unexpected(message: string): KonorError {
+  return new KonorError('KONOR_CLI_UNEXPECTED_ANSWER', message)
+}
+
+export function timedOut(base: string): KonorError {
+  return new KonorError('KONOR_CLI_TIMED_OUT', `${base} did not answer in time`)
+}
+
+export function unreachable(base: string, cause: unknown): KonorError {
+  const why = causeCode(cause)
+  const message = `no central answers at ${base}${why === undefined ? '' : ` (${why})`}`
+  return new KonorError('KONOR_CLI_UNREACHABLE', message, { cause })
+}
+
+/** Why `fetch` failed, as the system says it. */
+export function causeCode(error: unknown): string | undefined {
+  const cause = error instanceof Error ? error.cause : undefined
+  const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
+  return typeof code === 'string' ? code : undefined
+}
+
+/** Whether `fetch` failed before there was a connection, so that no central can have seen the request. */
+export function wasNeverSent(error: unknown): boolean {
+  return /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$|CERT/.test(causeCode(error) ?? '')
+}

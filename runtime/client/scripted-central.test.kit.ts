@@ -1,0 +1,90 @@
+import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import type { ExecutionContext } from 'ava'
+import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { PROBLEM_MEDIA_TYPE, problemOf } from '../control/problem.ts'
+import type { Clock } from '../ports/clock.ts'
+import { nodeRandom } from '../ports/node/node-random.ts'
+import type { ClientOptions } from './client.ts'
+import { createClientOn } from './create-client.ts'
+
+export const KEY = 'konor_the-secret-of-this-test'
+
+export type Step = (response: ServerResponse) => void
+
+interface Heard {
+  readonly url: URL
+  readonly headers: IncomingHttpHeaders
+  readonly body: string
+}
+
+/** A server that answers by these steps, by the last one for ever. */
+export async function scripted(t: ExecutionContext, ...steps: readonly Step[]) {
+  const heard: Heard[] = []
+  const server = createServer((request, response) => {
+    void text(request).then(body => {
+      heard.push({ url: new URL(request.url ?? '', 'http://central'), headers: request.headers, body })
+      steps[Math.min(heard.length, steps.length) - 1]?.(response)
+    })
+  })
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  const close = (): void => server.close().closeAllConnections()
+  t.teardown(close)
+  const queried = (name: string) => heard.map(({ url }) => url.searchParams.get(name))
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, heard, queried, close }
+}
+
+export const json =
+  (body: unknown, index = '1-1'): Step =>
+  response =>
+    response
+      .writeHead(200, { 'content-type': 'application/json', 'konor-index': index })
+      .end(JSON.stringify(body))
+
+export const refusal =
+  (code: ErrorCode, headers = {}, details = {}): Step =>
+  response => {
+    const problem = problemOf(new KonorError(code, 'refused', { details }), '/', 'trace')
+    response
+      .writeHead(problem.status, { 'content-type': PROBLEM_MEDIA_TYPE, ...headers })
+      .end(JSON.stringify(problem))
+  }
+
+export const dies: Step = response => response.destroy()
+
+export const diesAnswering: Step = response =>
+  response.writeHead(200, { 'content-type': 'application/json' }).write('{"id":', () => response.destroy())
+
+const PAUSE_MS_MAX = 10_000
+
+/** A client whose pauses pass at once. Its longer timers, the timeouts, fire only by `timeOut`. */
+export function hastyClient(url: ClientOptions['url'], options: Partial<ClientOptions> = {}) {
+  const pauses: number[] = []
+  const timeouts = new Map<() => void, number>()
+  let nowMs = 0
+  const clock: Clock = {
+    monotonicMs: () => nowMs,
+    wallMs: () => nowMs,
+    startTimer(delayMs, fire) {
+      if (delayMs > PAUSE_MS_MAX) {
+        timeouts.set(fire, nowMs + delayMs)
+        return () => void timeouts.delete(fire)
+      }
+      pauses.push(delayMs)
+      nowMs += delayMs
+      const immediate = setImmediate(fire)
+      return () => clearImmediate(immediate)
+    },
+  }
+  /** Lets time pass until the next timeout. */
+  const timeOut = (): void => {
+    const [next] = [...timeouts].sort((a, b) => a[1] - b[1])
+    if (next === undefined) throw new Error('nothing waits')
+    nowMs = next[1]
+    next[0]()
+  }
+  const client = createClientOn(clock, nodeRandom, { url, apiKey: KEY, timeoutMs: 120_000, ...options })
+  return { client, pauses, timeouts, timeOut }
+}
