@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import test from 'ava'
 import { GOOD_KEY } from '../api/memory-control.test.kit.ts'
 import { startTestApi } from '../api/start-test-api.test.kit.ts'
@@ -40,4 +41,10 @@ test('the routes of the API understand what the client sends', async t => {
   t.regex(await konor.getMetrics(), /^# HELP/)
   await konor.postFreeze()
   t.like(await konor.getHealthReady(), { ready: false })
+})
+
+test('the guide shows the example that is compiled and run', t => {
+  const read = (path: string) => readFileSync(new URL(`../../../docs/${path}`, import.meta.url), 'utf8')
+  const example = read('examples/client/set-limit.ts').replace(/'[./]+runtime.*'/, "'konorkestra/client'")
+  t.true(read('guides/clients.md').includes(example))
 })

@@ -90,8 +90,8 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'docs/examples',
-    mayImport: ['agent/sdk', 'runtime/authoring'],
-    why: 'An example shows what users can import: the SDK and the kit for policies.',
+    mayImport: ['agent/sdk', 'runtime/authoring', 'runtime/client'],
+    why: 'An example shows what users can import: the SDK, the client and the kit for policies.',
   },
 ]
 
