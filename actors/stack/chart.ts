@@ -12,6 +12,7 @@ import {
   totalOf,
   type Trouble,
 } from './context.ts'
+import { answered, isSound, lookGuards, lookInstructions, lookUpdates, whileIdle } from './looks.ts'
 
 /** An apply that is killed so often, as for its memory, is not begun again. */
 export const CUTS_MAX = 3
@@ -85,7 +86,7 @@ export const stackChart = defineChart<Context>({
         entry: 'announceIdle',
         on: {
           ORDER: { target: 'choosing', actions: 'queue' },
-          LOOKED: { guard: 'isSound', actions: ['noteLook', 'announceIdle'] },
+          ...whileIdle,
         },
       },
       planning: {
@@ -187,7 +188,7 @@ export const stackChart = defineChart<Context>({
       isSame(order, event.order) && next === null && (task?.abortedBy ?? null) === null,
     isSameAsNext: ({ next }, { order }: Event<'ORDER'>) => isSame(next, order),
     isAboutOrder: ({ order }, { job }: Event<'ABORT'>) => isAbout(order, job),
-    isSound,
+    ...lookGuards,
     // The same inputs as last time, and yet there is something to do: somebody changed the thing itself.
     isDrift: (context, { plan }: Event<'PLANNED'>) =>
       isSound(context) &&
@@ -244,14 +245,9 @@ export const stackChart = defineChart<Context>({
     noteApproval: ({ plan }, { by }: Promotion) => ({
       plan: plan && { ...plan, approvals: [...new Set([...plan.approvals, by])] },
     }),
-    noteLook: ({ plan: before }, { plan, at }: Event<'LOOKED'>) =>
-      plan === null
-        ? { plan: before, trouble: null, seenAtMs: at.wallMs }
-        : {
-            plan,
-            trouble: { ...failure(`it is not as ordered: ${planText(plan)}`), is: 'drifted' as const },
-          },
-    noteDone: ({ order, applied, previous }, { outputs, at }: Event<'DONE'>) => ({
+    ...lookUpdates,
+    noteDone: ({ order, applied, previous, unlooked }, { outputs, at }: Event<'DONE'>) => ({
+      ...answered({ unlooked }),
       ...(order?.to === 'destroy'
         ? { applied: null, previous: null, touched: null, state: null }
         : {
@@ -286,6 +282,7 @@ export const stackChart = defineChart<Context>({
     forgetDoubts: () => ({ doubts: [] }),
   },
   instructions: {
+    ...lookInstructions,
     tellOvertaken: ({ path, order, next }) => (next === null ? [] : overtaken(path, order, next)),
     tellNextOvertaken: ({ path, next }, { order }: Event<'ORDER'>) => overtaken(path, next, order),
     tellAborted: ({ path, order }, { by }: Event<'ABORT'>) =>
@@ -313,13 +310,6 @@ export const stackChart = defineChart<Context>({
 
 export function planText({ changes, counts }: Pick<StackPlan, 'changes' | 'counts'>): string {
   return changesText(changes, totalOf(counts))
-}
-
-/** Whether the last apply came to its end, so that the thing was once just as `applied` says. */
-function isSound({ applied, touched, trouble }: Context): boolean {
-  return (
-    applied !== null && touched?.inputs === applied.inputs && (trouble === null || trouble.is === 'drifted')
-  )
 }
 
 function isAborted({ task }: Context): boolean {

@@ -145,6 +145,10 @@ export interface StackContext {
   readonly sealed?: readonly SealedOutput[]
   /** When an engine last said that all is as ordered. */
   readonly seenAtMs: number | null
+  /** When a look last found drift. Since fold version 11, as is `unlooked`. */
+  readonly driftSeenAtMs?: number
+  /** Looks have failed since then, the last one for this reason. It says nothing of the thing itself. */
+  readonly unlooked?: { readonly sinceMs: number; readonly why: string } | null
 }
 
 /** What a deployment gave out last. */
@@ -170,8 +174,9 @@ export type StackEvent =
   | { readonly type: 'FAILED'; readonly diagnostics: readonly Diagnostic[] }
   | { readonly type: 'CUT_OFF'; readonly unknown: readonly ResourceChange[] }
   | { readonly type: 'LOST' }
-  /** A plan of what runs, made for a `diff`; null where it changes nothing. */
-  | { readonly type: 'LOOKED'; readonly plan: StackPlan | null }
+  /** A plan of what runs; null where it changes nothing. `for` is left out before fold version 11. */
+  | { readonly type: 'LOOKED'; readonly plan: StackPlan | null; readonly for?: 'diff' | 'watch' }
+  | { readonly type: 'UNLOOKED'; readonly why: string }
   | { readonly type: 'APPROVE' | 'PROMOTE'; readonly by: string }
   /** With `job`, only the order of that job. `isGentle` lets an apply go on that has begun. */
   | { readonly type: 'ABORT'; readonly by: string; readonly job?: string; readonly isGentle?: boolean }

@@ -15,6 +15,8 @@ export interface OfferSpec {
   readonly for?: readonly string[]
   readonly form?: Readonly<Record<string, CborValue>>
   readonly engines: readonly EngineChoice[]
+  /** A duration, or `never`. */
+  readonly lookEvery?: string
   readonly files?: Readonly<Record<string, string>>
 }
 

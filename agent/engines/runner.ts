@@ -12,7 +12,7 @@ import {
 import type { Logger } from '../../runtime/ports/logger.ts'
 import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
 import type { Engine } from './engine.ts'
-import { Site } from './site.ts'
+import { endPlansIn, Site } from './site.ts'
 import { type Report, TaskWork } from './task-work.ts'
 
 /** Tasks at one time: each may be a Terraform with providers of some hundred megabytes. */
@@ -58,7 +58,11 @@ export class Runner {
     this.#swept ??= this.#sweep().catch((err: unknown) =>
       this.#options.logger.warn({ err }, 'old folders stay'),
     )
-    for (const working of this.#sites.values()) working.sentState = undefined
+    for (const working of this.#sites.values()) {
+      working.sentState = undefined
+      // Central has given up on the previews of the link before, and may be another one that knows nothing of them.
+      if (working.task.do === 'preview') working.stop.abort()
+    }
     link.send('engines', () =>
       encodeRunnerMessage({ t: 'engines', engines: [...this.#options.engines.keys()] }),
     )
@@ -96,8 +100,10 @@ export class Runner {
       ended: Promise.resolve(),
     }
     this.#sites.set(name, working)
+    const work = () => this.#work(name, task, working)
+    // Central bounds the looks, and stops them for other work. One that is slow to end must not hold a turn meanwhile.
     working.ended = Promise.resolve(before?.ended ?? this.#swept)
-      .then(() => this.#inTurn(() => this.#work(name, task, working)))
+      .then(() => (task.isLook ? work() : this.#inTurn(work)))
       .catch((err: unknown) => this.#options.logger.error({ err, path: task.path }, 'a task has broken off'))
   }
 
@@ -114,9 +120,10 @@ export class Runner {
       working.last = last
       this.#send(working)
     }
-    logger.info(about, `${task.do} begins`)
+    const what = task.isLook ? 'look' : task.do
+    logger.info(about, `${what} begins`)
     await new TaskWork({ task, engine, site, stop: working.stop.signal, report }).run()
-    logger.info({ ...about, result: working.last?.result?.is }, `${task.do} has ended`)
+    logger.info({ ...about, result: working.last?.result?.is }, `${what} has ended`)
     // What an apply came to is on the disk, and its report holds a whole state.
     if (task.do !== 'plan' && this.#sites.get(name) === working) this.#sites.delete(name)
     if (task.do === 'preview') await rm(site.folder, { recursive: true, force: true })
@@ -148,14 +155,19 @@ export class Runner {
 
   /** Removes what previews left at a crash, and the records of deployments that were destroyed long ago. */
   async #sweep(): Promise<void> {
-    const { folder } = this.#options
+    const { folder, logger } = this.#options
     await nodeDisk.ensureDir(folder, 0o700)
     for (const name of await nodeDisk.list(folder)) {
       const site = join(folder, name)
       const isGone = !existsSync(join(site, 'state')) && !existsSync(join(site, 'files'))
       const isOld = Date.now() - (await stat(site)).mtimeMs > GONE_KEPT_MS
-      if (/^preview-[0-9A-Z]{26}/.test(name) || (isGone && isOld))
-        await rm(site, { recursive: true, force: true })
+      const remove = () => rm(site, { recursive: true, force: true })
+      // No task waits for the end of a plan that was left running.
+      if (/^preview-[0-9a-z]{26}$/.test(name))
+        endPlansIn(site)
+          .then(remove)
+          .catch((err: unknown) => logger.warn({ err, site }, 'an old folder stays'))
+      else if (isGone && isOld) await remove()
     }
   }
 }

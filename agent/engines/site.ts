@@ -167,9 +167,7 @@ export class Site {
 
   /** Ends the programs that an agent before this one left planning: they hold the engine's lock. */
   async endLeftPlans(): Promise<void> {
-    const runs = join(this.folder, 'runs')
-    const names = existsSync(runs) ? await nodeDisk.list(runs) : []
-    await Promise.all(names.map(name => new EngineRun(join(runs, name)).ended(AbortSignal.abort())))
+    await endPlansIn(this.folder)
   }
 
   async #run(program: Program, stop: AbortSignal): ReturnType<Workplace['run']> {
@@ -194,6 +192,12 @@ export class Site {
     await nodeDisk.ensureDir(this.folder, 0o700)
     await nodeDisk.writeFileAtomic(join(this.folder, name), bytes, 0o600)
   }
+}
+
+export async function endPlansIn(site: string): Promise<void> {
+  const runs = join(site, 'runs')
+  const names = existsSync(runs) ? await nodeDisk.list(runs) : []
+  await Promise.all(names.map(name => new EngineRun(join(runs, name)).ended(AbortSignal.abort())))
 }
 
 /** A script that was saved on Windows would not start, for its mark and the ends of its lines. */

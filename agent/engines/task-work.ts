@@ -20,6 +20,7 @@ import {
   OUTPUTS_BYTES_MAX,
   PLAN_CHANGES_MAX,
   PLAN_TEXT_LENGTH_MAX,
+  PLAN_TIMEOUT_MS,
   type Progress,
   STATE_LENGTH_MAX,
   type Task,
@@ -33,8 +34,6 @@ import type { Site, StoredResult } from './site.ts'
 
 /** How often the state and the log of an apply are looked at. */
 const WATCH_MS = 250
-/** For a plan, and for reading outputs. An apply has no limit: one that is cut off leaves half a database. */
-const LOOK_TIMEOUT_MS = 30 * 60_000
 /** Of an apply's own output so much is read for the log while it runs. */
 const WATCHED_BYTES_MAX = 4 * 1024 * 1024
 /** And so much, from its end, when it is over. */
@@ -90,7 +89,7 @@ export class TaskWork {
     await site.refuseForgottenState()
     await site.apply.forget()
     await site.layOut()
-    const place = site.workplace(AbortSignal.any([stop, AbortSignal.timeout(LOOK_TIMEOUT_MS)]))
+    const place = site.workplace(AbortSignal.any([stop, AbortSignal.timeout(PLAN_TIMEOUT_MS)]))
     const known = await this.#learnSecrets(place)
     const made = await engine.plan(place, task.isDestroy)
     // The apply may be watched by another start of the agent, which cannot ask the engine meanwhile.
@@ -129,7 +128,7 @@ export class TaskWork {
   async #carryOut(plan: EnginePlan): Promise<TaskResult> {
     const { task, engine, site, stop } = this.#setting
     this.#secrets.add(plan.secrets)
-    const lookingAt = (): Workplace => site.workplace(AbortSignal.timeout(LOOK_TIMEOUT_MS))
+    const lookingAt = (): Workplace => site.workplace(AbortSignal.timeout(PLAN_TIMEOUT_MS))
     if (plan.isEmpty) return this.#mirror().then(() => this.#done(lookingAt()))
     let end = await this.#watched(plan)
     if (end.is === 'not-started' && !stop.aborted) {
@@ -258,7 +257,7 @@ export class TaskWork {
   #failed(thrown: unknown): TaskResult {
     const { name, message } = thrown as Error
     const summary =
-      name === 'TimeoutError' ? `it did not answer within ${LOOK_TIMEOUT_MS / 60_000} minutes` : message
+      name === 'TimeoutError' ? `it did not answer within ${PLAN_TIMEOUT_MS / 60_000} minutes` : message
     const all: readonly Diagnostic[] = thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary }]
     const diagnostics = this.#covered(all.slice(0, DIAGNOSTICS_MAX))
     this.#say(diagnostics.map(one => `error: ${diagnosticText(one)}`))

@@ -5,7 +5,9 @@ import { type OpenedKernel, openKernel } from '../engine/open-kernel.ts'
 import { KINDS } from '../kinds/kinds.ts'
 import { AppsBoard, appsControl } from './apps/apps-board.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
-import { Dispatcher } from './deployments/dispatcher.ts'
+import { Dispatcher, type DispatcherOptions } from './deployments/dispatcher.ts'
+import { driftConditions } from './deployments/drift-conditions.ts'
+import { DriftWatch } from './deployments/drift-watch.ts'
 import { openHistory } from './history/open-history.ts'
 import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
 import type { LinkHostOptions } from './link-host/link-host-options.ts'
@@ -63,8 +65,7 @@ export async function composeLeader(
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())
   const board = new AppsBoard({ clock, view: () => leader.view })
-  const runners = history.lookingControl ? undefined : new Dispatcher({ leader, clock, random, logger })
-  closers.push(() => runners?.stop())
+  const runners = history.lookingControl ? undefined : openRunners({ leader, clock, random, logger }, closers)
   const links = await openLinks(options, leader, clusterId, gossip, options.accusesAfterMs ?? boundMs, {
     sink,
     onMeasured: checks.onMeasured,
@@ -100,8 +101,8 @@ export async function composeLeader(
   const parts = { leader, links, linkAddress, gossip }
   if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
   const sources = followSources(context, options, closers)
-  const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...history.conditions]
-  const health = analytics.start(leader, boundMs, [...own, ...(options.conditions ?? [])])
+  const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...driftConditions(clock)]
+  const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
   closers.push(() => health.stop())
   const control: Control = {
     ...reads,
@@ -114,6 +115,16 @@ export async function composeLeader(
     ...appsControl(board, { leader }, (node, message) => links.tell(node, message)),
   }
   return { ...parts, control }
+}
+
+function openRunners(options: DispatcherOptions, closers: Closers): Dispatcher {
+  const runners = new Dispatcher(options)
+  const watch = new DriftWatch({ ...options, runners })
+  closers.push(() => {
+    watch.stop()
+    runners.stop()
+  })
+  return runners
 }
 
 function tokenMintOf(

@@ -263,6 +263,12 @@ export interface Deployment {
   readonly rollout?: string
   /** when its engine last said that all is as ordered */
   readonly seenAt?: string
+  /** when a look last said how it stands, as ordered or not */
+  readonly lookedAt?: string
+  /** when the next look for drift is due; left out where none is planned */
+  readonly nextLookAt?: string
+  /** looks for drift fail: since when, and why */
+  readonly unlooked?: string
 }
 
 export interface Deployments {
@@ -760,6 +766,8 @@ export interface Offer {
   readonly for?: ReadonlyArray<string>
   /** a JSON Schema 2020-12 of what people may choose */
   readonly form?: { readonly [key: string]: unknown }
+  /** how often its deployments are looked at for drift, such as 6h, or never; default: 1d */
+  readonly lookEvery?: string
   /** files by their paths, in place of those beside this file */
   readonly files?: { readonly [key: string]: string }
   readonly source?: {

@@ -120,5 +120,9 @@ export interface AnalyticsReads {
   versions(page: PageRequest): Page<VersionShareView>
   platforms(page: PageRequest): Page<PlatformShareView>
   /** Alerts, the newest first. */
-  alerts(page: PageRequest, filter: { readonly state?: string; readonly kind?: string }): Page<AlertView>
+  alerts(
+    page: PageRequest,
+    filter: { readonly state?: string; readonly kind?: string },
+    keep?: (subject: string) => boolean,
+  ): Page<AlertView>
 }

@@ -93,6 +93,12 @@ export interface DeploymentView {
   readonly rollout?: string
   /** When its engine last said that all is as ordered. */
   readonly seenAt?: string
+  /** When a look last said how it stands, as ordered or not. */
+  readonly lookedAt?: string
+  /** When the next look for drift is due. Left out where its offer says `never`, and while it is not at rest. */
+  readonly nextLookAt?: string
+  /** Looks for drift fail, in a sentence: since when, and why. Its state is that of the last one that did not. */
+  readonly unlooked?: string
   readonly by: string
   readonly updatedAt: string
 }
@@ -104,7 +110,7 @@ export interface DeploymentFilter {
   readonly uses?: string
   /** At this path, or below it. */
   readonly below?: string
-  /** Words, each a part of its path, offer, state, groups or labels, or of `held` or `behind` where it is so. */
+  /** Words, each a part of its path, offer, state, groups or labels, or of its marks `held`, `behind`, `unlooked`. */
   readonly search?: string
   /** Whether its offer has a newer version. */
   readonly behind?: boolean

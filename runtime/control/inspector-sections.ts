@@ -29,6 +29,7 @@ const SECTION_OF: Readonly<Record<string, string>> = {
   group: 'groups',
   rollout: 'groups',
   source: 'sources',
+  offer: 'catalog',
 }
 
 /** The page of what an alert is about, and the name of that thing where it has one. */
@@ -37,6 +38,8 @@ export function pageOfSubject(
 ): { readonly name?: string; readonly path: string } | undefined {
   const [what = '', name = ''] = subject.split('/')
   if (what === 'outage') return { path: '/nodes?state=offline' }
+  if (what === 'deployment')
+    return { name: subject.slice(what.length), path: `/deployments${subject.slice(what.length)}` }
   const section = SECTION_OF[what]
   return section === undefined ? undefined : { name, path: `/${section}/${encodeURIComponent(name)}` }
 }

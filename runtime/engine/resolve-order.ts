@@ -1,4 +1,4 @@
-import type { Need, Order, Resolution, SealedOutput } from '../../actors/stack/context.ts'
+import type { Need, Order, Resolution, SealedOutput, StackContext } from '../../actors/stack/context.ts'
 import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
@@ -7,7 +7,7 @@ import { contextAt } from '../kernel/actor-record.ts'
 import { isReference, OUTPUT_KEY, referenceTo, valueAt, withNeeds } from '../manifest/output-references.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { isSealed, SEALED_KEY, type SealedValue } from '../sealing/sealed-value.ts'
-import { givenNow } from './dependencies.ts'
+import { givenNow, isOutdated } from './dependencies.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { refuseUnfitValues } from './form-values.ts'
 import type { Preparation } from './leader.ts'
@@ -75,6 +75,31 @@ export function openedValues(
       preparation.seals.openKnown(path, { [output]: { [SEALED_KEY]: text } })[output] ?? null,
   )
   return { values: opened, secrets: [...sealed.map(({ at }) => valueAt(opened, at)), ...old] }
+}
+
+/**
+ * As `openedValues`, with the sealed outputs that it was applied with: with those of now, a look would take a new
+ * password for drift. Throws where they are not known any more.
+ */
+export function appliedValues(
+  preparation: Preparation,
+  applied: Order,
+  stack: StackContext,
+): ReturnType<typeof openedValues> {
+  const { declared, sealed: earlier = [] } = stack
+  const now = openedValues(preparation, applied, earlier)
+  if (!isOutdated(preparation.view, stack)) return now
+  const isLastResolved =
+    declared.digest === applied.digest && (declared.follows ?? applied.given) === applied.given
+  const sealed = (applied.needs ?? []).filter(({ at }) => isReference(valueAt(applied.values, at)))
+  const values = withNeeds(applied.values, sealed, need => {
+    const last = earlier.findLast(({ path, output }) => path === need.path && output === need.output)
+    if (last !== undefined && isLastResolved)
+      return preparation.seals.open(need.path, need.output, { [SEALED_KEY]: last.text })
+    const message = `an output that it refers to has changed, and it is not known which ${referenceTo(need)} it runs with: konor rollout retry ${stack.path} plans anew`
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message)
+  })
+  return { ...now, values }
 }
 
 /** The complaint itself is left out: it may name a key within the secret. */

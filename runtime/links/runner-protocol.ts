@@ -30,6 +30,8 @@ export const OUTPUTS_BYTES_MAX = 1024 * 1024
 export const STATE_LENGTH_MAX = 8 * 1024 * 1024
 /** How many folders above its manifest the files of an offer may lie. */
 export const OFFER_CLIMBS_MAX = 8
+/** For a plan, and for reading outputs. An apply has no limit: one that is cut off leaves half a database. */
+export const PLAN_TIMEOUT_MS = 30 * 60_000
 const TEXT_LENGTH_MAX = 2_048
 
 export interface Task {
@@ -41,6 +43,8 @@ export interface Task {
   readonly lease: number
   /** `preview` plans on a copy, and leaves nothing. */
   readonly do: 'plan' | 'apply' | 'preview'
+  /** Of a `preview` that nobody waits for: it takes no turn from other tasks. Older runners treat it as any preview. */
+  readonly isLook?: true
   /** Of `apply`: the task that made the plan. */
   readonly planTask: string | null
   readonly isDestroy: boolean

@@ -98,6 +98,8 @@ export const GAUGES = table({
   konor_certificate_remaining_seconds: { help: 'Until it expires; negative when it has.', labels: ['of'] },
   konor_disk_free_bytes: { help: 'Free on the disk of the data directory.', labels: ['of'] },
   konor_disk_size_bytes: { help: 'Size of that disk.', labels: ['of'] },
+  konor_deployments: { help: 'Deployments, by state; `drifted` among them.', labels: ['state'] },
+  konor_deployments_unlooked: { help: 'Deployments whose last look for drift has failed.', labels: [] },
   konor_event_loop_lag_seconds: {
     help: 'Delay of the event loop since the scrape before, 99th percentile.',
     labels: [],

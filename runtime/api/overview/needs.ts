@@ -136,7 +136,7 @@ function frozenCase(groups: readonly GroupView[]): Case {
   return { kind: 'frozen', cause: '', view: { name: 'cluster', reason } }
 }
 
-/** Alerts but those that say again, some seconds later, what the state of a group or source says. */
+/** Alerts but those that say again, some seconds later, what the state of a group, deployment or source says. */
 function alertCases(
   alerts: readonly AlertView[],
   own: readonly Case[],
@@ -151,6 +151,7 @@ function alertCases(
     return (
       kind === 'waiting-rollout' ||
       kind === 'degraded-group' ||
+      kind === 'drifted-deployment' ||
       (kind === 'source-behind' && told.has(subject))
     )
   }

@@ -131,9 +131,14 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
           answers: { 200: pageOf('Alert') },
         }),
       },
-      async ({ query: { state, kind, ...page } }) => {
+      async request => {
+        const { state, kind, ...page } = request.query
+        const reader = control.readerOf(callerOf(request).principal)
         const filter = { ...(state === undefined ? {} : { state }), ...(kind === undefined ? {} : { kind }) }
-        return sealPage(list, control.alerts(pageRequest(list, page), filter))
+        return sealPage(
+          list,
+          control.alerts(pageRequest(list, page), filter, subject => !reader.isKept(subject)),
+        )
       },
     )
 }

@@ -8,7 +8,7 @@ import type { EnginePreview } from '../../control/deployment-views.ts'
 import { givenNow, holdOf, holdText, usersOf } from '../../engine/dependencies.ts'
 import type { SealingLeader } from '../../engine/leader.ts'
 import { type OfferContent, offerIn } from '../../engine/orders.ts'
-import { openedValues } from '../../engine/resolve-order.ts'
+import { appliedValues, openedValues } from '../../engine/resolve-order.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { LongMessages } from '../../links/long-messages.ts'
 import {
@@ -16,7 +16,6 @@ import {
   encodeRunnerMessage,
   type Progress,
   type Task,
-  type TaskResult,
 } from '../../links/runner-protocol.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
@@ -25,6 +24,8 @@ import { stateScope } from '../../sealing/seals.ts'
 import { withBlobs } from '../writes/preview.ts'
 import { newId } from '../writes/writes-context.ts'
 import { OutputFollower } from './follow-outputs.ts'
+import { noRunnerText, Previews, type Rank } from './previews.ts'
+import type { LookResult } from './record-look.ts'
 import {
   deniedApply,
   factsInput,
@@ -36,9 +37,9 @@ import {
 
 /** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
 export const RUNNER_LEASE_MS = 10 * 60_000
-/** How long a `diff` waits for an engine's plan: Node's `fetch` gives up after five minutes. */
-export const PREVIEW_TIMEOUT_MS = 4 * 60_000
 export const PREVIEWS_MAX = 64
+/** Daily looks on one runner: a second one, so that a look which hangs does not stop all others. */
+export const LOOKS_AT_ONCE_MAX = 2
 const LOOK_EVERY_MS = 1_000
 
 export interface DispatcherOptions {
@@ -70,7 +71,7 @@ export class Dispatcher {
   /** The newest report of each path that is not recorded yet. */
   readonly #heard = new Map<string, { readonly node: string; readonly progress: Progress }>()
   readonly #leftAtMs = new Map<string, number>()
-  readonly #previews = new Map<string, { readonly node: string; answer(result: TaskResult | string): void }>()
+  readonly #previews: Previews
   readonly #startedAtMs: number
   readonly #follower: OutputFollower
   readonly #unsubscribe: () => void
@@ -81,7 +82,8 @@ export class Dispatcher {
     const { leader, clock } = options
     this.#options = options
     this.#startedAtMs = clock.monotonicMs()
-    this.#follower = new OutputFollower(options)
+    this.#previews = new Previews(clock)
+    this.#follower = new OutputFollower({ ...options, look: stack => this.look(stack, 'following') })
     this.#unsubscribe = leader.onFolded(({ changed }) => {
       for (const address of changed)
         if (hasKind(address, 'stack')) this.#look(address.slice('stack'.length))
@@ -95,19 +97,19 @@ export class Dispatcher {
     this.#follower.stop()
     this.#unsubscribe()
     this.#cancelLook?.()
-    for (const { answer } of this.#previews.values()) answer('this central leads no more')
+    this.#previews.end('this central leads no more')
   }
 
   /** Throws `KONOR_LINK_MALFORMED`. */
   heard(node: string, link: LongMessages, bytes: Uint8Array): void {
     const message = decodeFromRunner(bytes)
     if (message?.t === 'engines') {
+      this.#previews.end(`${node} linked anew while it planned`, one => one.node === node)
       this.#runners.set(node, { link, engines: message.engines, told: new Map() })
       return this.#lookAtAll()
     }
     if (message === undefined) return
-    const preview = this.#previews.get(message.task)
-    if (preview?.node === node && message.result !== undefined) return preview.answer(message.result)
+    if (message.result !== undefined && this.#previews.heard(node, message.task, message.result)) return
     const stack = contextAt(this.#options.leader.view, stackAddress(message.path))
     if (stack?.runner?.node !== node || stack.task?.id !== message.task) return
     // A runner says each state once, and the report that had it may still wait here.
@@ -121,8 +123,7 @@ export class Dispatcher {
     if (this.#runners.get(node)?.link !== link) return
     this.#runners.delete(node)
     this.#leftAtMs.set(node, this.#options.clock.monotonicMs())
-    for (const one of this.#previews.values())
-      if (one.node === node) one.answer(`${node} went away while it planned`)
+    this.#previews.end(`${node} went away while it planned`, one => one.node === node)
   }
 
   /** The plan that an order would have, made on a copy of the state. Drift that it finds is recorded. */
@@ -141,25 +142,46 @@ export class Dispatcher {
     const stack = contextAt(leader.view, stackAddress(path))
     const node = this.#choose(order, stack)
     const link = this.#runners.get(node ?? '')?.link
-    if (node === undefined || link === undefined)
-      return { path, unplanned: `no agent with --engine ${order.engine} that may plan it has a link now` }
-    if (this.#previews.size >= PREVIEWS_MAX)
+    if (node === undefined || link === undefined) return { path, unplanned: noRunnerText(order) }
+    if (this.#previews.count(({ rank }) => rank === 'diff') >= PREVIEWS_MAX)
       return { path, unplanned: `${PREVIEWS_MAX} plans are being made already` }
     const id = newId(clock, random)
-    const answered = new Promise<TaskResult | string>(answer => this.#previews.set(id, { node, answer }))
-    const late = `${node} has made no plan within ${PREVIEW_TIMEOUT_MS / 60_000} minutes`
-    const cancel = clock.startTimer(PREVIEW_TIMEOUT_MS, () => this.#previews.get(id)?.answer(late))
-    try {
-      const task = await this.#taskOf(path, order, stack, { id, do: 'preview' }, offer)
-      link.send(id, () => encodeRunnerMessage({ t: 'task', task }))
-      const result = await answered
-      if (typeof result !== 'string') return await recordPreview(leader, { path, order, id, stack }, result)
-      link.send(id, () => encodeRunnerMessage({ t: 'stop', task: id }))
-      return { path, unplanned: result }
-    } finally {
-      cancel()
-      this.#previews.delete(id)
-    }
+    const result = await this.#previews.ask({ id, node, link, rank: 'diff' }, () =>
+      this.#taskOf(path, order, stack, { id, do: 'preview' }, offer),
+    )
+    return typeof result === 'string'
+      ? { path, unplanned: result }
+      : recordPreview(leader, { path, order, id, stack }, result)
+  }
+
+  /** A daily look begins only where nothing else is planned. An apply may take hours, and does not count. */
+  roomToLook(stack: StackContext): 'free' | 'busy' | 'no-runner' {
+    const node = stack.applied === null ? undefined : this.#choose(stack.applied, stack)
+    const told = this.#runners.get(node ?? '')?.told
+    if (told === undefined) return 'no-runner'
+    const isPlanned = (path: string) =>
+      contextAt(this.#options.leader.view, stackAddress(path))?.task?.do === 'plan'
+    const isBusy =
+      this.#previews.count(one => one.node === node) >= LOOKS_AT_ONCE_MAX ||
+      this.#previews.count(one => one.node === node && one.rank !== 'daily') > 0 ||
+      [...told.keys()].some(isPlanned)
+    return isBusy ? 'busy' : 'free'
+  }
+
+  /** Plans again what was applied, on a copy of the state. Nothing is recorded here. */
+  async look(stack: StackContext, rank: Exclude<Rank, 'diff'>): Promise<LookResult> {
+    const { leader, clock, random } = this.#options
+    const { path, applied } = stack
+    if (applied === null) throw new TypeError('only what was applied is looked at')
+    const node = this.#choose(applied, stack)
+    const link = this.#runners.get(node ?? '')?.link
+    if (node === undefined || link === undefined) return noRunnerText(applied)
+    const id = newId(clock, random)
+    return this.#previews.ask({ id, node, link, rank }, async () => ({
+      ...(await this.#taskOf(path, applied, stack, { id, do: 'preview' })),
+      ...(await withBlobs(leader, preparation => appliedValues(preparation, applied, stack))),
+      ...(rank === 'daily' && { isLook: true }),
+    }))
   }
 
   #lookAtAll(): void {
@@ -243,6 +265,7 @@ export class Dispatcher {
     if (told.get(path) === word) return undefined
     return this.#taskOf(path, order, stack, task).then(made => {
       told.set(path, word)
+      this.#previews.makeWayOn(stack.runner?.node ?? '')
       link.send(task.id, () => encodeRunnerMessage({ t: 'task', task: made }))
       if (task.abortedBy !== null)
         link.send(`stop ${task.id}`, () => encodeRunnerMessage({ t: 'stop', task: task.id }))

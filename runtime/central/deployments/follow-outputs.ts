@@ -1,9 +1,10 @@
-import type { StackContext } from '../../../actors/stack/context.ts'
+import { type StackContext, totalOf } from '../../../actors/stack/context.ts'
 import { hasKind } from '../../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { givenNow, holdOf, isDue, neededPaths, usersOf } from '../../engine/dependencies.ts'
 import type { Leader } from '../../engine/leader.ts'
+import { lookEveryMs } from '../../engine/looks.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
@@ -11,6 +12,7 @@ import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import { prepareOrder } from '../writes/deployment-writes.ts'
 import { newId } from '../writes/writes-context.ts'
+import { type LookResult, recordLook } from './record-look.ts'
 
 /** Open orders placed here for one runner: thousands would leave no room for those of people. */
 export const FOLLOWING_MAX = 16
@@ -22,17 +24,22 @@ interface FollowerOptions {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
+  look(stack: StackContext): Promise<LookResult>
 }
 
 /**
  * Orders a deployment again when an output that it refers to has changed; its plan passes the gate like any other. What
  * is due is read from the state, so a new leader goes on where the last one ended.
+ *
+ * That plan would also undo what was changed by hand. So each is looked at first, and one that has drifted waits for a
+ * person.
  */
 export class OutputFollower {
   readonly #options: FollowerOptions
   readonly #due = new Set<string>()
   /** By runner, so that one that is away holds up only its own. */
   readonly #following = new Map<string, Set<string>>()
+  readonly #looks = new Map<string, 'asked' | 'through'>()
   readonly #unsubscribe: () => void
   #cancelLook: CancelTimer | undefined
   #isBusy = false
@@ -78,15 +85,23 @@ export class OutputFollower {
   async #placeOrders(): Promise<void> {
     const { leader, clock, random } = this.#options
     for (const paths of this.#following.values())
-      for (const path of paths) if (!contextAt(leader.view, stackAddress(path))?.task) paths.delete(path)
+      for (const path of paths)
+        if (!this.#looks.has(path) && !contextAt(leader.view, stackAddress(path))?.task) paths.delete(path)
     for (const path of this.#due) {
       if (this.#isStopped) return
       const stack = contextAt(leader.view, stackAddress(path))
       const runner = stack?.runner?.node ?? ''
       const following = this.#following.get(runner) ?? new Set()
-      if (following.size >= FOLLOWING_MAX) continue
+      const look = this.#looks.get(path)
+      if (look === 'asked' || (look === undefined && following.size >= FOLLOWING_MAX)) continue
+      this.#looks.delete(path)
       if (stack === undefined || !isDue(leader.view, stack)) this.#due.delete(path)
       else if (isItsTurn(leader.view, stack)) {
+        this.#following.set(runner, following.add(path))
+        if (look === undefined && lookEveryMs(leader.view, stack.declared.spec.uses) !== undefined) {
+          this.#lookAt(stack)
+          continue
+        }
         const caller = { principal: 'system', scopes: ['admin'] } as const
         const request = { id: newId(clock, random), caller, action: FOLLOW_ACTION, options: {} }
         await leader.submit(({ view }) => {
@@ -96,9 +111,31 @@ export class OutputFollower {
           const follows = givenNow(view, stack.declared)
           return prepareOrder(request, path, { ...stack.declared, to: 'change', follows })
         })
-        this.#following.set(runner, following.add(path))
       }
     }
+  }
+
+  /** Without an answer it is asked again. A look that fails holds nothing up: the old output may be void by now. */
+  #lookAt(stack: StackContext): void {
+    const { leader, look, logger } = this.#options
+    const { path } = stack
+    this.#looks.set(path, 'asked')
+    const looking = async (): Promise<void> => {
+      const result = await look(stack).catch((thrown: unknown) => {
+        if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+      })
+      if (typeof result === 'string' || this.#isStopped) return
+      if (result?.is === 'planned' && totalOf(result.counts) > 0)
+        return void (await recordLook(leader, stack, result))
+      this.#looks.set(path, 'through')
+      this.#note([])
+    }
+    void looking()
+      .catch(
+        (err: unknown) =>
+          this.#isStopped || logger.warn({ err, path }, 'a deployment follows a changed output later'),
+      )
+      .finally(() => this.#looks.get(path) === 'asked' && this.#looks.delete(path))
   }
 }
 

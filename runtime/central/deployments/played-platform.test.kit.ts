@@ -21,6 +21,7 @@ import { conditionOf } from '../reads/deployment-reads.ts'
 import { createPlatformReads } from '../reads/platform-reads.ts'
 import { prepareDestroy, prepareRepair } from '../writes/deployment-writes.ts'
 import { Dispatcher } from './dispatcher.ts'
+import { recordLook } from './record-look.ts'
 
 export function manifest(kind: string, metadata: object, spec: object): string {
   return `${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n---\n`
@@ -44,12 +45,13 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
   const world = new Map<string, Task['values']>()
   const applied: string[] = []
   const tasks: Task[] = []
+  const stops: string[] = []
   const stalled = new Map<string, Promise<void>>()
   let dispatcher: Dispatcher
   const link = {
     send(_: string, make: () => Uint8Array) {
       const message = decodeToRunner(make())
-      if (message.t !== 'task') return
+      if (message.t !== 'task') return void stops.push(message.task)
       const { task } = message
       if (task.do === 'apply') applied.push(`${task.isDestroy ? 'destroy' : 'apply'} ${task.path}`)
       const progress = {
@@ -106,6 +108,9 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
     world,
     applied,
     tasks,
+    stops,
+    dispatcher: () => dispatcher,
+    unlink: () => dispatcher.unlinked('r1', link),
     settle,
     /** The runner says nothing of that path until the answer is called. */
     stall(path: string): () => Promise<void> {
@@ -144,6 +149,22 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
       return { principal: `key/${name}`, scopes: ['admin'] }
     },
   }
+}
+
+/** Drift that is found and goes away, and a look that fails, for the golden journal. */
+export async function tellLooks(engine: TestEngine): Promise<void> {
+  const ends: (() => unknown)[] = []
+  const { apply, stack, retry } = await playedPlatform({ teardown: end => void ends.push(end) }, engine)
+  await apply(thing('/few/looked'))
+  const planOf = (changes: readonly ResourceChange[]) =>
+    ({ is: 'planned', counts: countChanges(changes), changes, text: '' }) as const
+  const drift = planOf([{ address: 'thing', action: 'change' }])
+  for (const result of [planOf([]), 'no room', 'no keys', drift, drift, planOf([]), drift, 'no room']) {
+    const before = stack('/few/looked')
+    if (before !== undefined) await recordLook(engine.leader, before, result)
+  }
+  await retry('/few/looked')
+  for (const end of ends) await end()
 }
 
 /** References, a quota, a change that is followed, and a sync, for the golden journal. */

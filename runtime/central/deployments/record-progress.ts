@@ -124,13 +124,13 @@ export async function recordPreview(
   if (result.is !== 'planned') return { path, unplanned: 'its runner has answered with no plan' }
   const { counts, changes, text } = result
   const isDrifted = totalOf(counts) > 0
-  const isNews = isDrifted || stack?.trouble?.is === 'drifted'
+  const isNews = isDrifted || stack?.trouble?.is === 'drifted' || Boolean(stack?.unlooked)
   if (isNews && stack?.task === null && order.inputs === stack.applied?.inputs)
     await leader.submit(({ view }) => {
       const { plan, blob } = planOf(view, path, id, result)
       // An apply since the copy was taken has moved the state.
       const isFresh = contextAt(view, stackAddress(path))?.tasks === stack.tasks
-      const events = isFresh ? [{ type: 'LOOKED', plan: isDrifted ? plan : null } as const] : []
+      const events = isFresh ? [{ type: 'LOOKED', plan: isDrifted ? plan : null, for: 'diff' } as const] : []
       return { input: factsInput({ path, task: null, events }), blobs: [blob] }
     })
   return { path, counts, changes, text }
@@ -186,7 +186,7 @@ function factOf(
   return { event: { type: 'FAILED', diagnostics: [{ summary: 'its runner has answered another question' }] } }
 }
 
-function planOf(view: StateView, path: string, task: string, { counts, changes, text }: Planned) {
+export function planOf(view: StateView, path: string, task: string, { counts, changes, text }: Planned) {
   const blob = blobOf(encodeCanonical({ task, counts, changes, text } as unknown as CborValue))
   const { order, applied } = contextAt(view, stackAddress(path)) ?? {}
   // An order that changes no resource may still change what is given out, or to which groups.

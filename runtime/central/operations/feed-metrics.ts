@@ -1,6 +1,8 @@
 import { rolloutAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
+import { DEPLOYMENT_STATES } from '../../control/deployment-views.ts'
 import type { Appended, Folded, Leader } from '../../engine/leader.ts'
+import { failedLook } from '../../engine/looks.ts'
 import { freezeOf } from '../../engine/lookups.ts'
 import { whyLooking } from '../../engine/own-history.ts'
 import type { Output } from '../../kernel/input.ts'
@@ -10,6 +12,7 @@ import type { LinkHostStats } from '../link-host/link-host-options.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
 import { keyStageOf } from '../membership/gossip-keys.ts'
+import { conditionOf } from '../reads/deployment-reads.ts'
 import { answerMetrics } from './answer-metrics.ts'
 
 /** What one append adds to the metrics of the journal. */
@@ -47,6 +50,10 @@ function setLevels(metrics: Metrics, { position, view }: Leader): void {
   metrics.resetGauge('konor_groups')
   for (const [state, count] of tally(view.list('group').filter(live).map(groupState)))
     metrics.set('konor_groups', { state }, count)
+  const stacks = view.list('stack')
+  const states = tally(stacks.map(record => conditionOf(view, record).state))
+  for (const state of DEPLOYMENT_STATES) metrics.set('konor_deployments', { state }, states.get(state) ?? 0)
+  metrics.set('konor_deployments_unlooked', {}, stacks.filter(one => failedLook(view, contextOf(one))).length)
   metrics.resetGauge('konor_nodes')
   for (const [liveness, count] of tally(
     view

@@ -67,13 +67,14 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
       })
       return pageOf({ items, keyOf: ({ id }) => id, view: ({ share }) => share }, page)
     },
-    alerts(page, { state, kind }) {
+    alerts(page, { state, kind }, keep = () => true) {
       const keyOf = (record: ActorRecord<'alert'>): string =>
         `${numberKey(contextOf(record).raisedSeq)} ${record.address}`
       const items = view
         .list('alert')
         .filter(record => state === undefined || (state === 'raised') === isIn(record, 'raised'))
         .filter(record => kind === undefined || contextOf(record).kind === kind)
+        .filter(record => keep(contextOf(record).subject))
       return pageOf({ items: sorted(items, keyOf, true), keyOf, view: alertView, newestFirst: true }, page)
     },
   }

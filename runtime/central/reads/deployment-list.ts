@@ -7,6 +7,7 @@ import {
 } from '../../control/deployment-views.ts'
 import type { PageRequest } from '../../control/views.ts'
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
+import { failedLook } from '../../engine/looks.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { pageOf } from './page-of.ts'
 
@@ -60,7 +61,8 @@ function matcherOf(view: StateView, { uses, below, search = '', behind, shared }
     const marks = [state, isHeld ? 'held' : '', isBehind ? 'behind' : '']
     const labelled = Object.entries(labels).map(pair => pair.join('='))
     // What a search finds must not tell more of a shared deployment than its view does.
-    const own = shared === true ? [] : [...(spec.for ?? []), ...labelled]
+    const unlooked = failedLook(view, contextOf(record)) ? 'unlooked' : ''
+    const own = shared === true ? [] : [...(spec.for ?? []), ...labelled, unlooked]
     const text = [path, spec.uses, ...own, ...marks].join(' ').toLowerCase()
     return words.every(word => text.includes(word))
   }

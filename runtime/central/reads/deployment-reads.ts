@@ -27,6 +27,7 @@ import {
 } from '../../engine/dependencies.ts'
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import type { PositionedState } from '../../engine/leader.ts'
+import { failedLook, lookedAtMs, nextLookAtMs } from '../../engine/looks.ts'
 import { groupNamed } from '../../engine/lookups.ts'
 import { approvalsAt, approvalsGiven, isUnknown } from '../../engine/routes/stacks.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
@@ -162,7 +163,8 @@ export function conditionOf(
     return { state: 'changing', waitsFor, needsPerson: hold !== undefined && isHeldByPerson(view, hold) }
   }
   if (trouble === null) return { state: 'ready', needsPerson: false }
-  const next = trouble.is === 'drifted' ? 'puts it right' : 'plans anew'
+  const mends = `puts it right${isOutdated(view, stack) ? ', and follows an output that has changed' : ''}`
+  const next = trouble.is === 'drifted' ? mends : 'plans anew'
   const waitsFor = `a person: ${trouble.reason}; konor rollout retry ${path} ${next}`
   return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
 }
@@ -249,8 +251,21 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     job: stack.job,
     ...(outputs.job !== null && { rollout: outputs.job }),
     ...(seenAtMs !== null && { seenAt: isoTime(seenAtMs) }),
+    ...looksOf(view, stack),
     by: declared.by,
     updatedAt: isoTime(head?.atMs ?? 0),
+  }
+}
+
+function looksOf(
+  view: StateView,
+  stack: StackContext,
+): Pick<DeploymentView, 'lookedAt' | 'nextLookAt' | 'unlooked'> {
+  const [lastMs, nextMs, failed] = [lookedAtMs(stack), nextLookAtMs(view, stack), failedLook(view, stack)]
+  return {
+    ...(lastMs > 0 && { lookedAt: isoTime(lastMs) }),
+    ...(nextMs !== undefined && { nextLookAt: isoTime(nextMs) }),
+    ...(failed && { unlooked: `could not look for drift since ${isoTime(failed.sinceMs)}: ${failed.why}` }),
   }
 }
 

@@ -219,7 +219,12 @@ export function deploymentWarnings(
       ? `deployments that refer to ${path} are planned anew if its outputs change: konor get dependencies ${path}`
       : [],
   )
-  return [...open, ...alike, ...used.slice(0, USED_NAMED_MAX)]
+  const mended = plainOf(documents, 'deployment').flatMap(({ name: path }) =>
+    contextAt(view, stackAddress(path))?.trouble?.is === 'drifted' && !hiddenAt(view, shownTo, path)
+      ? `${path} has drifted: an order with other values, or another version, also undoes what was changed by hand`
+      : [],
+  )
+  return [...open, ...alike, ...mended.slice(0, USED_NAMED_MAX), ...used.slice(0, USED_NAMED_MAX)]
 }
 
 /** Offers with the files of their modules: those that came with their manifest, or that their `spec` holds. */

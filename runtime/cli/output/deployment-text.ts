@@ -40,6 +40,7 @@ export function troubleText(view: DeploymentView, plan: EnginePlanView | undefin
     block('Not known whether this happened', unknown.map(changeLine)),
     block('Waits for', waitsFor === undefined ? [] : [waitsFor]),
     block('Held', held === undefined ? [] : [held]),
+    block('Unlooked', view.unlooked === undefined ? [] : [view.unlooked]),
     block('Overridden', (view.overridden ?? []).map(overriddenText)),
   ]
     .filter(part => part !== '')

@@ -72,6 +72,8 @@ function orderLines(view: DeploymentView): readonly string[] {
     job: `${view.job} (konor job log ${view.job})`,
     'job of its outputs': view.rollout,
     'last seen as ordered': view.seenAt,
+    'last look for drift': view.lookedAt === view.seenAt ? undefined : view.lookedAt,
+    'next look for drift': view.nextLookAt,
   }
   return Object.entries(facts).flatMap(([name, value]) => (value ? [`${name}: ${value}`] : []))
 }

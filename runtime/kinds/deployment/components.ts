@@ -91,6 +91,12 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       unknown: changes,
       rollout: text('the job that rolls its newest outputs out'),
       seenAt: { ...time, description: 'when its engine last said that all is as ordered' },
+      lookedAt: { ...time, description: 'when a look last said how it stands, as ordered or not' },
+      nextLookAt: {
+        ...time,
+        description: 'when the next look for drift is due; left out where none is planned',
+      },
+      unlooked: text('looks for drift fail: since when, and why'),
     },
   ),
   Deployments: object({

@@ -59,7 +59,10 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
 
 const columns: readonly Column<DeploymentView>[] = [
   { title: 'PATH', cell: ({ path }) => path },
-  { title: 'STATE', cell: ({ state, held }) => (held === undefined ? state : `${state} (held)`) },
+  {
+    title: 'STATE',
+    cell: ({ state, held, unlooked }) => `${state}${held ? ' (held)' : ''}${unlooked ? ' (unlooked)' : ''}`,
+  },
   { title: 'USES', cell: ({ uses }) => uses },
   {
     title: 'VERSION',

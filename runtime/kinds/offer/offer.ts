@@ -1,5 +1,5 @@
 import { engineOf, type OfferSpec, optionsOf } from '../../../actors/stack/offer.ts'
-import { DURATION_PATTERN } from '../../../actors/vocabulary/duration.ts'
+import { DURATION_PATTERN, parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { CLUSTER_ENGINES, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
 import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
@@ -11,6 +11,7 @@ const ENGINES_MAX = 16
 const TEAMS_MAX = 100
 const OUTPUTS_MAX = 64
 const READY_MAX = 32
+const LOOK_EVERY_MIN_S = 10
 /** Of all modules of one offer. */
 export const OFFER_FILES_MAX = 2_000
 export const OFFER_BYTES_MAX = 8 * 1024 * 1024
@@ -74,10 +75,12 @@ export const offer = plainKind<OfferSpec>({
         description: 'teams whose catalog has it; default: everyone',
       },
       form: { type: 'object', description: 'a JSON Schema 2020-12 of what people may choose' },
+      lookEvery: text('how often its deployments are looked at for drift, such as 6h, or never; default: 1d'),
       files: { ...mapOf(text()), description: 'files by their paths, in place of those beside this file' },
     },
   ),
-  check: ({ engines, form = {} }, checks) => [
+  check: ({ engines, form = {}, lookEvery }, checks) => [
+    ...unfitPeriod(lookEvery),
     ...engines.flatMap((one, index): Problem[] =>
       ENGINES.filter(name => name in one).length === 1
         ? []
@@ -100,6 +103,17 @@ export const offer = plainKind<OfferSpec>({
     { title: 'FOR', cell: ({ for: teams = ['everyone'] }) => teams.join(',') },
   ],
 })
+
+function unfitPeriod(every: string | undefined): readonly Problem[] {
+  if (every === undefined || every === 'never' || (parseDuration(every) ?? 0) >= LOOK_EVERY_MIN_S * 1_000)
+    return []
+  return [
+    {
+      pointer: '/spec/lookEvery',
+      message: `expected never, or a time of at least ${LOOK_EVERY_MIN_S}s, such as 6h`,
+    },
+  ]
+}
 
 /** What people choose is written down in plain, so a form must not ask for a secret. */
 function secretFields(schema: unknown, at: readonly Step[]): readonly Problem[] {

@@ -35,6 +35,10 @@ const KINDS: Readonly<Record<string, KindWords>> = {
     advice:
       'konor describe group NAME shows the nodes that refuse; mend the value, or konor rollout undo NAME.',
   },
+  'drifted-deployment': {
+    title: 'a deployment has drifted',
+    advice: 'konor rollout retry NAME puts it right; nothing does unasked. To keep the change, order it.',
+  },
   'expiring-certificate': { title: 'the certificate of central ends soon' },
   'failed-rollout': {
     title: 'a change was rolled back',
@@ -71,6 +75,10 @@ const KINDS: Readonly<Record<string, KindWords>> = {
   },
   'source-behind': { title: 'a source is behind' },
   test: { title: 'this is a test', advice: 'nothing.' },
+  'unlooked-deployments': {
+    title: 'looks for drift fail',
+    advice: 'konor describe deployment PATH says why; check the runners of NAME, and their keys.',
+  },
   'waiting-rollout': { title: 'a rollout waits for a person' },
 }
 

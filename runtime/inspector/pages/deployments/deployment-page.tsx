@@ -128,7 +128,10 @@ function Details({ of }: Of) {
       </div>
       <References of={of} />
       {plan !== undefined && !of.actions.includes('abort') && (
-        <Panel title="Last plan" aside={<code>{plan.digest?.slice(0, 12)}</code>}>
+        <Panel
+          title={state === 'drifted' ? 'The plan that would put it right' : 'Last plan'}
+          aside={<code>{plan.digest?.slice(0, 12)}</code>}
+        >
           <EnginePlan plan={plan} />
         </Panel>
       )}
@@ -138,7 +141,7 @@ function Details({ of }: Of) {
 }
 
 function Facts({ of }: Of) {
-  const { by, updatedAt, engine, on, seenAt } = of
+  const { by, updatedAt, engine, on, seenAt, lookedAt, nextLookAt, unlooked } = of
   return (
     <>
       <p>
@@ -153,7 +156,24 @@ function Facts({ of }: Of) {
           </>
         )}
         ; last seen as ordered: <Time at={seenAt} />.
+        {lookedAt !== seenAt && (
+          <>
+            {' '}
+            Last look for drift: <Time at={lookedAt} />.
+          </>
+        )}
+        {nextLookAt !== undefined && (
+          <>
+            {' '}
+            Next look for drift: <Time at={nextLookAt} />.
+          </>
+        )}
       </p>
+      {unlooked !== undefined && (
+        <p class="note warn">
+          <Reason text={`Central ${unlooked}`} />
+        </p>
+      )}
     </>
   )
 }

@@ -5,7 +5,7 @@ import {
 } from '../../../control/deployment-views.ts'
 import { Status } from '../../parts/status.tsx'
 
-type State = Pick<DeploymentView, 'state' | 'held'>
+type State = Pick<DeploymentView, 'state' | 'held' | 'unlooked'>
 
 /** A runner takes work and loses its link without an event about the deployment. */
 export function isUnderWay({ state }: State): boolean {
@@ -20,11 +20,12 @@ export function totalOf({ counts }: DeploymentsView): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0)
 }
 
-export function DeploymentStatus({ of: { state, held } }: { readonly of: State }) {
+export function DeploymentStatus({ of: { state, held, unlooked } }: { readonly of: State }) {
   return (
     <span>
       <Status is={state} tone={state === 'paused' ? 'waits' : DEPLOYMENT_TONES[state]} />{' '}
-      {held !== undefined && <Status is="held" />}
+      {held !== undefined && <Status is="held" />}{' '}
+      {unlooked !== undefined && <Status is="unlooked" tone="warn" />}
     </span>
   )
 }

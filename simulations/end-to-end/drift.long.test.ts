@@ -1,0 +1,80 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import test from 'ava'
+import type { AlertView } from '../../runtime/control/analytics-views.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { DB, startPlatform } from './platform.test.kit.ts'
+
+/** The thing is the file `size`. The files `broken` and `hangs` make its plan fail, or hang and ignore SIGTERM. */
+const PROGRAMS = {
+  plan: `[ -e $W/broken ] && { echo the key has expired >&2; exit 1; }
+[ -e $W/hangs ] && { rm $W/hangs; trap 'touch $W/stopped' TERM; echo $$ >$W/hung; until [ -e $W/ends ]; do sleep 0.1; done; }
+[ "$(cat $W/size)" = "$KONOR_WITH_SIZE" ] || echo change size`,
+  apply: 'echo $KONOR_WITH_SIZE >$W/size; echo applied >>$W/applies',
+  destroy: 'rm $W/size',
+  outputs: 'echo {}',
+}
+
+test('drift is found by real runners, outlives a killed central, and waits for a person', async t => {
+  const {
+    runner,
+    order,
+    world,
+    central,
+    up,
+    ended,
+    deployment,
+    apply,
+    offer,
+    until,
+    inState,
+    ask,
+    steer,
+    call,
+    key,
+  } = await startPlatform(t, 'script')
+  const file = (name: string): string => join(world.folder, name)
+  const programs = Object.entries(PROGRAMS).map(([name, text]) => [
+    `db/${name}`,
+    `#!/bin/sh\nW=$KONOR_WITH_WORLD\n${text}\n`,
+  ])
+  const lookEvery = (every: string) =>
+    apply('Offer', { name: 'postgres' }, { ...offer, files: Object.fromEntries(programs), lookEvery: every })
+  const alerts = () =>
+    ask<{ items: readonly AlertView[] }>('GET', 'alerts?state=raised&kind=drifted-deployment')
+  await lookEvery('10s')
+  await runner('r1', 'runners')
+  await ended(await order({ size: 'small' }))
+
+  writeFileSync(file('size'), 'huge\n')
+  await inState('drifted')
+  t.like((await until('there is an alert', alerts, ({ items }) => items.length > 0)).items, [
+    { subject: `deployment${DB}` },
+  ])
+  const metrics = await call('/metrics', { headers: { 'x-api-key': key() } })
+  t.regex(await metrics.text(), /konor_deployments\{state="drifted"\} 1/)
+
+  writeFileSync(file('broken'), '')
+  const { unlooked, lookedAt } = await until(
+    'a look has failed',
+    deployment,
+    found => found.unlooked !== undefined,
+  )
+  t.regex(unlooked ?? '', /could not look for drift since .*the key has expired/)
+  await central.kill()
+  await up()
+  t.like(await deployment(), { state: 'drifted', unlooked, lookedAt })
+  t.is(readFileSync(file('applies'), 'utf8'), 'applied\n')
+
+  // A look hangs, and does not even end when it is told to: the repair does not wait for it.
+  writeFileSync(file('hangs'), '')
+  rmSync(file('broken'))
+  await pollUntil('a look hangs', () => existsSync(file('hung')), { timeoutMs: 90_000 })
+  t.like(await ended(await steer('retry')), { state: 'succeeded' })
+  await pollUntil('it was told to stop', () => existsSync(file('stopped')), { timeoutMs: 90_000 })
+  t.true(process.kill(Number(readFileSync(file('hung'), 'utf8')), 0))
+  writeFileSync(file('ends'), '')
+  t.like(await deployment(), { state: 'ready', unlooked: undefined })
+  await until('the alert is over', alerts, ({ items }) => items.length === 0)
+})
