@@ -13,11 +13,12 @@ const NETWORK = '/platform/network'
 /** With the network and five caches they are 200. */
 const SERVICES = { shop: 40, blog: 57 } as const
 
+/** It has the secret in parts: the text of a module is in the journal, where the test looks for the whole. */
 const NETWORK_MODULE = `variable "id" {}
 resource "terraform_data" "net" { input = var.id }
 output "id" { value = terraform_data.net.output }
 output "key" {
-  value     = "${SECRET}"
+  value     = join("-", ${JSON.stringify(SECRET.split('-'))})
   sensitive = true
 }
 `
