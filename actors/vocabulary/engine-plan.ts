@@ -1,5 +1,13 @@
 /** The programs that make infrastructure, by the names that offers and `konor agent --engine` use. */
-export const ENGINES = ['terraform', 'script', 'helm', 'kubernetes', 'crossplane'] as const
+export const ENGINES = [
+  'terraform',
+  'script',
+  'helm',
+  'kubernetes',
+  'crossplane',
+  'pulumi',
+  'ansible',
+] as const
 export type EngineName = (typeof ENGINES)[number]
 
 /** Those that work on a Kubernetes cluster. Only they take options. */

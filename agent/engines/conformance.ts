@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import process from 'node:process'
 import type { ExecutionContext } from 'ava'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { diagnosticText, type EngineName, type EngineOptions } from '../../actors/vocabulary/engine-plan.ts'
+import { diagnosticText, type EngineOptions } from '../../actors/vocabulary/engine-plan.ts'
 import type { Task } from '../../runtime/links/runner-protocol.ts'
 import type { SealedValue } from '../../runtime/sealing/sealed-value.ts'
 import { openValue, valueKeyOf } from '../../runtime/sealing/value-key.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import type { Engine } from './engine.ts'
-import { MODULES, PASSWORD, worldOf } from './modules.test.kit.ts'
+import { moduleOf, type ModuleOrName, PASSWORD, worldOf } from './modules.test.kit.ts'
 import { Site } from './site.ts'
 import { type Report, TaskWork } from './task-work.ts'
 
@@ -21,16 +21,17 @@ type World = ReturnType<typeof worldOf> & { options?(): EngineOptions }
 
 const KEY = valueKeyOf(new Uint8Array(32), '/db')
 
-/** What every engine has to do with its module of `modules.test.kit.ts`. `onCluster` makes another world. */
+/** What every engine has to do with the database of `modules.test.kit.ts`. `onCluster` makes another world. */
 export function engineConformance(
   test: Declare,
-  name: EngineName,
+  module: ModuleOrName,
   engine: Engine,
   onCluster?: (t: ExecutionContext, log: () => string) => Promise<World>,
 ): void {
+  const name = moduleOf(module).engine
   const start = async (t: ExecutionContext) => {
     const log = (): string => runner.reports.flatMap(report => report.log).join('\n')
-    const runner: ReturnType<typeof runnerOf> = runnerOf(t, name, engine, {}, await onCluster?.(t, log))
+    const runner: ReturnType<typeof runnerOf> = runnerOf(t, module, engine, {}, await onCluster?.(t, log))
     return runner
   }
 
@@ -72,8 +73,7 @@ export function engineConformance(
     const { world, plan, apply, reports } = await start(t)
     world.set('fail')
     await plan()
-    const { result } = await apply()
-    t.regex(result?.is === 'failed' ? result.diagnostics.map(diagnosticText).join() : '', /no room in eu-1/)
+    t.regex(failureOf(await apply()), /no room in eu-1/)
     t.false(JSON.stringify(reports).includes(PASSWORD))
   })
 
@@ -98,7 +98,7 @@ export function engineConformance(
     const { result } = await applying
     t.regex(
       JSON.stringify(result),
-      /^\{"is":"cut-off","unknown":\[\{"address":"[\w.]*db","action":"add"\}\]\}$/,
+      /^\{"is":"cut-off","unknown":\[\{"address":"[^"]*\bdb","action":"add"\}\]\}$/,
     )
     await pollUntil('its child has ended', () => !runs(pids.child))
     t.deepEqual((await apply()).result, result)
@@ -109,13 +109,14 @@ export function engineConformance(
 /** A runner without a central. `changed` takes the place of files of the module. */
 export function runnerOf(
   t: ExecutionContext,
-  name: EngineName,
+  module: ModuleOrName,
   engine: Engine,
   changed: Readonly<Record<string, string>> = {},
   world: World = worldOf(t),
 ) {
+  const { engine: name, files: texts } = moduleOf(module)
   const files = Object.fromEntries(
-    Object.entries({ ...MODULES[name], ...changed }).map(([path, text]) => [path, Buffer.from(text)]),
+    Object.entries({ ...texts, ...changed }).map(([path, text]) => [path, Buffer.from(text)]),
   )
   const fixed = { path: '/db', born: 'first', engine: name, module: 'db', files, prefix: '', outputKey: KEY }
   const first: Task = {
@@ -147,6 +148,8 @@ export function runnerOf(
     world,
     files,
     reports,
+    /** The folder of the deployment on this runner. */
+    site: (): string => join(folder, Site.nameOf(first)),
     move: () => void (folder = tempDir(t)),
     plan(values: Task['values'] = {}, more: Partial<Task> = {}): Promise<Report> {
       planned = {
@@ -160,6 +163,11 @@ export function runnerOf(
     },
     apply: () => run({ ...planned, id: `apply ${planned.id}`, do: 'apply', planTask: planned.id, files: {} }),
   }
+}
+
+/** What a task that has failed says, a diagnostic a line. */
+export function failureOf({ result }: Report): string {
+  return result?.is === 'failed' ? result.diagnostics.map(diagnosticText).join('\n') : `it is ${result?.is}`
 }
 
 function runs(pid: number): boolean {

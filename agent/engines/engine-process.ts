@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { accessSync, constants, readFileSync } from 'node:fs'
+import { accessSync, constants, readdirSync, readFileSync } from 'node:fs'
 import { mkdir, open, rm } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
@@ -16,6 +16,8 @@ const POLL_MS = 50
 const PATIENCE_MS = 60_000
 /** Without `/proc`, two starts of a machine are told apart by their time, which drifts a little. */
 const BOOT_DRIFT_S = 60
+/** A variable that all processes of a run inherit. Its value is the folder of the run. */
+const RUN_MARK = 'KONOR_ENGINE_RUN'
 
 /**
  * Leads the session of an engine's program. It waits for a word on descriptor 3, so the program never starts before
@@ -87,7 +89,7 @@ export class EngineRun {
     try {
       const child = spawn('/bin/sh', ['-c', LEADER, 'konor-engine', this.#folder, input, file, ...args], {
         cwd,
-        env: { ...Object.fromEntries(inherited), ...env },
+        env: { ...Object.fromEntries(inherited), ...env, [RUN_MARK]: this.#folder },
         stdio: ['ignore', out.fd, err.fd, 'pipe'],
         detached: true,
       })
@@ -123,6 +125,7 @@ export class EngineRun {
       await setTimeout(POLL_MS)
     }
     const code = await this.#read('code')
+    if (code?.trim() !== '0') endSession(leader.pid, this.#folder)
     if (code) return { is: 'exited', code: Number(code) }
     // The id of a group is not given to another process while the group has members.
     if ([null, leader.startedAt].includes(startOf(leader.pid))) signal(-leader.pid, 'SIGKILL')
@@ -161,11 +164,26 @@ function lives({ pid, startedAt }: Leader): boolean {
   return startedAt === null ? signal(pid, 0) : startOf(pid) === startedAt
 }
 
-/** Null for a process that has ended, and where there is no `/proc`. */
-function startOf(pid: number): string | null {
-  const fields = fromProc(`${pid}/stat`)
+/**
+ * Pulumi gives each provider a process group of its own, which would work on after a kill. The mark tells the
+ * processes of this run from those of a later session with the same id.
+ */
+function endSession(session: number, folder: string): void {
+  const pids = process.platform === 'linux' ? readdirSync('/proc').map(Number).filter(Boolean) : []
+  for (const pid of pids.filter(one => statOf(one)?.[3] === String(session)))
+    if (fromProc(`${pid}/environ`)?.split('\0').includes(`${RUN_MARK}=${folder}`)) signal(pid, 'SIGKILL')
+}
+
+/** The fields of `/proc/PID/stat` from the state on. */
+function statOf(pid: number): readonly string[] | undefined {
+  return fromProc(`${pid}/stat`)
     ?.replace(/^.*\) /s, '')
     .split(' ')
+}
+
+/** Null for a process that has ended, and where there is no `/proc`. */
+function startOf(pid: number): string | null {
+  const fields = statOf(pid)
   // In a container nobody may ever collect a process that has ended.
   return fields === undefined || fields[0] === 'Z' ? null : (fields[19] ?? null)
 }

@@ -13,14 +13,16 @@ import type { Program } from './engine-process.ts'
  * holds every engine to this.
  */
 export interface Engine {
+  /** The name of the state file, where the program cannot be told one. Otherwise it is `state`. */
+  stateName?(path: string): string
   /** Changes nothing in the world, nor in the state. Leaves in `scratch` what `applying` needs. */
   plan(place: Workplace, isDestroy: boolean): Promise<EnginePlan>
   /** The program that carries out exactly the plan that was made last. The runner starts it, once. */
   applying(place: Workplace, isDestroy: boolean): Program
   /** What a line of that program means to people; undefined for nothing. */
   readLine(line: string): LogLine | undefined
-  /** Whether that program came to its end by itself, with the state written, when it left this code. */
-  isOrderlyEnd(code: number): boolean
+  /** Whether that program came to its end by itself, with the state written, when it left this code and these lines. */
+  isOrderlyEnd(code: number, lines: readonly string[]): boolean
   /** Why that program failed, from all its lines. */
   diagnostics(place: Workplace, lines: readonly string[], code: number): readonly Diagnostic[]
   /** The changes of the plan of which its lines and the state do not tell whether they happened. */
@@ -34,6 +36,16 @@ export interface Engine {
   secrets(place: Workplace): Promise<readonly unknown[]>
   /** False for a state file that was read, or left, in the middle of a write. */
   isWhole(state: Uint8Array): boolean
+}
+
+/** Makes an engine with the programs of this machine, when the agent starts. */
+export type EngineMaker = (machine: Machine) => Engine
+
+export interface Machine {
+  /** Where a program is on the PATH. Without it the agent does not start. */
+  readonly need: (program: string) => string
+  /** Keeps the agent from starting, for this reason. */
+  readonly refuse: (why: string) => never
 }
 
 /** Where an engine works on one deployment. */
@@ -91,4 +103,13 @@ export class EngineFailure extends Error {
 export function lastWords(summary: string, output: string): Diagnostic {
   const detail = output.trim().split('\n').slice(-10).join('\n')
   return detail === '' ? { summary } : { summary, detail }
+}
+
+/** Undefined for text that is no JSON. */
+export function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
 }

@@ -5,11 +5,11 @@ import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import type { TeardownContext } from '../../simulations/kit/teardown-context.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
 
-/** Both modules make it in the apply, and print it there. */
+/** All modules make it in the apply, and print it there. */
 export const PASSWORD = 'correct-horse-battery'
 
 /** Notes the effect, and its parent for a test that wants to kill it; then waits or fails as the world says. */
-const MAKE = `echo made >>$W/effects; echo $PPID >$W/engine; echo $$ >$W/child; echo "password is ${PASSWORD}"
+export const MAKE = `echo made >>$W/effects; echo $PPID >$W/engine; echo $$ >$W/child; echo "password is ${PASSWORD}"
 while [ -e $W/hold ]; do sleep 0.05; done
 if [ -e $W/fail ]; then echo "no room in eu-1" >&2; exit 1; fi`
 
@@ -22,7 +22,7 @@ spec: { size: { $with: size }, note: { $with: note } }
  * The same database for each engine: `size` cannot be changed in place, `note` can. Its world is a folder, in which
  * the file `tampered` is a change by hand. On a cluster it is `kubernetes/operator.test.kit.ts`.
  */
-export const MODULES: Readonly<Record<EngineName, Readonly<Record<string, string>>>> = {
+export const MODULES = {
   terraform: {
     'db/main.tf': `terraform {
   backend "http" {}
@@ -85,6 +85,19 @@ spec: { size: {{ .Values.size | toJson }}, note: {{ .Values.note | toJson }} }
   },
   kubernetes: { 'db/db.yaml': DATABASE },
   crossplane: { 'db/db.yaml': DATABASE },
+} satisfies Partial<Record<EngineName, TestModule['files']>>
+
+/** That database for an engine that keeps it in its own folder. Its files lie below `db/`. */
+export interface TestModule {
+  readonly engine: EngineName
+  readonly files: Readonly<Record<string, string>>
+}
+
+/** A module, or the name of one in `MODULES`. */
+export type ModuleOrName = TestModule | keyof typeof MODULES
+
+export function moduleOf(given: ModuleOrName): TestModule {
+  return typeof given === 'string' ? { engine: given, files: MODULES[given] } : given
 }
 
 /** What the modules above work on. */

@@ -46,7 +46,7 @@ export class Site {
 
   constructor(folder: string, task: Task, engine: Engine) {
     this.folder = folder
-    this.stateFile = join(folder, 'state')
+    this.stateFile = join(folder, engine.stateName?.(task.path) ?? 'state')
     this.apply = new EngineRun(join(folder, 'apply'))
     this.#task = task
     this.#engine = engine
@@ -64,7 +64,9 @@ export class Site {
     if (this.#task.do !== 'plan' || existsSync(this.stateFile)) return
     const sites = dirname(this.folder)
     const others = (await nodeDisk.list(sites)).filter(name => name.startsWith(pathMark(this.#task.path)))
-    const found = others.map(name => join(sites, name, 'state')).find(file => existsSync(file))
+    const found = others
+      .map(name => join(sites, name, basename(this.stateFile)))
+      .find(file => existsSync(file))
     if (found === undefined) return
     const summary = `this runner has a state of an earlier ${this.#task.path}, which central does not know`
     const detail = `If that still exists, move ${found} to ${this.stateFile}; otherwise remove it`
@@ -86,7 +88,7 @@ export class Site {
     const copy = this.centralsState()
     if (existsSync(this.stateFile)) await rename(this.stateFile, `${this.stateFile}.lease-${lease ?? 0}`)
     await rm(`${this.stateFile}.whole`, { force: true })
-    if (copy !== undefined) await this.#write('state', copy)
+    if (copy !== undefined) await this.#write(basename(this.stateFile), copy)
     await this.note({ lease: this.#task.lease })
   }
 
@@ -95,7 +97,7 @@ export class Site {
     const state = await readIfThere(this.stateFile)
     if (state === undefined || !this.#engine.isWhole(state)) return undefined
     const kept = await readIfThere(`${this.stateFile}.whole`)
-    if (kept?.equals(state) !== true) await this.#write('state.whole', state)
+    if (kept?.equals(state) !== true) await this.#write(`${basename(this.stateFile)}.whole`, state)
     return state
   }
 
@@ -104,7 +106,7 @@ export class Site {
     const whole = await this.wholeState()
     if (whole !== undefined || !existsSync(this.stateFile)) return whole
     const kept = await readIfThere(`${this.stateFile}.whole`)
-    if (kept !== undefined) await this.#write('state', kept)
+    if (kept !== undefined) await this.#write(basename(this.stateFile), kept)
     return kept
   }
 

@@ -147,7 +147,7 @@ export class TaskWork {
     if (end.is === 'not-started') return { is: 'cut-off', unknown: [] }
     if (end.is === 'lost') return { is: 'cut-off', unknown: this.#covered(plan.changes) }
     if (isThrough) return this.#done(place)
-    if (end.is === 'exited' && engine.isOrderlyEnd(end.code))
+    if (end.is === 'exited' && engine.isOrderlyEnd(end.code, lines))
       throw new EngineFailure(engine.diagnostics(place, lines, end.code))
     this.#say([`${task.engine} was ended before it was through`])
     const unknown = isWhole ? await engine.unknownAfter(place, lines, plan) : plan.changes

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ChangeAction, Diagnostic, ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
-import { type Engine, EngineFailure, type EnginePlan, lastWords, type Workplace } from './engine.ts'
+import { type Engine, EngineFailure, type EnginePlan, jsonIn, lastWords, type Workplace } from './engine.ts'
 import { findOnPath, type Program, readIfThere } from './engine-process.ts'
 
 // The forms below are Terraform's "JSON output format" and "machine-readable UI", as far as they are read here.
@@ -274,12 +274,4 @@ async function stateOf({ stateFile }: Workplace): Promise<State> {
 
 function uiLine(line: string): UiLine | undefined {
   return line.startsWith('{') ? (jsonIn(line) as UiLine | undefined) : undefined
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

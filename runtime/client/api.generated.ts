@@ -98,7 +98,7 @@ export interface CatalogEntry {
   readonly about: string
   readonly for: ReadonlyArray<string>
   readonly form: { readonly [key: string]: unknown }
-  readonly engines: ReadonlyArray<"terraform" | "script" | "helm" | "kubernetes" | "crossplane">
+  readonly engines: ReadonlyArray<"terraform" | "script" | "helm" | "kubernetes" | "crossplane" | "pulumi" | "ansible">
   readonly version: number
   /** ISO 8601, UTC */
   readonly updatedAt: string
@@ -211,7 +211,7 @@ export interface Deployment {
   readonly share: ReadonlyArray<string>
   readonly state: "ready" | "changing" | "paused" | "failed" | "unknown" | "drifted" | "deleting"
   readonly actions: ReadonlyArray<"promote" | "abort" | "retry" | "undo">
-  readonly engine: "terraform" | "script" | "helm" | "kubernetes" | "crossplane"
+  readonly engine: "terraform" | "script" | "helm" | "kubernetes" | "crossplane" | "pulumi" | "ansible"
   /** the node that runs its engine */
   readonly on: string | null
   readonly outputs: { readonly [key: string]: unknown }
@@ -745,6 +745,10 @@ export interface Offer {
     readonly kubernetes?: string
     /** a folder beside this file, or an absolute one on the runner */
     readonly crossplane?: string
+    /** a folder beside this file, or an absolute one on the runner */
+    readonly pulumi?: string
+    /** a folder beside this file, or an absolute one on the runner */
+    readonly ansible?: string
     /** a namespace of Kubernetes, such as shop-staging */
     readonly namespace?: string
     readonly outputs?: { readonly [key: string]: string }

@@ -1,8 +1,7 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import type { EngineName } from '../../actors/vocabulary/engine-plan.ts'
-import { MODULES, worldOf } from '../../agent/engines/modules.test.kit.ts'
+import { moduleOf, type ModuleOrName, worldOf } from '../../agent/engines/modules.test.kit.ts'
 import { startCluster } from '../../runtime/cli/cluster.test.kit.ts'
 import type { DeploymentState, DeploymentView } from '../../runtime/control/deployment-views.ts'
 import type { JobView } from '../../runtime/control/views.ts'
@@ -12,7 +11,8 @@ export const DB = '/shop/orders-db'
 const HANG_MS = 90_000
 
 /** A real central with the groups `runners` and `shop` and the offer `postgres`; tests start the runners. */
-export async function startPlatform(t: ExecutionContext, engine: EngineName) {
+export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
+  const { engine, files } = moduleOf(module)
   t.timeout(10 * 60_000)
   const cluster = await startCluster(t)
   const world = worldOf(t)
@@ -32,7 +32,7 @@ export async function startPlatform(t: ExecutionContext, engine: EngineName) {
   for (const name of ['runners', 'shop'])
     await apply('Group', { name }, { sets: ['/base'], policy: 'eventual' })
   const form = { properties: { world: { type: 'string' }, size: { enum: ['small', 'large'] }, note: {} } }
-  const offer = { form, engines: [{ [engine]: 'db' }], files: MODULES[engine] }
+  const offer = { form, engines: [{ [engine]: 'db' }], files }
   await apply('Offer', { name: 'postgres' }, offer)
   const tokenOf = async (group: string) =>
     (await ask<{ token: string }>('POST', `groups/${group}/tokens`, {})).token

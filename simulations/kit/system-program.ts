@@ -14,6 +14,7 @@ interface Source {
 /** Programs that no npm package holds. */
 const PROGRAMS = {
   age: { debianPackage: 'age', elsewhere: 'https://age-encryption.org' },
+  'ansible-playbook': { debianPackage: 'ansible-core', elsewhere: 'https://docs.ansible.com' },
   chromium: {
     debianPackage: 'chromium',
     elsewhere: 'https://www.chromium.org/getting-involved/download-chromium',

@@ -1,3 +1,4 @@
+import { ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import {
   ALERT_SETTINGS,
   CHECK_SETTINGS,
@@ -327,7 +328,7 @@ export const SETTINGS: readonly Setting[] = [
     section: 'agent',
     type: 'list',
     value: 'name',
-    help: 'terraform, script, helm, kubernetes or crossplane: this agent plans and applies deployments with it, and has the keys of the cloud for that.',
+    help: `One of ${ENGINES.join(', ')}: this agent plans and applies deployments with it, and has the keys of the cloud for that.`,
   },
   {
     name: 'apps',

@@ -1,0 +1,98 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { needSystemProgram } from '../../../simulations/kit/system-program.ts'
+import { testWithout } from '../../../simulations/kit/test-with.ts'
+import { engineConformance, failureOf, runnerOf } from '../conformance.ts'
+import { PASSWORD } from '../modules.test.kit.ts'
+import { ansibleEngine } from './ansible.ts'
+import { ANSIBLE_MODULE, playbook } from './module.test.kit.ts'
+
+const { path = '', missing } = await needSystemProgram('ansible-playbook')
+const withAnsible = missing === undefined ? test.serial : testWithout(missing)
+const engine = ansibleEngine(path)
+
+engineConformance(withAnsible, ANSIBLE_MODULE, engine)
+
+function withTasks(t: ExecutionContext, tasks: string, hosts?: string) {
+  return runnerOf(t, ANSIBLE_MODULE, engine, { 'db/apply.yml': playbook(tasks, hosts) })
+}
+
+withAnsible('what people order stays text, and steers no connection', async t => {
+  const { plan, apply } = withTasks(
+    t,
+    '- set_stats: { data: { given: "{{ konor_with }}", via: "{{ ansible_connection }}" } }',
+  )
+  const values = {
+    note: '{{ 6 * 7 }} {% if x %} "quoted" \\ \n\u0085 é 🎻',
+    ansible_connection: 'another',
+    nested: { '{{ 1 + 1 }}': ['{{ 2 + 2 }}', '007', 'yes', 1e-7, 3, true, null], __ansible_vault: 'x' },
+  }
+  await plan(values)
+  const { result } = await apply()
+  t.like(result?.is === 'done' ? decodeCanonical(result.outputs) : result, { given: values, via: 'local' })
+})
+
+withAnsible('a command is a change of a new order, and no drift of one that is applied', async t => {
+  const { plan, apply, world } = withTasks(
+    t,
+    '- { name: migrate, shell: "echo ran >>{{ W }}/effects; test ! -e {{ W }}/fail" }',
+  )
+  const unchecked = { address: 'here: migrate', why: 'check mode cannot tell what it does' }
+  const first = await plan()
+  t.like(first, { result: { changes: [{ ...unchecked, action: 'add' }] } })
+  t.regex(first.log.join('\n'), /saves no plan/)
+  await apply()
+  const again = await plan()
+  t.like(again, { result: { counts: { add: 0, change: 0 } } })
+  t.regex(again.log.join('\n'), /not checked: here: migrate/)
+  await apply()
+  t.deepEqual(world.effects(), ['ran'])
+  t.like(await plan({ note: 'x' }), { result: { changes: [{ ...unchecked, action: 'change' }] } })
+  world.set('fail')
+  await apply()
+  t.like(await plan(), { result: { counts: { change: 1 } } }, 'after a failure no order counts as applied')
+})
+
+withAnsible('a removal is a loss, and one that the gate has not seen stops the apply', async t => {
+  const tasks = '- { name: drop, file: { path: "{{ W }}/data", state: "{{ item }}" }, loop: [absent] }'
+  const { plan, apply, world } = withTasks(t, tasks)
+  const data = join(world.folder, 'data')
+  t.like(await plan(), { result: { counts: { destroy: 0 } } })
+  writeFileSync(data, '')
+  t.regex(failureOf(await apply()), /nothing was done.*did not name: here: drop/)
+  t.true(existsSync(data))
+  t.like(await plan(), { result: { changes: [{ address: 'here: drop', action: 'destroy' }] } })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.false(existsSync(data))
+})
+
+withAnsible('a plan shows the diff of a file, and nothing of a task with no_log', async t => {
+  const { plan, apply, reports, world } = withTasks(
+    t,
+    `- copy: { dest: "{{ W }}/open", content: "port 5432" }
+- { copy: { dest: "{{ W }}/closed", content: "{{ item }}" }, loop: [${PASSWORD}], no_log: true }
+- { debug: { msg: ${PASSWORD} }, no_log: true }
+- { name: last, shell: "echo ${PASSWORD} >&2; exit 1", no_log: true }`,
+  )
+  t.regex((await plan()).log.join('\n'), /\+port 5432/)
+  t.regex(failureOf(await apply()), /^apply\.yml:\d+: here: last: the task has no_log/)
+  t.is(readFileSync(join(world.folder, 'closed'), 'utf8'), PASSWORD)
+  t.false(JSON.stringify(reports).includes(PASSWORD))
+})
+
+withAnsible('no host, an unreachable host and a broken playbook are failures', async t => {
+  t.regex(failureOf(await withTasks(t, '- ping:', 'webs').plan()), /no hosts matched the play "webs"/)
+  const away = runnerOf(t, ANSIBLE_MODULE, engine, {
+    'db/apply.yml': playbook('- { visit: {}, ignore_unreachable: true }'),
+    'db/action_plugins/visit.py': `from ansible.errors import AnsibleConnectionFailure
+from ansible.plugins.action import ActionBase
+class ActionModule(ActionBase):
+    def run(self, tmp=None, task_vars=None):
+        raise AnsibleConnectionFailure('no route')
+`,
+  })
+  t.regex(failureOf(await away.plan()), /here: visit: the host cannot be reached: no route/)
+  t.regex(failureOf(await withTasks(t, '- no_such_module: {}').plan()), /no_such_module.*apply\.yml/)
+})

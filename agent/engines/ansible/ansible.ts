@@ -1,0 +1,167 @@
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Program, readIfThere } from '../engine-process.ts'
+import {
+  type Engine,
+  EngineFailure,
+  type EngineMaker,
+  type EnginePlan,
+  jsonIn,
+  type Output,
+  type Workplace,
+} from '../engine.ts'
+import { CALLBACK } from './callback.ts'
+import { plainVariables } from './plain-variables.ts'
+import { allSaid, diagnosticsIn, logLineOf, openTasks, planIn } from './read-run.ts'
+
+/** From here on a shell says that a signal ended the program. */
+const SIGNALLED = 128
+const INVENTORIES = ['inventory', 'inventory.yml', 'inventory.yaml', 'inventory.ini']
+
+/** The same run whatever the shell of the agent and `ansible.cfg` say. Debugging would print what `no_log` hides. */
+const STEADY = {
+  ANSIBLE_STDOUT_CALLBACK: 'konor',
+  ANSIBLE_DEBUG: '0',
+  ANSIBLE_VERBOSITY: '0',
+  ANSIBLE_NOCOLOR: '1',
+  ANSIBLE_FORCE_COLOR: '0',
+  ANSIBLE_DIFF_ALWAYS: '0',
+  ANSIBLE_RETRY_FILES_ENABLED: '0',
+  ANSIBLE_ENABLE_TASK_DEBUGGER: '0',
+}
+
+/**
+ * A plan may wait at the gate for days. So the check runs again, and a loss that the gate has not seen stops the apply.
+ * Until the playbook is through, the state names no order: after a failure its commands are due again.
+ */
+const CHECK_THEN_APPLY = `
+scratch=$1; shift
+: >"$scratch/losses-now"
+KONOR_LOSSES=$scratch/losses-now KONOR_RESULT=$scratch/result "$@" --check >"$scratch/check" 2>&1 ||
+  { grep -Ev '^[{]"is":"(begun|ok|skipped|changed|unchecked|words)' "$scratch/check"; exit 1; }
+if grep -vxFf "$scratch/losses" "$scratch/losses-now" >"$scratch/unseen"; then
+  echo "ERROR! nothing was done, since it would now destroy or replace what its plan did not name: $(cat "$scratch/unseen")"
+  exit 1
+fi
+[ ! -e "$KONOR_RESULT" ] || mv "$scratch/under-way" "$KONOR_RESULT" || exit 1
+exec "$@"
+`
+
+/** What the callback writes after a run without a failure. That of the last apply is the state. */
+interface Result {
+  /** The digest of the module and the values. */
+  readonly order: string
+  readonly outputs: Readonly<Record<string, Output>>
+}
+
+export const ansibleOn: EngineMaker = ({ need }) => ansibleEngine(need('ansible-playbook'))
+
+/** A folder with the playbooks `apply.yml` and `destroy.yml`; docs/guides/pulumi-and-ansible.md has the rest. */
+export function ansibleEngine(file: string): Engine {
+  return {
+    plan: (place, isDestroy) => plan(file, place, isDestroy),
+    applying(place, isDestroy) {
+      const run = playing(file, place, isDestroy, place.stateFile)
+      if (isDestroy) return run
+      return {
+        ...run,
+        file: '/bin/sh',
+        args: ['-c', CHECK_THEN_APPLY, 'sh', place.scratch, file, ...run.args],
+      }
+    },
+    readLine: logLineOf,
+    isOrderlyEnd(code, lines) {
+      const said = allSaid(lines)
+      const isThrough = said.some(({ is }) => is === 'ended')
+      return isThrough || (code < SIGNALLED && openTasks(lines, []).length === 0)
+    },
+    diagnostics: ({ module }, lines, code) => diagnosticsIn(module, lines, code),
+    unknownAfter: async (_, lines, { changes }) => openTasks(lines, changes),
+    outputs: async ({ stateFile }) => (await resultIn(stateFile))?.outputs ?? {},
+    // An apply that fails leaves no outputs, but the check before it may have known them.
+    secrets: async ({ scratch }) => secretsIn(await resultIn(join(scratch, 'result'))),
+    isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+  }
+}
+
+async function plan(file: string, place: Workplace, isDestroy: boolean): Promise<EnginePlan> {
+  const { module, scratch, path } = place
+  const missing = ['apply', 'destroy'].filter(name => playbookOf(module, name) === undefined)
+  if (missing.length > 0) {
+    const names = missing.map(name => `${name}.yml`).join(' and ')
+    throw new EngineFailure([{ summary: `the folder of the offer lacks ${names}` }])
+  }
+  const order = await digestOfOrder(place)
+  await mkdir(join(module, 'callback_plugins'), { recursive: true })
+  await writeFile(join(module, 'callback_plugins', 'konor.py'), CALLBACK)
+  await writeFile(join(scratch, 'variables.yml'), plainVariables(place))
+  await writeFile(join(scratch, 'order'), order)
+  await writeFile(join(scratch, 'losses'), '')
+  const run = playing(file, place, isDestroy, join(scratch, 'result'))
+  const { code, stdout, stderr } = await place.run({
+    ...run,
+    args: [...run.args, '--check', '--diff'],
+    env: { ...run.env, KONOR_LOSSES: join(scratch, 'losses') },
+  })
+  const lines = `${stdout}\n${stderr}`.split('\n')
+  const checked = await resultIn(join(scratch, 'result'))
+  if (code !== 0 || checked === undefined) throw new EngineFailure(diagnosticsIn(module, lines, code))
+  const applied = await resultIn(place.stateFile)
+  await writeFile(join(scratch, 'under-way'), JSON.stringify({ ...applied, order: '' }), { mode: 0o600 })
+  const isAsApplied = !isDestroy && applied?.order === order
+  const action = isDestroy ? 'destroy' : applied === undefined ? 'add' : 'change'
+  const { changes, text } = planIn(lines, { action, isAsApplied })
+  // A destroy goes through the gate even where its check finds nothing.
+  const whole = { address: basename(path), action: 'destroy', why: 'its check found nothing to do' } as const
+  return {
+    changes: isDestroy && changes.length === 0 ? [whole] : changes,
+    isEmpty: isAsApplied && changes.length === 0,
+    text,
+    secrets: secretsIn(checked),
+    makesSecrets: true,
+  }
+}
+
+function playing(file: string, { module, scratch }: Workplace, isDestroy: boolean, result: string): Program {
+  const inventories = INVENTORIES.filter(name => existsSync(join(module, name)))
+  const args = [
+    ...inventories.map(name => `--inventory=${name}`),
+    `--extra-vars=@${join(scratch, 'variables.yml')}`,
+    playbookOf(module, isDestroy ? 'destroy' : 'apply') ?? '',
+  ]
+  const env = {
+    ...STEADY,
+    ...(inventories.length > 0 && { ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: '1' }),
+    ANSIBLE_LOCAL_TEMP: join(scratch, 'tmp'),
+    KONOR_ORDER: readFileSync(join(scratch, 'order'), 'utf8'),
+    KONOR_LOSSES: '/dev/null',
+    KONOR_RESULT: result,
+  }
+  return { file, args, cwd: module, env }
+}
+
+function playbookOf(module: string, name: string): string | undefined {
+  return [`${name}.yml`, `${name}.yaml`].find(playbook => existsSync(join(module, playbook)))
+}
+
+async function digestOfOrder({ module, values }: Workplace): Promise<string> {
+  const hash = createHash('sha256').update(digestOf(values))
+  for (const name of (await readdir(module, { recursive: true })).sort()) {
+    const found = await stat(join(module, name))
+    if (found.isFile()) hash.update(`${name}\0${found.size}\0`).update(await readFile(join(module, name)))
+  }
+  return hash.digest('hex')
+}
+
+async function resultIn(file: string): Promise<Result | undefined> {
+  return jsonIn((await readIfThere(file))?.toString() ?? '') as Result | undefined
+}
+
+function secretsIn(result: Result | undefined): readonly unknown[] {
+  return Object.values(result?.outputs ?? {}).flatMap(({ value, isSensitive }) =>
+    isSensitive ? [value] : [],
+  )
+}

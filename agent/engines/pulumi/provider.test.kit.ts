@@ -1,0 +1,142 @@
+// A provider of Pulumi for the database of `../modules.test.kit.ts`, as a program: real ones need a download.
+// It speaks just enough of gRPC and of `provider.proto`, whose field numbers stand below; all its properties are texts.
+import { spawnSync } from 'node:child_process'
+import { appendFileSync, existsSync, rmSync } from 'node:fs'
+import { connect, createServer } from 'node:http2'
+import type { AddressInfo } from 'node:net'
+import process from 'node:process'
+import { buffer } from 'node:stream/consumers'
+import { MAKE, PASSWORD } from '../modules.test.kit.ts'
+
+type Properties = Readonly<Record<string, string>>
+type Fields = readonly Buffer[]
+type Message = (number: number) => Fields
+
+const TEXT = { type: 'string' }
+const INPUTS = { world: TEXT, size: TEXT, note: TEXT }
+const SCHEMA = {
+  name: 'world',
+  resources: {
+    'world:index:Database': {
+      inputProperties: INPUTS,
+      properties: { ...INPUTS, password: { ...TEXT, secret: true } },
+    },
+  },
+}
+const INFO = 1
+const GRPC = { 'content-type': 'application/grpc' }
+const [DIFF_NONE, DIFF_SOME] = [1, 2]
+const [OK, UNKNOWN, UNIMPLEMENTED] = ['0', '2', '12']
+
+const METHODS: Readonly<Record<string, (request: Message) => Fields | Promise<Fields>>> = {
+  GetPluginInfo: () => [field(1, '1.0.0')],
+  GetSchema: () => [field(1, JSON.stringify(SCHEMA))],
+  Configure: () => [],
+  Cancel: () => [],
+  Check: request => request(3).map(news => field(1, news)),
+  Diff(request) {
+    const [olds, news] = [propertiesIn(request(3)), propertiesIn(request(4))]
+    const changed = Object.keys(INPUTS).filter(name => olds[name] !== news[name])
+    return [
+      ...changed.filter(name => name === 'size').map(name => field(1, name)),
+      Buffer.from([4 << 3, changed.length > 0 ? DIFF_SOME : DIFF_NONE]),
+      ...changed.map(name => field(5, name)),
+    ]
+  },
+  async Create(request) {
+    const given = propertiesIn(request(2))
+    const env = { ...process.env, W: given['world'] }
+    const made = spawnSync('/bin/sh', ['-c', MAKE.replace('$PPID', String(process.ppid))], { env })
+    await log(made.stdout)
+    if (made.status !== 0) throw new Error(made.stderr.toString())
+    return [field(1, 'db-1'), field(2, struct({ ...given, password: PASSWORD }))]
+  },
+  Read(request) {
+    const noted = propertiesIn(request(3))
+    const byHand = existsSync(`${noted['world']}/tampered`) ? { note: 'by hand' } : {}
+    const inputs = { ...propertiesIn(request(4)), ...byHand }
+    return [field(1, 'db-1'), field(2, struct({ ...noted, ...byHand })), field(3, struct(inputs))]
+  },
+  Update(request) {
+    const given = propertiesIn(request(4))
+    rmSync(`${given['world']}/tampered`, { force: true })
+    return [field(1, struct({ ...given, password: PASSWORD }))]
+  },
+  Delete(request) {
+    appendFileSync(`${propertiesIn(request(3))['world']}/effects`, 'destroyed\n')
+    return []
+  },
+}
+
+function field(number: number, content: string | Buffer): Buffer {
+  const bytes = Buffer.from(content)
+  const head = [(number << 3) | 2]
+  let rest = bytes.length
+  for (; rest > 127; rest >>= 7) head.push((rest & 127) | 128)
+  return Buffer.concat([Buffer.from([...head, rest]), bytes])
+}
+
+function struct(properties: Properties): Buffer {
+  const entries = Object.entries(properties).map(([name, text]) =>
+    Buffer.concat([field(1, name), field(2, field(3, text))]),
+  )
+  return Buffer.concat(entries.map(entry => field(1, entry)))
+}
+
+/** Keeps the fields that have a length; numbers are passed over. */
+function messageIn(bytes: Buffer = Buffer.alloc(0)): Message {
+  const fields: [number, Buffer][] = []
+  let at = 0
+  const varint = (): number => {
+    const byte = bytes[at++] ?? 0
+    return byte < 128 ? byte : (byte & 127) + 128 * varint()
+  }
+  while (at < bytes.length) {
+    const tag = varint()
+    const length = tag % 8 === 1 ? 8 : varint()
+    if (tag % 8 === 2) fields.push([tag >> 3, bytes.subarray(at, at + length)])
+    if (tag % 8 !== 0) at += length
+  }
+  return number => fields.filter(([one]) => one === number).map(([, content]) => content)
+}
+
+function propertiesIn([bytes]: Fields): Properties {
+  const entries = messageIn(bytes)(1).map(entry => messageIn(entry))
+  return Object.fromEntries(
+    entries.map(entry => [String(entry(1)[0]), String(messageIn(entry(2)[0])(3)[0] ?? '')]),
+  )
+}
+
+function framed(fields: Fields): Buffer {
+  const frame = Buffer.concat([Buffer.alloc(5), ...fields])
+  frame.writeUInt32BE(frame.length - 5, 1)
+  return frame
+}
+
+/** The last argument of a provider is the address of Pulumi's engine. */
+async function log(words: Buffer): Promise<void> {
+  const session = connect(`http://${process.argv.at(-1)}`)
+  const call = session.request({ ':method': 'POST', ':path': '/pulumirpc.Engine/Log', ...GRPC })
+  await buffer(call.end(framed([Buffer.from([1 << 3, INFO]), field(2, words)])))
+  session.close()
+}
+
+async function answer(path: string, body: Buffer) {
+  const method = METHODS[path.replace('/pulumirpc.ResourceProvider/', '')]
+  if (method === undefined) return { status: UNIMPLEMENTED, words: '', frame: '' }
+  try {
+    return { status: OK, words: '', frame: framed(await method(messageIn(body.subarray(5)))) }
+  } catch (thrown) {
+    return { status: UNKNOWN, words: (thrown as Error).message, frame: '' }
+  }
+}
+
+const server = createServer((request, response) => {
+  void (async () => {
+    const { status, words, frame } = await answer(request.url, await buffer(request))
+    response.addTrailers({ 'grpc-status': status, 'grpc-message': encodeURIComponent(words) })
+    response.writeHead(200, GRPC).end(frame)
+  })()
+})
+server.listen(0, '127.0.0.1', () => console.log(String((server.address() as AddressInfo).port)))
+process.on('SIGINT', () => process.exit(0))

@@ -1,0 +1,108 @@
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import process from 'node:process'
+import test, { type ExecutionContext } from 'ava'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { testWithout } from '../../../simulations/kit/test-with.ts'
+import { engineConformance, failureOf, runnerOf } from '../conformance.ts'
+import { findOnPath } from '../engine-process.ts'
+import type { worldOf } from '../modules.test.kit.ts'
+import { stackOf } from './backends.ts'
+import { PROJECT, PULUMI_MODULE } from './module.test.kit.ts'
+import { pulumiEngine } from './pulumi.ts'
+import { recordStory } from './story.test.kit.ts'
+
+const pulumi = findOnPath('pulumi')
+const withPulumi =
+  pulumi === undefined ? testWithout('the engine pulumi needs pulumi on the PATH') : test.serial
+const engine = pulumiEngine(pulumi ?? '')
+
+engineConformance(withPulumi, PULUMI_MODULE, engine)
+
+function start(t: ExecutionContext, project = PROJECT) {
+  const runner = runnerOf(t, PULUMI_MODULE, engine, { 'db/Pulumi.yaml': project })
+  return { ...runner, stateFile: join(runner.site(), `${stackOf('/db')}.json`) }
+}
+
+async function kill(world: ReturnType<typeof worldOf>): Promise<void> {
+  process.kill((await world.inEffect()).engine, 'SIGKILL')
+}
+
+withPulumi('the story that the everyday suite plays holds for the real program', async t => {
+  const keep = await recordStory(t, pulumi ?? '', kill)
+  if (process.env['KONOR_ACCEPT'] === '1') keep()
+})
+
+withPulumi('a change by hand is in the plan, which leaves the state as it is', async t => {
+  const { plan, apply, world, stateFile } = start(t)
+  await plan()
+  await apply()
+  const before = readFileSync(stateFile, 'utf8')
+  world.set('tampered')
+  const found = await plan()
+  t.like(found, { result: { counts: { change: 1 } } })
+  t.regex(found.log.join('\n'), /note: "by hand" -> "none"/)
+  t.is(readFileSync(stateFile, 'utf8'), before)
+  t.like(await apply(), { result: { is: 'done' } })
+  t.like(await plan(), { result: { counts: { change: 0 } } })
+})
+
+withPulumi('nothing is applied that the plan did not have, nor on another state', async t => {
+  const { plan, apply, world, stateFile } = start(t)
+  await plan()
+  await apply()
+  await plan()
+  world.set('tampered')
+  t.regex(failureOf(await apply()), /violates plan|not allowed by the plan/)
+  await plan({}, { isDestroy: true })
+  appendFileSync(stateFile, ' ')
+  t.regex(failureOf(await apply()), /its state has changed after the plan/)
+  t.deepEqual(world.effects(), ['made'])
+})
+
+withPulumi("after a kill its own lock is freed, and a person's is not", async t => {
+  const { plan, apply, world, site } = start(t)
+  world.set('hold')
+  await plan()
+  await Promise.all([apply(), kill(world)])
+  world.unset('hold')
+  t.regex((await plan()).log.join('\n'), /an apply was cut off in: add world:index:Database::db/)
+  t.like(await apply(), { result: { is: 'done' } })
+  t.notRegex((await plan()).log.join('\n'), /cut off/)
+  const lock = join(site(), 'cache/backend/.pulumi/locks/organization/db', stackOf('/db'), 'other.json')
+  mkdirSync(dirname(lock), { recursive: true })
+  writeFileSync(lock, JSON.stringify({ pid: 7, hostname: 'laptop' }))
+  t.regex(failureOf(await plan()), /locked by process 7 on laptop.*other\.json/)
+})
+
+withPulumi('fields reach the program as they were ordered, and a secret one stays secret', async t => {
+  const { plan, apply, reports } = start(
+    t,
+    `name: db
+runtime: yaml
+config:
+  text: { type: string }
+  count: { type: integer }
+  isOn: { type: boolean }
+  zones: { type: array, items: { type: string } }
+  key: { type: string, secret: true }
+  konor_path: { type: string }
+outputs: { text: "\${text}", count: "\${count}", isOn: "\${isOn}", zones: "\${zones}", path: "\${konor_path}", both: { key: "\${key}" } }
+`,
+  )
+  const plain = { text: '${pulumi.stack} "x": #y\n--é', count: 3, isOn: true, zones: ['a', 'no'] }
+  t.like(await plan({ ...plain, key: 'open sesame' }), { result: { is: 'planned' } })
+  const { result } = await apply()
+  const outputs = result?.is === 'done' ? decodeCanonical(result.outputs) : result
+  t.like(outputs, { ...plain, path: '/db' })
+  t.regex(JSON.stringify(outputs), /"both":\{"\$sealed"/)
+  t.false(JSON.stringify([reports, outputs]).includes('open sesame'))
+  t.regex(failureOf(await plan({ 'aws:region': 'x' })), /aws:region cannot be config/)
+})
+
+withPulumi('a mistake in the program comes with its place', async t => {
+  t.regex(
+    failureOf(await start(t, PROJECT.replace('${note}', '${nowhere}')).plan()),
+    /Pulumi\.yaml.*nowhere|nowhere.*Pulumi\.yaml/,
+  )
+})

@@ -1,0 +1,199 @@
+import { existsSync } from 'node:fs'
+import { mkdir, symlink, writeFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import process from 'node:process'
+import { stringify } from 'yaml'
+import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { nodeDisk } from '../../../runtime/ports/node/node-disk.ts'
+import { type Program, readIfThere } from '../engine-process.ts'
+import {
+  type Engine,
+  EngineFailure,
+  type EngineMaker,
+  type EnginePlan,
+  jsonIn,
+  type Workplace,
+} from '../engine.ts'
+import { backendsOf, freeOwnLock, layOutCopy, layOutReal, stackOf } from './backends.ts'
+import {
+  type Checkpoint,
+  type Deployment,
+  outputsIn,
+  pendingIn,
+  secretsIn,
+  withoutPending,
+} from './checkpoint.ts'
+import { diagnosticsIn, hasEndedSteps, logLineOf, planIn } from './events.ts'
+import { configOf, type Project, projectIn } from './project.ts'
+
+/** From here on a shell says that a signal ended the program; but 255 is an error of Pulumi's own. */
+const SIGNALLED = 128
+/** Variables in the shell of the agent that would add flags, move or thin out the state, or reach Pulumi's cloud. */
+const STEERING =
+  /^PULUMI_(OPTION_|CONFIG|DIY_|SELF_MANAGED_|DEBUG|CREDENTIAL|ACCESS_TOKEN|API$|STACK$|ENV$|NEO|COPILOT|EXPERIMENTAL|SKIP_CHECKPOINTS|RETAIN_|CONTINUE_ON_ERROR|RUN_PROGRAM|ENABLE_AUTOMATIC)/
+const STEADY = {
+  // The state must open on every runner. It is guarded as Terraform's is: by the folder's mode, and sealed for central.
+  PULUMI_CONFIG_PASSPHRASE: '',
+  PULUMI_SKIP_UPDATE_CHECK: 'true',
+  PULUMI_DISABLE_REGISTRY_RESOLVE: 'true',
+  PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: 'true',
+  PULUMI_DIY_BACKEND_DISABLE_CHECKPOINT_BACKUPS: 'true',
+  PULUMI_ENABLE_STREAMING_JSON_PREVIEW: 'true',
+}
+
+/**
+ * Begins an apply on just the state that was planned on. For a destroy, of which Pulumi saves no plan, that is what
+ * makes it exact: it removes what the state has.
+ */
+const BEGIN = `
+state=$1 scratch=$2 applier=$3; shift 3
+if [ "$(cat "$state" 2>/dev/null | cksum)" != "$(cksum <"$scratch/found")" ]; then
+  echo "nothing was done, since its state has changed after the plan"
+  exit 1
+fi
+cp "$scratch/planned-on" "$state.new" && mv "$state.new" "$state" && echo "$$ $(uname -n)" >"$applier" && exec "$@"
+`
+
+export const pulumiOn: EngineMaker = ({ need }) => pulumiEngine(need('pulumi'))
+
+/** A Pulumi project, with one stack for each deployment; ADR 39 has the reasons. */
+export function pulumiEngine(file: string): Engine {
+  return {
+    stateName: path => `${stackOf(path)}.json`,
+    plan: (place, isDestroy) => plan(file, place, isDestroy),
+    applying(place, isDestroy) {
+      const { real, applier } = backendsOf(place)
+      const verb = isDestroy ? ['destroy'] : ['up', '--refresh', `--plan=${join(place.scratch, 'plan')}`]
+      const run = program(file, place, real, [
+        ...verb,
+        '--yes',
+        '--skip-preview',
+        '--json',
+        configFlag(place),
+      ])
+      const args = ['-c', BEGIN, 'sh', place.stateFile, place.scratch, applier, file, ...run.args]
+      return { ...run, file: '/bin/sh', args }
+    },
+    readLine: logLineOf,
+    isOrderlyEnd: (code, lines) => (code < SIGNALLED || code === 255) && hasEndedSteps(lines),
+    diagnostics: (_, lines, code) => diagnosticsIn(lines, 'update', code),
+    unknownAfter: async place => pendingIn(await stateOf(place)),
+    outputs: async place => outputsIn(await openedState(file, place)),
+    secrets: async place => secretsIn(await openedState(file, place)),
+    isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+  }
+}
+
+async function plan(file: string, place: Workplace, isDestroy: boolean): Promise<EnginePlan> {
+  const { scratch, path, stateFile } = place
+  const project = await projectIn(place.module)
+  await freeOwnLock(place)
+  const found = (await readIfThere(stateFile)) ?? ''
+  const before = jsonIn(found.toString()) as Checkpoint | undefined
+  const stack = `organization/${project.name}/${stackOf(path)}`
+  const state = withoutPending(before ?? { version: 3, checkpoint: { stack } })
+  await writeFile(join(scratch, 'found'), found, { mode: 0o600 })
+  await writeFile(join(scratch, 'planned-on'), JSON.stringify(state), { mode: 0o600 })
+  await layOutHome(place)
+  await layOutCopy(place, project.name, state)
+  await layOutReal(place, project.name)
+  const secrets = await configure(file, place, project, state)
+  if (project.hasPackages && !isDestroy) await run(file, place, ['install', '--no-plugins'])
+  const verb = isDestroy
+    ? ['destroy', '--preview-only']
+    : ['preview', '--refresh', `--save-plan=${join(scratch, 'plan')}`]
+  const flags = ['--json', configFlag(place)]
+  const { changes, text } = planIn((await run(file, place, [...verb, ...flags])).split('\n'))
+  const open = pendingIn(before).map(
+    ({ action, address }) =>
+      `warning: an apply was cut off in: ${action} ${address}; this plan goes by the state`,
+  )
+  // A plan without changes is applied too: only that brings new outputs, and what the refresh found, into the state.
+  return { changes, isEmpty: false, text: [...open, text].join('\n').trim(), secrets, makesSecrets: true }
+}
+
+/** Writes the config of the stack, and returns its secrets. Pulumi takes those only if it has encrypted them itself. */
+async function configure(file: string, place: Workplace, project: Project, { checkpoint }: Checkpoint) {
+  const all = configOf(project, place)
+  const secrets = all.filter(([key]) => project.secretKeys.includes(key))
+  const config = Object.fromEntries(all.filter(one => !secrets.includes(one)))
+  const encryptionsalt = checkpoint.latest?.secrets_providers?.state?.salt
+  const text = stringify({ encryptionsalt, config }, { defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0 })
+  await writeFile(join(place.scratch, 'config.yaml'), text, { mode: 0o600 })
+  const input = join(place.scratch, 'secret')
+  for (const [key, value] of secrets) {
+    // Pulumi takes one line end off its input.
+    await writeFile(input, `${typeof value === 'string' ? value : JSON.stringify(value)}\n`, { mode: 0o600 })
+    await run(file, place, ['config', 'set', '--secret', configFlag(place), key], input)
+  }
+  return secrets.map(([, value]) => value)
+}
+
+/** The state with its secrets in clear. A failure is no `EngineFailure`: after an apply it leaves the end unknown. */
+async function openedState(file: string, place: Workplace): Promise<Deployment> {
+  const state = await stateOf(place)
+  const latest = state?.checkpoint.latest ?? {}
+  if (state === undefined || secretsAreAbsent(latest)) return latest
+  const kept = join(place.scratch, `opened-${digestOfBytes(Buffer.from(JSON.stringify(state)))}`)
+  if (!existsSync(kept)) {
+    await layOutHome(place)
+    await layOutCopy(place, (await projectIn(place.module)).name, state)
+    const exported = await run(file, place, ['stack', 'export', '--show-secrets']).catch((thrown: Error) => {
+      throw new Error(`its state cannot be opened: ${thrown.message}`, { cause: thrown })
+    })
+    await nodeDisk.writeFileAtomic(kept, Buffer.from(exported), 0o600)
+  }
+  const opened = jsonIn((await readIfThere(kept))?.toString() ?? '') as { deployment: Deployment } | undefined
+  if (opened === undefined) throw new Error('its state cannot be opened: pulumi stack export gave no JSON')
+  return opened.deployment
+}
+
+function secretsAreAbsent(deployment: Deployment): boolean {
+  return !JSON.stringify(deployment).includes('"ciphertext":')
+}
+
+async function stateOf({ stateFile }: Workplace): Promise<Checkpoint | undefined> {
+  return jsonIn((await readIfThere(stateFile))?.toString() ?? '') as Checkpoint | undefined
+}
+
+/** Pulumi keeps logins and logs in its home. So it gets one of its own, which shares only the runner's plugins. */
+async function layOutHome({ scratch }: Workplace): Promise<void> {
+  const plugins = resolve(process.env['PULUMI_HOME'] || join(homedir(), '.pulumi'), 'plugins')
+  const link = join(scratch, 'home', 'plugins')
+  await mkdir(join(scratch, 'home'), { recursive: true })
+  if (existsSync(plugins) && !existsSync(link)) await symlink(plugins, link)
+}
+
+/** On the copy of the state. Returns its standard output. */
+async function run(file: string, place: Workplace, args: readonly string[], input?: string): Promise<string> {
+  const { code, stdout, stderr } = await place.run({
+    ...program(file, place, backendsOf(place).copy, args),
+    ...(input && { input }),
+  })
+  if (code === 0) return stdout
+  // Half an export has secrets in clear.
+  const said = args.includes('--show-secrets') ? stderr : `${stdout}\n${stderr}`
+  throw new EngineFailure(diagnosticsIn(said.split('\n'), args[0] ?? '', code))
+}
+
+function program(
+  file: string,
+  { module, scratch, path }: Workplace,
+  backend: string,
+  args: readonly string[],
+): Program {
+  const steering = Object.keys(process.env).filter(name => STEERING.test(name))
+  const env = {
+    ...Object.fromEntries(steering.map(name => [name, undefined])),
+    ...STEADY,
+    PULUMI_HOME: join(scratch, 'home'),
+    PULUMI_BACKEND_URL: `file://${backend}`,
+  }
+  const stack = args[0] === 'install' ? [] : [`--stack=${stackOf(path)}`]
+  return { file, args: [...args, ...stack, '--non-interactive', '--color=never'], cwd: module, env }
+}
+
+function configFlag({ scratch }: Workplace): string {
+  return `--config-file=${join(scratch, 'config.yaml')}`
+}

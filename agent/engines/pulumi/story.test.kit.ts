@@ -1,0 +1,109 @@
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ExecutionContext } from 'ava'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { findProjectRoot } from '../../../simulations/tidy/project-files.ts'
+import { failureOf, runnerOf } from '../conformance.ts'
+import { PASSWORD, worldOf } from '../modules.test.kit.ts'
+import { PULUMI_MODULE } from './module.test.kit.ts'
+import { pulumiEngine } from './pulumi.ts'
+
+/**
+ * What the real program did in the story below, without its debugging, call by call: `3.verb`, `3.out`, `3.code`,
+ * and of an apply `3.state`. `KONOR_ACCEPT=1` with `pulumi.long.test.ts` records it anew.
+ */
+const RECORDING = join(findProjectRoot(), 'agent/engines/pulumi/recorded.json')
+const DB = 'world:index:Database::db'
+
+/** Counts the calls, and finds the file of the stack in the backend of this one. */
+const HEAD = `#!/bin/sh
+calls=$(dirname "$0")/calls
+echo >>"$calls"; call=$(dirname "$0")/$(($(wc -l <"$calls")))
+state=$(echo "\${PULUMI_BACKEND_URL#file://}"/.pulumi/stacks/db/db-*.json)
+`
+const PLAYER = `${HEAD}
+[ "$1" = "$(cat "$call.verb")" ] || { echo "pulumi $1 was not recorded here"; exit 1; }
+[ ! -e "$call.state" ] || cp "$call.state" "$state"
+cat "$call.out"; exit $(cat "$call.code")
+`
+const recorder = (pulumi: string): string => `${HEAD}
+'${pulumi}' "$@" >"$call.out"; code=$?
+echo $1 >"$call.verb"; echo $code >"$call.code"
+[ $1 != up ] || cp "$state" "$call.state"
+cat "$call.out"; exit $code
+`
+
+type World = ReturnType<typeof worldOf>
+
+/** The story on a script that answers as the real program did. */
+export async function playStory(t: ExecutionContext): Promise<void> {
+  const folder = tempDir(t)
+  const files = JSON.parse(readFileSync(RECORDING, 'utf8')) as Record<string, readonly string[]>
+  for (const [name, lines] of Object.entries(files))
+    writeFileSync(join(folder, name), `${lines.join('\n')}\n`)
+  writeFileSync(join(folder, 'pulumi'), PLAYER, { mode: 0o700 })
+  await story(t, join(folder, 'pulumi'), worldOf(t), async () => {})
+}
+
+/** The story on the real program. Returns what writes its recording anew. */
+export async function recordStory(
+  t: ExecutionContext,
+  pulumi: string,
+  kill: (world: World) => Promise<void>,
+) {
+  const [folder, world] = [tempDir(t), worldOf(t)]
+  writeFileSync(join(folder, 'pulumi'), recorder(pulumi), { mode: 0o700 })
+  const site = await story(t, join(folder, 'pulumi'), world, kill)
+  const linesOf = (name: string) =>
+    readFileSync(join(folder, name), 'utf8')
+      .replaceAll(world.folder, 'WORLD')
+      .replaceAll(site, 'SITE')
+      .replaceAll(/\n +|\n(?=\})/g, '')
+      // They name files of the machine on which Pulumi was built.
+      .replaceAll(/,"stackTrace": ?\[[^\]]*\]|,"sourcePosition": ?"[^"]*"/g, '')
+      .trim()
+      .split('\n')
+      .filter(line => !line.includes('"severity":"debug"'))
+  const names = readdirSync(folder).filter(name => name.includes('.'))
+  return () =>
+    writeFileSync(
+      RECORDING,
+      `${JSON.stringify(Object.fromEntries(names.map(name => [name, linesOf(name)])), null, 2)}\n`,
+    )
+}
+
+async function story(
+  t: ExecutionContext,
+  program: string,
+  world: World,
+  kill: (world: World) => Promise<void>,
+) {
+  const { plan, apply, reports, site } = runnerOf(t, PULUMI_MODULE, pulumiEngine(program), {}, world)
+  t.like(await plan(), { result: { changes: [{ address: DB, action: 'add' }] } })
+  const { result, state, log } = await apply()
+  const outputs = result?.is === 'done' ? decodeCanonical(result.outputs) : result
+  t.regex(JSON.stringify(outputs), /^\{"host":"small\.db\.example","password":\{"\$sealed":/)
+  t.truthy(state, 'the state is mirrored')
+  t.true(log.includes(`${DB}: create is done`))
+
+  t.like(await plan({}, { isDestroy: true }), { result: { changes: [{ address: DB, action: 'destroy' }] } })
+  const replacing = await plan({ size: 'large' })
+  t.like(replacing, {
+    result: {
+      counts: { add: 0, replace: 1, destroy: 0 },
+      changes: [{ why: 'size cannot be changed in place' }],
+    },
+  })
+  t.true(replacing.log.includes('    size: "small" -> "large"'))
+  world.set('fail')
+  t.regex(failureOf(await apply()), /^world:index:Database::db: .*no room in eu-1/)
+
+  await plan({ size: 'large' })
+  rmSync(join(world.folder, 'child'), { force: true })
+  world.set('hold')
+  const [killed] = await Promise.all([apply(), kill(world)])
+  t.deepEqual(killed.result, { is: 'cut-off', unknown: [{ address: DB, action: 'add' }] })
+  t.false(JSON.stringify(reports).includes(PASSWORD))
+  return site()
+}
