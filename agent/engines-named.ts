@@ -1,6 +1,8 @@
 import { type EngineName, ENGINES } from '../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import { ansibleOn } from './engines/ansible/ansible.ts'
+import { delivering } from './engines/deliver/delivering.ts'
+import { renderChart, renderFolder } from './engines/deliver/render.ts'
 import { findOnPath } from './engines/engine-process.ts'
 import type { Engine, EngineMaker, Machine } from './engines/engine.ts'
 import { hasApplyProgram } from './engines/kubernetes/cluster-engine.ts'
@@ -14,8 +16,12 @@ const MAKERS: Readonly<Record<EngineName, EngineMaker>> = {
   terraform: ({ refuse }) =>
     terraformEngine(findTerraform() ?? refuse('neither tofu nor terraform is on the PATH')),
   script: () => scriptEngine,
-  helm: inPackage(({ need }) => helmEngine(need('helm'), need('kubectl'))),
-  kubernetes: inPackage(({ need }) => kubernetesEngine(need('kubectl'))),
+  helm: inPackage(({ need }) =>
+    delivering(helmEngine(need('helm'), need('kubectl')), need('kubectl'), renderChart(need('helm'))),
+  ),
+  kubernetes: inPackage(({ need }) =>
+    delivering(kubernetesEngine(need('kubectl')), need('kubectl'), renderFolder),
+  ),
   crossplane: inPackage(({ need }) => crossplaneEngine(need('kubectl'))),
   pulumi: pulumiOn,
   ansible: ansibleOn,

@@ -1,6 +1,7 @@
 import { addressNamed } from '../vocabulary/address.ts'
 import { jobAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
+import { isOnlyCommitted } from '../vocabulary/delivery.ts'
 import { changesText, diagnosticText } from '../vocabulary/engine-plan.ts'
 import { emit, type Instruction, tell } from '../vocabulary/instruction.ts'
 import {
@@ -70,7 +71,7 @@ export const stackChart = defineChart<Context>({
   },
   config: {
     initial: 'choosing',
-    on: { MIRRORED: { actions: 'noteState' } },
+    on: { MIRRORED: { actions: 'noteState' }, DELIVERED: { actions: 'noteDelivery' } },
     states: {
       choosing: {
         entry: ['tellOvertaken', 'takeNext'],
@@ -133,6 +134,7 @@ export const stackChart = defineChart<Context>({
             { guard: 'isSameOrder', actions: 'joinOrder' },
             { guard: 'isNotBegun', target: 'choosing', actions: 'queue' },
             { guard: 'isSameAsNext', actions: 'joinNext' },
+            { guard: 'isDelivering', actions: ['tellNextOvertaken', 'queue', 'giveWay'] },
             { actions: ['tellNextOvertaken', 'queue'] },
           ],
           ABORT: [
@@ -200,6 +202,8 @@ export const stackChart = defineChart<Context>({
     areOutputsRefused: (_, { refused }: Event<'DONE'>) => refused !== null,
     isOtherRunner: ({ runner }, { node }: Event<'ASSIGN'>) => runner?.node !== node,
     isNotBegun: ({ task }) => task?.isAssigned === false,
+    // A sync that is stuck must not hold up the commit that repairs it.
+    isDelivering: ({ order }) => order?.options?.deliver !== undefined && order.to !== 'destroy',
     isAborted,
     isLastCut: context => isAborted(context) || context.cuts + 1 >= CUTS_MAX,
     isLost: ({ task }) => task?.isLost === true,
@@ -241,6 +245,10 @@ export const stackChart = defineChart<Context>({
       ),
     }),
     noteState: (_, { state }: Event<'MIRRORED'>) => ({ state }),
+    noteDelivery: (_, { delivery }: Event<'DELIVERED'>) => ({ delivery }),
+    giveWay: ({ task }, { order }: Event<'ORDER'>) => ({
+      task: task && { ...task, abortedBy: task.abortedBy ?? `a newer order of ${order.by}` },
+    }),
     notePlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),
     noteApproval: ({ plan }, { by }: Promotion) => ({
       plan: plan && { ...plan, approvals: [...new Set([...plan.approvals, by])] },
@@ -263,7 +271,11 @@ export const stackChart = defineChart<Context>({
       trouble: failure(`the engine is through, but its outputs were refused: ${refused}`),
     }),
     noteFailure: (_, { diagnostics }: Event<'FAILED'>) => ({
-      trouble: { ...failure(diagnostics.slice(0, 3).map(diagnosticText).join('; ')), diagnostics },
+      trouble: {
+        is: diagnostics.some(({ isConflict }) => isConflict) ? ('conflict' as const) : ('failed' as const),
+        reason: diagnostics.slice(0, 3).map(diagnosticText).join('; '),
+        diagnostics,
+      },
     }),
     noteStopped: ({ task, plan }) => ({ trouble: stopped(task, plan) }),
     noteCut: ({ cuts }, { unknown }: Event<'CUT_OFF'>) => ({
@@ -300,7 +312,7 @@ export const stackChart = defineChart<Context>({
       ended(path, order, 'succeeded', null, outputs?.job ?? null),
     deleteDocument: ({ path, order, job }) =>
       tell(addressNamed('deployment', path), { type: 'DELETE', by: order?.by ?? 'system', job }),
-    announceIdle: context => announce(context, context.trouble?.is ?? 'ready'),
+    announceIdle: context => announce(context, context.trouble?.is ?? restingState(context)),
     announcePlanning: context => announce(context, 'planning'),
     announcePaused: context => announce(context, 'paused'),
     announceApplying: context => announce(context, 'applying'),
@@ -310,6 +322,11 @@ export const stackChart = defineChart<Context>({
 
 export function planText({ changes, counts }: Pick<StackPlan, 'changes' | 'counts'>): string {
   return changesText(changes, totalOf(counts))
+}
+
+/** What a deployment is called when all is as ordered. */
+export function restingState({ applied }: Context): 'ready' | 'committed' {
+  return isOnlyCommitted(applied?.options?.deliver) ? 'committed' : 'ready'
 }
 
 function isAborted({ task }: Context): boolean {

@@ -1,5 +1,6 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
+import type { Delivery } from '../vocabulary/delivery.ts'
 import type {
   ChangeCounts,
   Diagnostic,
@@ -96,7 +97,7 @@ export interface StackPlan {
 
 export interface Trouble {
   /** `stopped`: an apply was aborted half way. */
-  readonly is: 'failed' | 'stopped' | 'drifted'
+  readonly is: 'failed' | 'stopped' | 'drifted' | 'conflict'
   readonly reason: string
   readonly diagnostics: readonly Diagnostic[]
 }
@@ -149,6 +150,8 @@ export interface StackContext {
   readonly driftSeenAtMs?: number
   /** Looks have failed since then, the last one for this reason. It says nothing of the thing itself. */
   readonly unlooked?: { readonly sinceMs: number; readonly why: string } | null
+  /** Of one whose offer has `deliver`. */
+  readonly delivery?: Delivery
 }
 
 /** What a deployment gave out last. */
@@ -168,6 +171,7 @@ export type StackEvent =
   | { readonly type: 'ASSIGN'; readonly node: string; readonly groups: readonly string[] }
   | ({ readonly type: 'RESOLVED' } & Resolution)
   | { readonly type: 'MIRRORED'; readonly state: NonNullable<StackContext['state']> }
+  | { readonly type: 'DELIVERED'; readonly delivery: Delivery }
   | { readonly type: 'PLANNED'; readonly plan: StackPlan }
   /** `refused`: why its outputs are no version of the ConfigSet. */
   | { readonly type: 'DONE'; readonly outputs: GivenOut; readonly refused: string | null }

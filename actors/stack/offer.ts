@@ -28,7 +28,7 @@ export function engineOf(one: EngineChoice): { readonly engine: EngineName; read
 /** Undefined where the choice has none. */
 export function optionsOf(one: EngineChoice): EngineOptions | undefined {
   const given = Object.entries(one).filter(([name]) =>
-    ['namespace', 'outputs', 'ready', 'timeout'].includes(name),
+    ['namespace', 'outputs', 'ready', 'timeout', 'deliver'].includes(name),
   )
   return given.length === 0 ? undefined : Object.fromEntries(given)
 }

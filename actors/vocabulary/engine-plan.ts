@@ -1,3 +1,5 @@
+import type { Deliver } from './delivery.ts'
+
 /** The programs that make infrastructure, by the names that offers and `konor agent --engine` use. */
 export const ENGINES = [
   'terraform',
@@ -19,6 +21,7 @@ export type EngineOptions = {
   readonly outputs?: Readonly<Record<string, string>>
   readonly ready?: readonly string[]
   readonly timeout?: string
+  readonly deliver?: Deliver
 }
 
 /** What the folder of the engine `script` holds. */
@@ -45,6 +48,8 @@ export interface Diagnostic {
   readonly address?: string
   readonly file?: string
   readonly line?: number
+  /** Somebody else has changed what a delivery would write: a person has to choose. */
+  readonly isConflict?: true
 }
 
 /** Whether the change ends something that exists. */

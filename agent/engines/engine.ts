@@ -1,10 +1,12 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Delivery } from '../../actors/vocabulary/delivery.ts'
 import {
   type Diagnostic,
   diagnosticText,
   type EngineOptions,
   type ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
+import type { Target } from '../../runtime/links/runner-protocol.ts'
 import type { Program } from './engine-process.ts'
 
 /**
@@ -36,6 +38,8 @@ export interface Engine {
   secrets(place: Workplace): Promise<readonly unknown[]>
   /** False for a state file that was read, or left, in the middle of a write. */
   isWhole(state: Uint8Array): boolean
+  /** Of an engine that commits to Git: what its plan or its apply saw last. It asks nobody. */
+  delivery?(place: Workplace): Promise<Delivery | undefined>
 }
 
 /** Makes an engine with the programs of this machine, when the agent starts. */
@@ -63,6 +67,9 @@ export interface Workplace {
   readonly valuesFile: string
   readonly values: Readonly<Record<string, CborValue>>
   readonly options: EngineOptions
+  readonly target?: Target | undefined
+  /** Aborts when the task is to end. */
+  readonly stop: AbortSignal
   /** Runs a program that changes nothing, to its end. It is ended when the task is. */
   run(program: Program): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }>
 }

@@ -64,7 +64,7 @@ export class Runner {
       if (working.task.do === 'preview') working.stop.abort()
     }
     link.send('engines', () =>
-      encodeRunnerMessage({ t: 'engines', engines: [...this.#options.engines.keys()] }),
+      encodeRunnerMessage({ t: 'engines', engines: [...this.#options.engines.keys()], delivers: true }),
     )
   }
 

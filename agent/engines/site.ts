@@ -3,6 +3,7 @@ import { chmod, cp, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Delivery } from '../../actors/vocabulary/delivery.ts'
 import { SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
 import { OFFER_CLIMBS_MAX, type Task, type TaskResult } from '../../runtime/links/runner-protocol.ts'
 import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
@@ -25,6 +26,7 @@ export interface SiteRecord {
   readonly applied?: {
     readonly task: string
     readonly log?: readonly string[]
+    readonly delivery?: Delivery | undefined
     readonly result?: StoredResult
   }
 }
@@ -152,6 +154,8 @@ export class Site {
       path,
       values,
       options,
+      target: this.#task.target,
+      stop,
       module: isAbsolute(module) ? this.#root() : join(this.#root(), module),
       scratch,
       cache: join(this.folder, 'cache'),

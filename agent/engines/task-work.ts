@@ -4,13 +4,8 @@ import { setTimeout } from 'node:timers/promises'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import {
-  countChanges,
-  type Diagnostic,
-  diagnosticText,
-  isLoss,
-  type ResourceChange,
-} from '../../actors/vocabulary/engine-plan.ts'
+import type { Delivery } from '../../actors/vocabulary/delivery.ts'
+import { countChanges, type Diagnostic, diagnosticText, isLoss } from '../../actors/vocabulary/engine-plan.ts'
 import { clipText } from '../../runtime/links/clip-text.ts'
 import {
   DIAGNOSTIC_LENGTH_MAX,
@@ -40,7 +35,7 @@ const WATCHED_BYTES_MAX = 4 * 1024 * 1024
 const READ_BYTES_MAX = 64 * 1024 * 1024
 const HELD = 'what its programs print follows at the end, when the secrets in it are known'
 
-export type Report = Pick<Progress, 'log' | 'state' | 'result'>
+export type Report = Pick<Progress, 'log' | 'state' | 'delivery' | 'result'>
 
 export interface TaskSetting {
   readonly task: Task
@@ -63,6 +58,7 @@ export class TaskWork {
   #log: readonly string[] = []
   #state: string | undefined
   #stateDigest: string | undefined
+  #delivery: Delivery | undefined
 
   constructor(setting: TaskSetting) {
     this.#setting = setting
@@ -74,7 +70,21 @@ export class TaskWork {
     const result = await (task.do === 'apply'
       ? this.#apply().catch((thrown: Error) => this.#unknown(thrown.message))
       : this.#plan().catch((thrown: unknown) => this.#failed(thrown)))
-    report({ log: this.#log, ...(this.#state !== undefined && { state: this.#state }), result })
+    await this.#seeDelivery()
+    report({ ...this.#soFar(), result })
+  }
+
+  #soFar(): Report {
+    const [log, state, delivery] = [this.#log, this.#state, this.#delivery]
+    return { log, ...(state !== undefined && { state }), ...(delivery && { delivery }) }
+  }
+
+  async #seeDelivery(): Promise<void> {
+    const { engine, site, stop } = this.#setting
+    const seen = await engine.delivery?.(site.workplace(stop)).catch(() => undefined)
+    if (seen === undefined) return
+    const [argocd] = this.#covered(seen.argocd ? [seen.argocd] : [])
+    this.#delivery = { ...seen, ...(argocd && { argocd }) }
   }
 
   async #plan(): Promise<TaskResult> {
@@ -110,6 +120,7 @@ export class TaskWork {
     const { lease, planned, applied } = record
     if (applied?.task === task.id && applied.result !== undefined) {
       this.#log = applied.log ?? []
+      this.#delivery = applied.delivery
       await this.#mirrorOrWarn()
       return fromStored(applied.result)
     }
@@ -120,7 +131,9 @@ export class TaskWork {
       if (thrown instanceof EngineFailure) return this.#failed(thrown)
       throw thrown
     })
-    await site.note({ lease, applied: { task: task.id, log: this.#log, result: toStored(result) } })
+    await this.#seeDelivery()
+    const ended = { log: this.#log, delivery: this.#delivery, result: toStored(result) }
+    await site.note({ lease, applied: { task: task.id, ...ended } })
     await (task.isDestroy && result.is === 'done' ? site.clear() : site.apply.forget())
     return result
   }
@@ -161,13 +174,20 @@ export class TaskWork {
     for (;;) {
       const end = await Promise.race([ending, setTimeout(WATCH_MS)])
       if (end !== undefined) return end
-      const before = [this.#state, this.#log.length, this.#log.at(-1)]
+      const before = this.#news()
       // A full disk must not end the wait: the apply goes on, and the last copy says what is wrong.
       await this.#mirror().catch(() => undefined)
       this.#showApply(await linesOf(site.apply.stdout, { end: WATCHED_BYTES_MAX }), plan, false)
-      const isNew = [this.#state, this.#log.length, this.#log.at(-1)].some((now, at) => now !== before[at])
-      if (isNew) report({ log: this.#log, ...(this.#state !== undefined && { state: this.#state }) })
+      await this.#seeDelivery()
+      if (this.#news().some((now, at) => now !== before[at])) report(this.#soFar())
     }
+  }
+
+  /** What is worth a report when it changes. A later look that finds the same is not. */
+  #news(): readonly unknown[] {
+    const { commit, argocd } = this.#delivery ?? {}
+    const said = JSON.stringify({ ...argocd, seenAtMs: 0 })
+    return [this.#state, this.#log.length, this.#log.at(-1), commit, said]
   }
 
   /** Lines only ever come after those that were reported: people follow them. */
@@ -264,7 +284,7 @@ export class TaskWork {
     return { is: 'failed', diagnostics }
   }
 
-  #covered<Item extends Diagnostic | ResourceChange>(items: readonly Item[]): readonly Item[] {
+  #covered<Item extends object>(items: readonly Item[]): readonly Item[] {
     const cover = ([name, value]: [string, unknown]) => [
       name,
       typeof value === 'string' && name !== 'action'

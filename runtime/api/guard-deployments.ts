@@ -1,4 +1,4 @@
-import type { DeploymentView } from '../control/deployment-views.ts'
+import { type DeploymentView, isAsOrdered } from '../control/deployment-views.ts'
 import type { DeploymentReads, PlatformReads, StateReads } from '../control/reads.ts'
 import type { JobView } from '../control/views.ts'
 import { kept } from '../governance/reader.ts'
@@ -71,7 +71,7 @@ function sharedPart(reader: Reader, view: DeploymentView): DeploymentView {
     latest,
     engine,
     state,
-    ...(state !== 'ready' && { waitsFor: 'the team that shares it' }),
+    ...(!isAsOrdered(state) && { waitsFor: 'the team that shares it' }),
     outputs: Object.fromEntries(outputs.filter(([, value]) => !isSealed(value))),
     usedBy: view.usedBy.filter(user => reader.may('viewer', user)),
     updatedAt,

@@ -91,8 +91,8 @@ function jobVerdict(state: string, wanted: string): ConditionState {
 
 /** An order that has failed or was aborted does not become ready: that takes a retry, which is another job. */
 function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: string): ConditionState {
-  if (wanted !== 'ready') return yes(state === wanted)
-  if (state === 'ready' && held === undefined) return 'holds'
+  if (wanted !== 'ready' && wanted !== 'committed') return yes(state === wanted)
+  if (state === wanted && held === undefined) return 'holds'
   return actions.includes('retry') ? 'never' : 'not-yet'
 }
 

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { DeploymentView } from '../control/deployment-views.ts'
+import { type DeploymentView, isAsOrdered } from '../control/deployment-views.ts'
 import { tellOnInterrupt } from './cli-io.ts'
 import { type Client, patientClient } from './client/client.ts'
 import { unlessMissing } from '../client/remote-error.ts'
@@ -48,7 +48,7 @@ export async function followDeployment(
     if (follow) throw new ExitWith(1)
     return
   }
-  if (view.state !== 'ready' || view.held !== undefined) {
+  if (!isAsOrdered(view.state) || view.held !== undefined) {
     const what = view.held === undefined ? `is ${view.state}` : 'does not run what is declared'
     const help = `\`konor job log ${view.job}\` has the lines of its engine.`
     throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${path} ${what}`, { help })

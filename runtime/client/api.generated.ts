@@ -174,7 +174,7 @@ export interface Dependencies {
   readonly nodes: ReadonlyArray<{
     readonly path: string
     readonly uses: string
-    readonly state: "ready" | "changing" | "paused" | "failed" | "unknown" | "drifted" | "deleting"
+    readonly state: "ready" | "changing" | "paused" | "failed" | "unknown" | "drifted" | "deleting" | "committed" | "conflict"
     /** one more than the last that it needs */
     readonly step: number
     readonly for: ReadonlyArray<string>
@@ -209,7 +209,7 @@ export interface Deployment {
   readonly with: { readonly [key: string]: unknown }
   readonly for: ReadonlyArray<string>
   readonly share: ReadonlyArray<string>
-  readonly state: "ready" | "changing" | "paused" | "failed" | "unknown" | "drifted" | "deleting"
+  readonly state: "ready" | "changing" | "paused" | "failed" | "unknown" | "drifted" | "deleting" | "committed" | "conflict"
   readonly actions: ReadonlyArray<"promote" | "abort" | "retry" | "undo">
   readonly engine: "terraform" | "script" | "helm" | "kubernetes" | "crossplane" | "pulumi" | "ansible"
   /** the node that runs its engine */
@@ -253,12 +253,35 @@ export interface Deployment {
     readonly address?: string
     readonly file?: string
     readonly line?: number
+    readonly isConflict?: boolean
   }>
   readonly unknown?: ReadonlyArray<{
     readonly address: string
     readonly action: "add" | "change" | "replace" | "destroy"
     readonly why?: string
   }>
+  readonly delivery?: {
+    readonly source: string
+    readonly url: string
+    readonly branch: string
+    readonly folder: string
+    /** left out before the first push */
+    readonly commit?: string
+    readonly argocd?: {
+      /** NAMESPACE/NAME */
+      readonly application: string
+      readonly sync: string
+      readonly health: string
+      /** ISO 8601, UTC */
+      readonly seenAt: string
+      /** the commit that `sync` speaks of */
+      readonly revision?: string
+      /** why it is not through */
+      readonly message?: string
+    }
+    /** without Argo CD: a sentence that says how little is known */
+    readonly unwatched?: string
+  }
   /** the job that rolls its newest outputs out */
   readonly rollout?: string
   /** when its engine last said that all is as ordered */
@@ -284,8 +307,10 @@ export interface Deployments {
     readonly unknown: number
     readonly drifted: number
     readonly deleting: number
+    readonly committed: number
+    readonly conflict: number
   }
-  /** of those that are counted as ready */
+  /** of those that are counted as ready or committed */
   readonly held: number
 }
 
@@ -755,6 +780,21 @@ export interface Offer {
     readonly ready?: ReadonlyArray<string>
     /** a time that an apply may wait, such as 10m */
     readonly timeout?: string
+    readonly deliver?: {
+      /** a Source with target: true */
+      readonly git: string
+      /** a folder such as staging/{name}, with no part that begins with a dot */
+      readonly path: string
+      /** whether an Application of Argo CD is made and followed */
+      readonly argocd?: boolean | {
+        /** a namespace for the Application, such as argocd */
+        readonly namespace?: string
+        /** a project of Argo CD, such as default */
+        readonly project?: string
+        /** a cluster of Argo CD, by its name or as https://… */
+        readonly destination?: string
+      }
+    }
   }>
   readonly kind: string
   readonly labels: { readonly [key: string]: string }
@@ -1158,7 +1198,7 @@ export interface Source {
   /** a Git repository, or the absolute path of a folder on central */
   readonly url: string
   readonly status: {
-    readonly state: "unknown" | "synced" | "partial" | "unreadable"
+    readonly state: "unknown" | "synced" | "partial" | "unreadable" | "target"
     readonly documents: ReadonlyArray<{
       readonly address: string
       readonly file: string
@@ -1195,6 +1235,8 @@ export interface Source {
   readonly webhookSecretFile?: string
   /** a time between two looks; default: 1m */
   readonly interval?: string
+  /** offers may deliver to it, below `path`; central does not read it */
+  readonly target?: boolean
 }
 
 export interface Sync {
@@ -1431,7 +1473,7 @@ export interface GetHealthAnswer {
 
 export interface GetNeedsAnswer {
   readonly items: ReadonlyArray<{
-    readonly kind: "critical-alert" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "frozen" | "rollout-waits" | "deployment-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
+    readonly kind: "critical-alert" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
     readonly count: number
     readonly cases: ReadonlyArray<{
       /** a name, a path, an id; of an alert its subject */
@@ -2169,6 +2211,37 @@ export interface SourcePage {
 
 export interface PostHooksGitAnswer {
   readonly outcome: "woken" | "other-branch"
+}
+
+export interface GetGitopsStatusAnswer {
+  readonly sources: ReadonlyArray<Source>
+  readonly items: ReadonlyArray<Deployment>
+  /** cursor of the next page */
+  readonly next: string | null
+}
+
+export interface PostGitopsSyncBody {
+  /** is read now, as by `sources/{name}/sync` */
+  readonly source?: string
+  /** a path: it is delivered and synced anew, as by `rollout/retry` */
+  readonly deployment?: string
+}
+
+export interface GetGitopsHistoryAnswer {
+  readonly items: ReadonlyArray<{
+    /** ISO 8601, UTC */
+    readonly at: string
+    readonly deployment: string
+    readonly source: string
+    readonly branch: string
+    readonly folder: string
+    readonly commit: string
+    readonly job: string
+    /** who ordered it */
+    readonly by: string
+  }>
+  /** cursor of the next page */
+  readonly next: string | null
 }
 
 export interface VitalsPage {
@@ -3562,7 +3635,7 @@ export interface GetDeploymentsParameters {
   readonly limit?: number | undefined
   /** `next` of the page before */
   readonly cursor?: string | undefined
-  /** any of these, with commas between: ready, changing, paused, failed, unknown, drifted, deleting */
+  /** any of these, with commas between: ready, changing, paused, failed, unknown, drifted, deleting, committed, conflict */
   readonly state?: string | undefined
   /** an offer */
   readonly uses?: string | undefined
@@ -3704,6 +3777,36 @@ export interface PostHooksGitParameters {
   readonly index?: string | undefined
   /** read behind a fenced barrier: linearizable */
   readonly fresh?: boolean | undefined
+}
+
+export interface GetGitopsStatusParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly limit?: number | undefined
+  /** `next` of the page before */
+  readonly cursor?: string | undefined
+}
+
+export interface PostGitopsSyncParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly body: PostGitopsSyncBody
+}
+
+export interface GetGitopsHistoryParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly limit?: number | undefined
+  /** `next` of the page before */
+  readonly cursor?: string | undefined
+  /** a path */
+  readonly deployment?: string | undefined
 }
 
 export interface GetNodesNameHealthParameters {
@@ -4246,6 +4349,12 @@ export interface Operations {
   postSourcesNameSync(parameters: PostSourcesNameSyncParameters, options?: WriteOptions): Promise<Sync>
   /** `POST /api/v1/hooks/git`: A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it */
   postHooksGit(parameters?: PostHooksGitParameters, options?: WriteOptions): Promise<PostHooksGitAnswer>
+  /** `GET /api/v1/gitops/status`: All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last */
+  getGitopsStatus(parameters?: GetGitopsStatusParameters, options?: CallOptions): Promise<GetGitopsStatusAnswer>
+  /** `POST /api/v1/gitops/sync`: Read one source now, or put one deployment right in Git and Argo CD; the latter is a job */
+  postGitopsSync(parameters: PostGitopsSyncParameters, options?: WriteOptions): Promise<Sync | Job>
+  /** `GET /api/v1/gitops/history`: The commits of deployments, newest first, also of deleted ones; from the audit */
+  getGitopsHistory(parameters?: GetGitopsHistoryParameters, options?: CallOptions): Promise<GetGitopsHistoryAnswer>
   /** `GET /api/v1/nodes/{name}/health`: How a node does, and did */
   getNodesNameHealth(parameters: GetNodesNameHealthParameters, options?: CallOptions): Promise<NodeHealth>
   /** `GET /api/v1/analytics/nodes`: Every node as it is now */
@@ -4326,6 +4435,8 @@ export interface Lists {
   getTeamsNameQuotas: { parameters: GetTeamsNameQuotasParameters; item: QuotaPage['items'][number] }
   getDeployments: { parameters: GetDeploymentsParameters; item: Deployments['items'][number] }
   getSources: { parameters: GetSourcesParameters; item: SourcePage['items'][number] }
+  getGitopsStatus: { parameters: GetGitopsStatusParameters; item: GetGitopsStatusAnswer['items'][number] }
+  getGitopsHistory: { parameters: GetGitopsHistoryParameters; item: GetGitopsHistoryAnswer['items'][number] }
   getAnalyticsNodes: { parameters: GetAnalyticsNodesParameters; item: VitalsPage['items'][number] }
   getAnalyticsVersions: { parameters: GetAnalyticsVersionsParameters; item: VersionSharePage['items'][number] }
   getAnalyticsPlatforms: { parameters: GetAnalyticsPlatformsParameters; item: PlatformSharePage['items'][number] }
@@ -4478,6 +4589,9 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   deleteSourcesName: {"method":"DELETE","path":"/api/v1/sources/{name}"},
   postSourcesNameSync: {"method":"POST","path":"/api/v1/sources/{name}/sync"},
   postHooksGit: {"method":"POST","path":"/api/v1/hooks/git","happensAgain":true},
+  getGitopsStatus: {"method":"GET","path":"/api/v1/gitops/status","takesIndex":true},
+  postGitopsSync: {"method":"POST","path":"/api/v1/gitops/sync"},
+  getGitopsHistory: {"method":"GET","path":"/api/v1/gitops/history","takesIndex":true},
   getNodesNameHealth: {"method":"GET","path":"/api/v1/nodes/{name}/health","takesIndex":true},
   getAnalyticsNodes: {"method":"GET","path":"/api/v1/analytics/nodes","takesIndex":true},
   getAnalyticsVersions: {"method":"GET","path":"/api/v1/analytics/versions","takesIndex":true},

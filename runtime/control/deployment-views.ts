@@ -1,5 +1,6 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { ArgoSeen, Delivery } from '../../actors/vocabulary/delivery.ts'
 import type {
   ChangeCounts,
   Diagnostic,
@@ -28,8 +29,18 @@ export const DEPLOYMENT_STATES = [
   'unknown',
   'drifted',
   'deleting',
+  'committed',
+  'conflict',
 ] as const
 export type DeploymentState = (typeof DEPLOYMENT_STATES)[number]
+
+/** `committed` is as far as a deployment comes whose manifests go to Git with nobody to follow them. */
+export function isAsOrdered(state: DeploymentState): boolean {
+  return state === 'ready' || state === 'committed'
+}
+
+/** In the audit: a deployment has a new commit. */
+export const COMMIT_ACTION = 'deployment.commit'
 
 /** The colour of each state, wherever it is shown. */
 export const DEPLOYMENT_TONES = {
@@ -40,6 +51,8 @@ export const DEPLOYMENT_TONES = {
   unknown: 'bad',
   drifted: 'warn',
   deleting: 'busy',
+  committed: 'good',
+  conflict: 'bad',
 } as const satisfies Record<DeploymentState, string>
 
 export const DEPLOYMENT_ACTIONS = ['promote', 'abort', 'retry', 'undo'] as const
@@ -85,6 +98,8 @@ export interface DeploymentView {
   readonly diagnostics?: readonly Diagnostic[]
   /** Changes of which nobody knows whether they happened. */
   readonly unknown?: readonly ResourceChange[]
+  /** Of one whose offer has `deliver`, from its first plan on. */
+  readonly delivery?: DeliveryView
   readonly needs: readonly string[]
   readonly usedBy: readonly string[]
   /** The newest job that was about it. */
@@ -103,6 +118,12 @@ export interface DeploymentView {
   readonly updatedAt: string
 }
 
+export interface DeliveryView extends Omit<Delivery, 'argocd'> {
+  readonly argocd?: Omit<ArgoSeen, 'seenAtMs'> & { readonly seenAt: string }
+  /** Without Argo CD: a sentence that says how little is known. */
+  readonly unwatched?: string
+}
+
 /** Narrows a list of deployments; all that is given has to hold. */
 export interface DeploymentFilter {
   /** Any of these. */
@@ -114,6 +135,8 @@ export interface DeploymentFilter {
   readonly search?: string
   /** Whether its offer has a newer version. */
   readonly behind?: boolean
+  /** Only those whose manifests go to Git. */
+  readonly delivered?: true
   /** Those that others share with the reader's teams, in place of the reader's own. */
   readonly shared?: boolean
   /** `trouble`: what stands still, then what is under way, then what is ready. Default: by path. */
@@ -125,7 +148,7 @@ export interface DeploymentsView {
   readonly items: readonly DeploymentView[]
   readonly next: string | null
   readonly counts: Readonly<Record<DeploymentState, number>>
-  /** Of those that are `ready`. */
+  /** Of those that are `ready` or `committed`. */
   readonly held: number
 }
 

@@ -10,6 +10,7 @@ export const NEED_TONES = {
   'rollout-refused': 'bad',
   'deployment-unknown': 'bad',
   'deployment-failed': 'bad',
+  'deployment-conflict': 'bad',
   frozen: 'waits',
   'rollout-waits': 'waits',
   'deployment-waits': 'waits',

@@ -12,13 +12,15 @@ export interface SourceSpec {
   readonly user?: string
   readonly webhookSecretFile?: string
   readonly interval?: string
+  /** Offers may deliver to it, below `path`. Central does not read it. */
+  readonly target?: boolean
 }
 
 /**
  * `unknown`: this central has not looked yet. `partial`: there are `problems`, or something is `kept`.
- * `unreadable`: the last look failed, see `failure`.
+ * `unreadable`: the last look failed, see `failure`. `target`: runners write to it, and central never looks.
  */
-export type SourceState = 'unknown' | 'synced' | 'partial' | 'unreadable'
+export type SourceState = 'unknown' | 'synced' | 'partial' | 'unreadable' | 'target'
 
 /** A source as it was declared, and what was last read from it: `GET sources`, `GET sources/{name}`. */
 export interface SourceView extends SourceSpec {

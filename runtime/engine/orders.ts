@@ -6,6 +6,7 @@ import { addressNamed } from '../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../actors/vocabulary/addresses.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { argoOf, type Deliver } from '../../actors/vocabulary/delivery.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { hiddenAt, isOfferedTo, kept } from '../governance/reader.ts'
 import { sameBehind } from '../governance/seal-entries.ts'
@@ -19,6 +20,7 @@ import type { Preparation } from './leader.ts'
 import { groupNamed } from './lookups.ts'
 import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
+import { targetNamed } from './targets.ts'
 
 /** One version of an offer, as its blob holds it. */
 export interface OfferContent {
@@ -63,6 +65,7 @@ export function orderOf(
     ...labelsAbove(preparation.view, path, documents),
   })
   refuseOtherMaker(stack, spec.uses, engine)
+  refuseUnfitDelivery(preparation.view, stack, options?.deliver, documents)
   if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
     throw invalid(
       `with these labels the state of ${path} would go to other runners: keep its labels`,
@@ -225,6 +228,32 @@ function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine:
   if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
   const message = `${stack.path} was made as ${made.spec.uses} by ${made.engine}, and cannot become ${uses} by ${engine}: delete it first, or choose another path`
   throw invalid(message, '/spec/uses')
+}
+
+/** What was made one way would be left behind by another, with nobody to take it away. */
+function refuseUnfitDelivery(
+  view: StateView,
+  stack: StackContext | undefined,
+  deliver: Deliver | undefined,
+  together: readonly ManifestDocument[],
+): void {
+  const isComing = plainOf(together, 'source').some(
+    ({ name, spec }) => name === deliver?.git && spec['target'],
+  )
+  if (deliver !== undefined && !isComing && targetNamed(view, deliver.git) === undefined)
+    throw invalid(`its offer delivers to the source ${deliver.git}, which lacks target: true`, '/spec/uses')
+  if (stack === undefined || stack.touched === null) return
+  const before = stack.touched.options?.deliver
+  const losesArgo = argoOf(before) !== undefined && argoOf(deliver) === undefined
+  if (before?.git === deliver?.git && before?.path === deliver?.path && !losesArgo) return
+  const way = (one: Deliver | undefined): string =>
+    one === undefined
+      ? 'applied by its runner'
+      : `delivered to ${one.path} of ${one.git}${argoOf(one) ? ' for Argo CD' : ''}`
+  throw invalid(
+    `${stack.path} is ${way(before)}, and cannot be ${way(deliver)}: delete it first`,
+    '/spec/uses',
+  )
 }
 
 export function plainOf(documents: readonly ManifestDocument[], kind: string): readonly PlainDocument[] {

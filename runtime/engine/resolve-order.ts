@@ -34,6 +34,12 @@ export function resolveOrder(preparation: Preparation, order: Order, offer?: Off
     return isSealed(value) ? { [OUTPUT_KEY]: referenceTo(need) } : value
   })
   const closed = needs.filter(need => isSealed(found(need)))
+  // A template can encode a value, so no search of what it renders would be sure to find it.
+  if (closed.length > 0 && order.options?.deliver !== undefined)
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      `${closed.map(referenceTo).join(', ')} is sealed, and ${order.spec.uses} would commit it to Git in clear: give the name of a Secret in its place`,
+    )
   const sealed = closed.map(need => ({
     path: need.path,
     output: need.output,

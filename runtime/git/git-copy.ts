@@ -19,6 +19,8 @@ const OUTPUT_CHARACTERS_MAX = 256 * 1024 * 1024
 /** As git says it of a commit or a branch. */
 const NOT_THERE = /not our ref|unadvertised object|find remote ref/
 const NOT_LET_IN = /could not read (Username|Password)|Authentication failed|returned error: 40[13]/
+/** The words of the host and of its hooks, and the verdict on the branch. */
+const PUSH_REFUSED = /^remote: +\S.*|(?<=^ ! ).*/gm
 /** What git adds, with advice, to the reason that SSH gave before. */
 const ADVICE = /^fatal: Could not read from remote repository\.[^]*/m
 /** Git sets these for its hooks, and a hook may call konta: they would point to another repository. */
@@ -109,14 +111,14 @@ export class GitCopy {
     return (await this.run(['rev-list', '--quiet', '--objects', `${commit}^{tree}`])).code === 0
   }
 
-  /** Fetches one commit without its history, for as long as the download makes progress. */
-  async fetch(url: string, from: string, ref: string): Promise<void> {
+  /** Fetches the newest `depth` commits, for as long as the download makes progress. */
+  async fetch(url: string, from: string, ref: string, depth = 1): Promise<void> {
     await this.#sweep()
     const fetch = [
       ...FETCH_SETTINGS.flatMap(one => ['-c', one]),
       'fetch',
       '--progress',
-      '--depth=1',
+      `--depth=${depth}`,
       '--no-tags',
     ]
     try {
@@ -125,6 +127,12 @@ export class GitCopy {
       await this.#sweep()
       throw thrown
     }
+  }
+
+  /** Moves the branch to a commit. It is never forced: the host refuses one that does not follow its newest. */
+  async push(commit: string): Promise<void> {
+    const { url, branch } = this.#settings
+    await this.remote(url, ['push', '--no-verify', '--', url, `${commit}:refs/heads/${branch}`])
   }
 
   /** The newest commit of the branch, as its host tells. */
@@ -225,6 +233,9 @@ export class GitCopy {
     if (result.code === 0) return result.stdout
     const said = result.stderr.replace(ADVICE, '')
     const reason = masked(reasonOf(said.trim() === '' ? result : { ...result, stderr: said }))
+    const refusal = said.match(PUSH_REFUSED)?.map(line => line.trim())
+    if (args[0] === 'push' && refusal)
+      throw sourceError(masked(`${url} refuses the push: ${refusal.join('; ')}`))
     if (NOT_THERE.test(result.stderr))
       throw sourceError(`${masked(url)} does not have it: ${reason}; was it pushed?`)
     const hint = NOT_LET_IN.test(result.stderr) ? `; it wants a valid token, see ${tokenSetting}` : ''

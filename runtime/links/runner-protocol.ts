@@ -1,6 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { ArgoSeen, Delivery } from '../../actors/vocabulary/delivery.ts'
 import {
   CHANGE_ACTIONS,
   type ChangeCounts,
@@ -33,6 +34,8 @@ export const OFFER_CLIMBS_MAX = 8
 /** For a plan, and for reading outputs. An apply has no limit: one that is cut off leaves half a database. */
 export const PLAN_TIMEOUT_MS = 30 * 60_000
 const TEXT_LENGTH_MAX = 2_048
+/** The last time that a `Date` holds. */
+const TIME_MS_MAX = 8.64e15
 
 export interface Task {
   readonly id: string
@@ -52,6 +55,8 @@ export interface Task {
   /** The folder of the module among `files`, or an absolute one on the runner. */
   readonly module: string
   readonly options?: EngineOptions
+  /** With `options.deliver`; left out where that source is no target any more. */
+  readonly target?: Target
   readonly files: Readonly<Record<string, Uint8Array>>
   readonly values: Readonly<Record<string, CborValue>>
   /** Those of the values that are sealed outputs of other deployments. Centrals before fold version 9 send none. */
@@ -64,6 +69,18 @@ export interface Task {
   readonly stateKeys: readonly ValueKey[]
   /** Seals sensitive outputs, as entries of the ConfigSet at `path`. */
   readonly outputKey: ValueKey
+}
+
+/** The branch that a task delivers to. */
+export interface Target {
+  readonly url: string
+  readonly branch: string
+  /** The folder of the repository below which all deliveries lie. */
+  readonly path: string
+  /** The job of the order. */
+  readonly job: string
+  /** A person has asked for a retry: the plan may offer to overwrite what others have changed. */
+  readonly isRepair: boolean
 }
 
 export type TaskResult =
@@ -88,13 +105,16 @@ export interface Progress {
   readonly log: readonly string[]
   /** The engine's state, sealed, where central may not have it yet. */
   readonly state?: string
+  readonly delivery?: Delivery
   readonly result?: TaskResult
 }
 
 export type ToRunner =
   | { readonly t: 'task'; readonly task: Task }
   | { readonly t: 'stop'; readonly task: string }
-export type FromRunner = { readonly t: 'engines'; readonly engines: readonly EngineName[] } | Progress
+export type FromRunner =
+  /** A runner without `delivers` is older than `deliver`, and would apply such an order itself. */
+  { readonly t: 'engines'; readonly engines: readonly EngineName[]; readonly delivers?: boolean } | Progress
 
 export function encodeRunnerMessage(message: ToRunner | FromRunner): Uint8Array {
   return encodeCanonical(message as unknown as CborValue)
@@ -111,7 +131,11 @@ export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
   const t = fields.text('t', TEXT_LENGTH_MAX)
   if (t === 'engines') {
     const named = fields.list('engines', 64, item => item)
-    return { t, engines: ENGINES.filter(name => named.includes(name)) }
+    return {
+      t,
+      engines: ENGINES.filter(name => named.includes(name)),
+      ...(fields.has('delivers') && { delivers: fields.boolean('delivers') }),
+    }
   }
   if (t !== 'progress') return undefined
   return {
@@ -122,6 +146,7 @@ export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
       new MessageFields({ line }, at).text('line', LOG_LINE_LENGTH_MAX),
     ),
     ...(fields.has('state') && { state: fields.text('state', STATE_LENGTH_MAX) }),
+    ...(fields.has('delivery') && { delivery: fields.map('delivery', decodeDelivery) }),
     ...(fields.has('result') && { result: fields.map('result', decodeResult) }),
   }
 }
@@ -165,6 +190,30 @@ function decodeDiagnostic(item: CborValue, at: string): Diagnostic {
     summary: fields.text('summary', DIAGNOSTIC_LENGTH_MAX),
     ...textsOf(fields, ['detail', 'address', 'file']),
     ...(fields.has('line') && { line: fields.integer('line') }),
+    ...(fields.has('isConflict') && fields.boolean('isConflict') && { isConflict: true as const }),
+  }
+}
+
+function decodeDelivery(fields: MessageFields): Delivery {
+  const text = (name: string): string => fields.text(name, TEXT_LENGTH_MAX)
+  return {
+    source: text('source'),
+    url: text('url'),
+    branch: text('branch'),
+    folder: text('folder'),
+    ...textsOf(fields, ['commit']),
+    ...(fields.has('argocd') && { argocd: fields.map('argocd', decodeArgo) }),
+  }
+}
+
+function decodeArgo(fields: MessageFields): ArgoSeen {
+  const text = (name: string): string => fields.text(name, DIAGNOSTIC_LENGTH_MAX)
+  return {
+    application: text('application'),
+    sync: text('sync'),
+    health: text('health'),
+    ...textsOf(fields, ['revision', 'message']),
+    seenAtMs: fields.integer('seenAtMs', 0, TIME_MS_MAX),
   }
 }
 

@@ -76,12 +76,13 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       'actors/vocabulary',
       'runtime/analytics/statistics-codec.ts',
+      'runtime/git',
       'runtime/gossip',
       'runtime/links',
       'runtime/ports',
       'runtime/sealing',
     ],
-    why: 'An agent needs links, gossip, sealing and ports; it must work with central away.',
+    why: 'An agent needs links, gossip, sealing, ports and, to deliver, git; it must work with central away.',
   },
   {
     folder: 'simulations',

@@ -1,7 +1,4 @@
 import { setTimeout } from 'node:timers/promises'
-import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
-import { EngineFailure } from '../engine.ts'
-import { Secrets } from '../secrets.ts'
 import type { ApplyLine } from './cluster-engine.ts'
 import { Cluster, type Ran, refusalOf, type Run } from './cluster.ts'
 import { conflictsOf, placed, refuseForeign, type Step } from './compare.ts'
@@ -9,11 +6,9 @@ import { flagsOf, objectsOf, rendered, revisionsOf, revisionText, unlock } from 
 import { addressOf, failure, idOf, type KubeObject, refOf } from './objects.ts'
 import { unready, type Wait } from './readiness.ts'
 import { conflictsText } from './refusals.ts'
+import { LOOK_MS_MAX, LOOK_MS_MIN, Waiting } from './waiting.ts'
 import { type HelmWork, look, readState, type Work, writeState } from './work.ts'
 
-/** The pause between two looks doubles from the first to the second. */
-const LOOK_MS_MIN = 200
-const LOOK_MS_MAX = 5_000
 const STALE = 'it has changed since the plan was made: retry makes a new one'
 
 /** Carries out a saved plan, and nothing else. Killed at any point, it leaves what the next plan can see. */
@@ -21,40 +16,18 @@ export class Apply {
   readonly #work: Work
   readonly #run: Run
   readonly #cluster: Cluster
-  readonly #stop: AbortSignal
-  readonly #print: (line: ApplyLine) => void
-  readonly #secrets = new Secrets()
-  readonly #untilMs: number
-  /** Address → why it was last said to be waited for. */
-  readonly #said = new Map<string, string>()
+  readonly #waiting: Waiting
 
   constructor(work: Work, run: Run, stop: AbortSignal, print: (line: ApplyLine) => void) {
     this.#work = work
     this.#run = run
     this.#cluster = new Cluster(work.kubectl, run)
-    this.#stop = stop
-    this.#print = print
-    this.#untilMs = performance.now() + work.timeoutMs
+    this.#waiting = new Waiting(work.timeoutMs, stop, print)
   }
 
   /** False where it has failed. */
-  async run(): Promise<boolean> {
-    try {
-      await this.#carryOut()
-      return true
-    } catch (thrown) {
-      const own =
-        thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary: (thrown as Error).message }]
-      const all: readonly Diagnostic[] = this.#stop.aborted ? [{ summary: 'it was stopped half way' }] : own
-      const cover = (text: string): string => this.#secrets.cover(text)
-      const diagnostics = all.map(one => ({
-        ...one,
-        summary: cover(one.summary),
-        ...(one.detail && { detail: cover(one.detail) }),
-      }))
-      this.#print({ diagnostics })
-      return false
-    }
+  run(): Promise<boolean> {
+    return this.#waiting.reported(() => this.#carryOut())
   }
 
   async #carryOut(): Promise<void> {
@@ -69,7 +42,7 @@ export class Apply {
       for (const step of steps.filter(one => one.action !== 'destroy')) await this.#make(step)
     else await this.#release(helm, those('replace'))
     // What takes the place of an object is ready before that goes.
-    await this.#until(() => this.#waits())
+    await this.#waiting.until(() => this.#waits())
     await this.#remove(those('destroy'))
     await writeState(work, staying)
   }
@@ -100,7 +73,7 @@ export class Apply {
   /** Deployments side by side share it, so another one may just have made it, and none deletes it. */
   async #makeNamespace(): Promise<void> {
     const { home } = this.#work.owner
-    this.#say(`add Namespace/${home}`)
+    this.#waiting.say(`add Namespace/${home}`)
     const ran = await this.#cluster.ask(['create', 'namespace', home])
     if (ran.code !== 0 && !ran.stderr.includes('(AlreadyExists)')) throw refusalOf('kubectl create', ran)
   }
@@ -109,12 +82,12 @@ export class Apply {
     const { action, object } = step
     const address = this.#address(object)
     if (action === 'replace') await this.#remove([step])
-    this.#say(`${action === 'change' ? 'change' : 'add'} ${address}`)
+    this.#waiting.say(`${action === 'change' ? 'change' : 'add'} ${address}`)
     const ran = await this.#cluster.apply([object], this.#work.owner.manager)
     this.#refuseConflicts(object, ran)
     if (ran.code !== 0) throw refusalOf('kubectl apply', ran, address)
     if (object.kind !== 'CustomResourceDefinition') return
-    await this.#until(async () => {
+    await this.#waiting.until(async () => {
       const wait = unready((await this.#cluster.get([object])).get(idOf(object)) ?? refOf(object), [])
       return wait === undefined ? [] : [{ address, ...wait }]
     })
@@ -130,11 +103,11 @@ export class Apply {
     const [newest] = await revisionsOf(this.#cluster, release, owner.home)
     if (revisionText(newest) !== seen) throw failure({ address, summary: STALE })
     if (first === 'unlock' && newest !== undefined) {
-      this.#say(`note revision ${newest.number} of ${address} as failed`)
+      this.#waiting.say(`note revision ${newest.number} of ${address} as failed`)
       await unlock(this.#cluster, newest)
     }
     if (first === 'uninstall') {
-      this.#say(`helm uninstall ${release}`)
+      this.#waiting.say(`helm uninstall ${release}`)
       const args = [
         'uninstall',
         release,
@@ -153,7 +126,7 @@ export class Apply {
     if (ids(now) !== ids(awaited.map(({ object }) => object))) throw failure({ address, summary: STALE })
     if (first !== 'uninstall') await this.#remove(replaced)
     const { wait } = await flagsOf(this.#run, file)
-    this.#say(`helm upgrade --install ${release}`)
+    this.#waiting.say(`helm upgrade --install ${release}`)
     await this.#watch(this.#run(file, [...upgrade, ...wait, this.#timeLeft()]), address)
   }
 
@@ -163,7 +136,7 @@ export class Apply {
     let ran: Ran | undefined
     for (let pauseMs = 5 * LOOK_MS_MIN; ran === undefined; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
       ran = await Promise.race([running, setTimeout(pauseMs, undefined, { ref: false })])
-      if (ran === undefined) this.#tell(await waits())
+      if (ran === undefined) this.#waiting.tell(await waits())
     }
     if (ran.code === 0) return
     const reasons = (await waits()).filter(({ isAbsent }) => isAbsent !== true)
@@ -177,14 +150,14 @@ export class Apply {
       const live = await this.#cluster.get(steps.map(({ object }) => object))
       return [...live.values()].filter(one => steps.some(({ uid }) => uid === one.metadata.uid))
     }
-    for (const { object } of steps) this.#say(`destroy ${this.#address(object)}`)
+    for (const { object } of steps) this.#waiting.say(`destroy ${this.#address(object)}`)
     const there = await left()
     if (there.length === 0) return
     await this.#cluster.must(
       ['delete', '--cascade=foreground', '--wait=false', '--ignore-not-found'],
       there.map(refOf),
     )
-    await this.#until(async () =>
+    await this.#waiting.until(async () =>
       (await left()).map(one => ({
         address: this.#address(one),
         why: `it is not gone yet${one.metadata.finalizers ? `, held by ${one.metadata.finalizers.join(', ')}` : ''}`,
@@ -194,37 +167,8 @@ export class Apply {
 
   async #waits(): Promise<readonly Wait[]> {
     const { waits, secrets } = await look(this.#cluster, this.#work)
-    this.#secrets.add(secrets)
+    this.#waiting.secrets.add(secrets)
     return waits
-  }
-
-  /** An API server that is away for a moment is waited for, like all else. */
-  async #until(waitsNow: () => Promise<readonly Wait[]>): Promise<void> {
-    for (let pauseMs = LOOK_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
-      const waits = await waitsNow().catch((thrown: Error): Wait[] => [
-        { address: 'the cluster', why: thrown.message },
-      ])
-      this.#stop.throwIfAborted()
-      if (waits.length === 0) return
-      this.#tell(waits)
-      const final = waits.filter(({ isFinal }) => isFinal)
-      if (final.length > 0) throw failure(...final.map(({ address, why }) => ({ address, summary: why })))
-      const detail = `still so after the timeout of ${this.#work.timeoutMs / 1_000} s`
-      if (performance.now() > this.#untilMs)
-        throw failure(...waits.map(({ address, why }) => ({ address, summary: why, detail })))
-      await setTimeout(pauseMs, undefined, { signal: this.#stop })
-    }
-  }
-
-  #tell(waits: readonly Wait[]): void {
-    for (const { address, why } of waits) {
-      if (this.#said.get(address) !== why) this.#say(`waits for ${address}: ${why}`)
-      this.#said.set(address, why)
-    }
-  }
-
-  #say(text: string): void {
-    this.#print({ say: this.#secrets.cover(text) })
   }
 
   #address(object: KubeObject): string {
@@ -232,6 +176,6 @@ export class Apply {
   }
 
   #timeLeft(): string {
-    return `--timeout=${Math.max(1, Math.ceil((this.#untilMs - performance.now()) / 1_000))}s`
+    return `--timeout=${Math.max(1, Math.ceil(this.#waiting.leftMs() / 1_000))}s`
   }
 }

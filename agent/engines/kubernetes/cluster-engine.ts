@@ -129,10 +129,22 @@ export function clusterEngine(
   }
 }
 
+export interface ShownChange extends ResourceChange {
+  readonly fields?: readonly string[]
+}
+
+export function changeLines({ action, address, why, fields = [] }: ShownChange): readonly string[] {
+  return [
+    `${action} ${address}${why ? ` (${why})` : ''}`,
+    ...fields.slice(0, FIELDS_SHOWN_MAX).map(field => `  ${field}`),
+    ...(fields.length > FIELDS_SHOWN_MAX ? [`  and ${fields.length - FIELDS_SHOWN_MAX} more fields`] : []),
+  ]
+}
+
 /** A plan without changes is not empty while something is not ready: its apply waits for that. */
 async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: readonly string[]) {
   const { home } = work.owner
-  const changes: (ResourceChange & { fields?: readonly string[] })[] = [
+  const changes: ShownChange[] = [
     ...(work.isNamespaceNew ? [{ address: `Namespace/${home}`, action: 'add' } as const] : []),
     ...(planned.others ?? []),
     ...work.steps.map(({ action, object, why, fields = [] }) => ({
@@ -144,11 +156,7 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
   ]
   const now = await look(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
   const waits = changes.length === 0 ? now.waits : []
-  const lines = changes.flatMap(({ action, address, why, fields = [] }) => [
-    `${action} ${address}${why ? ` (${why})` : ''}`,
-    ...fields.slice(0, FIELDS_SHOWN_MAX).map(field => `  ${field}`),
-    ...(fields.length > FIELDS_SHOWN_MAX ? [`  and ${fields.length - FIELDS_SHOWN_MAX} more fields`] : []),
-  ])
+  const lines = changes.flatMap(changeLines)
   const all = [...lines, ...waits.map(({ address, why }) => `wait for ${address}: ${why}`), ...planned.notes]
   return {
     changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
@@ -159,7 +167,7 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
   } satisfies EnginePlan
 }
 
-function runIn(place: Workplace): Run {
+export function runIn(place: Workplace): Run {
   return async (file, args, text) => {
     const program = { file, args, cwd: place.module, env: STEADY }
     if (text === undefined) return place.run(program)

@@ -6,7 +6,7 @@ import { addressOf, failure } from './objects.ts'
 import { awaitedOf } from './readiness.ts'
 
 /** The annotation that says which deployment an object belongs to. */
-const PATH_ANNOTATION = 'konorkestra/path'
+export const PATH_ANNOTATION = 'konorkestra/path'
 
 /** A folder of manifests, applied on the server. */
 export function kubernetesEngine(kubectl: string): Engine {

@@ -49,7 +49,10 @@ export async function writeState({ stateFile, owner }: Work, objects: readonly K
 }
 
 /** One look at the cluster: what is not ready, the outputs, and the secrets that words about those may hold. */
-export async function look(cluster: Cluster, { awaited, sources, owner }: Work) {
+export async function look(
+  cluster: Cluster,
+  { awaited, sources, owner }: Pick<Work, 'awaited' | 'sources' | 'owner'>,
+) {
   const objects = distinct([...awaited, ...sources].map(({ object }) => object))
   const live = await cluster.get(objects)
   const { outputs, waits: lacking } = outputsOf(sources, live, owner.home)

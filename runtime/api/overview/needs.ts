@@ -82,6 +82,7 @@ export function fold(cases: readonly Case[], uncompared: Uncompared = {}): reado
 const DEPLOYMENT_NEEDS = [
   ['unknown', 'deployment-unknown'],
   ['failed', 'deployment-failed'],
+  ['conflict', 'deployment-conflict'],
   ['paused', 'deployment-waits'],
   ['drifted', 'deployment-drifted'],
   ['ready', 'deployment-held'],
@@ -96,7 +97,10 @@ async function deploymentCases(reads: StateReads): Promise<{ cases: Case[]; unco
     const count = state === 'ready' ? held : counts[state]
     if (count === 0) continue
     const page = { limit: Math.min(count, DEPLOYMENTS_MAX) }
-    const { items } = await reads.deployments(page, { state: [state], sort: 'trouble' })
+    const { items } = await reads.deployments(page, {
+      state: state === 'ready' ? [state, 'committed'] : [state],
+      sort: 'trouble',
+    })
     cases.push(...items.map(one => deploymentCase(kind, one)))
     uncompared[kind] = count - page.limit
   }

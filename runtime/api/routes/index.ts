@@ -11,6 +11,7 @@ import { keyRoutes, tokenRoutes } from './credentials.ts'
 import { catalogRoutes, deploymentRoutes, jobLogRoutes } from './deployments.ts'
 import { dependencyRoutes, quotaRoutes } from './platform.ts'
 import { eventRoutes } from './events.ts'
+import { gitopsRoutes } from './gitops.ts'
 import { groupRoutes, rolloutRoutes } from './groups.ts'
 import { healthRoutes, metricsRoutes } from './health.ts'
 import { jobRoutes } from './jobs.ts'
@@ -66,6 +67,7 @@ export const routes: readonly DeclareRoutes[] = [
   jobLogRoutes,
   sourceRoutes,
   gitHookRoute,
+  gitopsRoutes,
   analyticsRoutes,
   centralRoutes,
   clusterRoutes,

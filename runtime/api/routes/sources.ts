@@ -30,12 +30,19 @@ export function maySeeSource(reader: Reader, { status }: SourceView): boolean {
   return reader.seesAll && !status.documents.some(({ address }) => reader.isKept(address))
 }
 
+function shown(context: ApiContext, request: FastifyRequest, source: SourceView): SourceView {
+  if (maySeeSource(readerOf(context, request), source)) return source
+  throw kept(`all documents of the source ${source.name}`)
+}
+
+export async function syncSource(context: ApiContext, request: FastifyRequest, name: string, prune: boolean) {
+  shown(context, request, context.control.source(name))
+  const { changes, source } = await context.control.syncSource(name, { prune }, callerOf(request))
+  return { changes, source: shown(context, request, source) }
+}
+
 export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const shown = (request: FastifyRequest, source: SourceView): SourceView => {
-    if (maySeeSource(readerOf(context, request), source)) return source
-    throw kept(`all documents of the source ${source.name}`)
-  }
   const list = routeSchema({
     tag,
     summary: 'Sources, and what was last read from them; for callers who may see all of it',
@@ -49,7 +56,7 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   })
   const one = routeSchema({ tag, summary: 'One source', params, answers: { 200: ref('Source') } })
   app.get<ByName>(`${url}/:name`, { config, schema: one }, async request =>
-    shown(request, control.source(request.params.name)),
+    shown(context, request, control.source(request.params.name)),
   )
   const summary = 'Stop following a source; its documents stay, and can be edited by hand'
   const remove = routeSchema({ tag, summary, query: query(forceQuery), params, answers: jobAnswers })
@@ -70,15 +77,7 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<ByName & { Querystring: { readonly prune?: boolean } }>(
     `${url}/:name/sync`,
     { schema: sync },
-    async request => {
-      const { name } = shown(request, control.source(request.params.name))
-      const { changes, source } = await control.syncSource(
-        name,
-        { prune: request.query.prune === true },
-        callerOf(request),
-      )
-      return { changes, source: shown(request, source) }
-    },
+    request => syncSource(context, request, request.params.name, request.query.prune === true),
   )
 }
 

@@ -23,6 +23,7 @@ import type { Random } from '../../ports/random.ts'
 import { stateScope } from '../../sealing/seals.ts'
 import { withBlobs } from '../writes/preview.ts'
 import { newId } from '../writes/writes-context.ts'
+import { recordDelivery, targetField } from './deliveries.ts'
 import { OutputFollower } from './follow-outputs.ts'
 import { noRunnerText, Previews, type Rank } from './previews.ts'
 import type { LookResult } from './record-look.ts'
@@ -53,8 +54,13 @@ export interface DispatcherOptions {
 interface RunnerLink {
   readonly link: LongMessages
   readonly engines: readonly EngineName[]
+  readonly delivers: boolean
   /** Path → what this link was told last of it: the task, and whether to stop it. */
   readonly told: Map<string, string>
+}
+
+function canDo({ engines, delivers }: RunnerLink, { engine, options }: Order): boolean {
+  return engines.includes(engine) && (delivers || options?.deliver === undefined)
 }
 
 /**
@@ -105,11 +111,21 @@ export class Dispatcher {
     const message = decodeFromRunner(bytes)
     if (message?.t === 'engines') {
       this.#previews.end(`${node} linked anew while it planned`, one => one.node === node)
-      this.#runners.set(node, { link, engines: message.engines, told: new Map() })
+      this.#runners.set(node, {
+        link,
+        engines: message.engines,
+        delivers: message.delivers === true,
+        told: new Map(),
+      })
       return this.#lookAtAll()
     }
     if (message === undefined) return
-    if (message.result !== undefined && this.#previews.heard(node, message.task, message.result)) return
+    if (message.result !== undefined && this.#previews.heard(node, message.task, message.result)) {
+      const { leader, logger } = this.#options
+      return void recordDelivery(leader, node, message).catch((err: unknown) =>
+        logger.warn({ err, path: message.path }, 'a look at a delivery is not recorded'),
+      )
+    }
     const stack = contextAt(this.#options.leader.view, stackAddress(message.path))
     if (stack?.runner?.node !== node || stack.task?.id !== message.task) return
     // A runner says each state once, and the report that had it may still wait here.
@@ -232,9 +248,9 @@ export class Dispatcher {
     if (task === null || order === null) return undefined
     const heard = this.#heard.get(path)
     if (heard !== undefined)
-      return recordProgress(this.#options, heard.node, heard.progress).then(
-        () => this.#heard.get(path) === heard && this.#heard.delete(path),
-      )
+      return recordDelivery(leader, heard.node, heard.progress)
+        .then(() => recordProgress(this.#options, heard.node, heard.progress))
+        .then(() => this.#heard.get(path) === heard && this.#heard.delete(path))
     const record = (event: StackEvent) =>
       leader.submit(preparation => ({
         input: factsInput({ path, task: task.id, events: [deniedApply(preparation, path) ?? event] }),
@@ -254,7 +270,7 @@ export class Dispatcher {
       return isFrozen ? undefined : record({ type: 'ASSIGN', node, groups: this.#groupsOf(node) })
     }
     const linked = this.#runners.get(node)
-    if (linked?.engines.includes(order.engine) === true) return this.#tell(linked, stack)
+    if (linked !== undefined && canDo(linked, order)) return this.#tell(linked, stack)
     return task.isLost || !this.#isGone(node) ? undefined : record({ type: 'LOST' })
   }
 
@@ -273,12 +289,13 @@ export class Dispatcher {
   }
 
   /** Its own runner, as long as that has the state; else the linked one with the fewest tasks that may have it. */
-  #choose({ engine, runners }: Order, stack: StackContext | undefined): string | undefined {
+  #choose(order: Order, stack: StackContext | undefined): string | undefined {
+    const { runners } = order
     const own = stack?.runner ?? null
     const isHeld = own !== null && stack?.touched !== null
-    const able = [...this.#runners].filter(([node, { engines }]) => {
+    const able = [...this.#runners].filter(([node, linked]) => {
       const groups = this.#groupsOf(node)
-      if (!engines.includes(engine) || (runners !== null && !groups.includes(runners))) return false
+      if (!canDo(linked, order) || (runners !== null && !groups.includes(runners))) return false
       // Any node can say that it has an engine, but only a token brings it into a group.
       return (
         !isHeld || runners !== null || node === own.node || groups.some(group => own.groups.includes(group))
@@ -324,6 +341,7 @@ export class Dispatcher {
       engine: order.engine,
       module: order.module,
       ...(order.options && { options: order.options }),
+      ...targetField(this.#options.leader.view, order, what),
       files: what === 'apply' ? {} : ((offer ?? offerIn(await this.#blob(order.offer.digest))).files ?? {}),
       ...(await withBlobs(this.#options.leader, preparation =>
         openedValues(preparation, order, stack?.sealed),

@@ -2,7 +2,7 @@ import { jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.t
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import { countChanges, type EngineName, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
 import type { Caller } from '../../control/caller.ts'
 import { FIRST, TestEngine } from '../../engine/engine.test.kit.ts'
@@ -39,7 +39,11 @@ export function output(reference: string): { readonly $output: string } {
  * A real leader and dispatcher, and a runner that is played. Its one offer gives out what it was given, `password`
  * sealed; a change of `size` replaces, `note` changes no resource, and `fail: plan` or `fail: apply` fails there.
  */
-export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
+export async function playedPlatform(
+  t: TeardownContext,
+  given?: TestEngine,
+  engines: readonly EngineName[] = ['script'],
+) {
   const engine = given ?? (await TestEngine.start())
   const { leader, clock } = engine
   const world = new Map<string, Task['values']>()
@@ -74,7 +78,7 @@ export async function playedPlatform(t: TeardownContext, given?: TestEngine) {
       random: new SeededRandom(`d${leader.position.seq}`),
       logger: silentLogger,
     })
-    dispatcher.heard('r1', link, encodeRunnerMessage({ t: 'engines', engines: ['script'] }))
+    dispatcher.heard('r1', link, encodeRunnerMessage({ t: 'engines', engines }))
   }
   const settle = async (): Promise<void> => {
     for (let still = 0, seq = -1; still < 3; seq = leader.position.seq) {

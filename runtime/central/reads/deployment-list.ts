@@ -1,6 +1,7 @@
 import { contextOf, type ActorRecord } from '../../kernel/actor-record.ts'
 import {
   DEPLOYMENT_STATES,
+  isAsOrdered,
   type DeploymentFilter,
   type DeploymentsView,
   type DeploymentState,
@@ -44,16 +45,20 @@ export function listDeployments(
 /** What stands still comes first, then what is under way, then what is ready. */
 function troubleRankOf({ state, isHeld }: Listed): number {
   if (state === 'changing' || state === 'deleting') return 1
-  return state === 'ready' && !isHeld ? 2 : 0
+  return isAsOrdered(state) && !isHeld ? 2 : 0
 }
 
-function matcherOf(view: StateView, { uses, below, search = '', behind, shared }: DeploymentFilter) {
+function matcherOf(
+  view: StateView,
+  { uses, below, search = '', behind, shared, delivered }: DeploymentFilter,
+) {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean)
   const prefix = below === undefined || below.endsWith('/') ? below : `${below}/`
   return ({ record, state, isHeld }: Listed): boolean => {
     const { path, declared } = contextOf(record)
     const { spec, labels, offer } = declared
     if (uses !== undefined && spec.uses !== uses) return false
+    if (delivered === true && declared.options?.deliver === undefined) return false
     if (prefix !== undefined && !`${path}/`.startsWith(prefix)) return false
     if (behind === undefined && words.length === 0) return true
     const isBehind = offer.version < (declaredDocument(view, 'offer', spec.uses)?.head.version ?? 0)

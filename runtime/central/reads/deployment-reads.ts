@@ -1,18 +1,19 @@
 import type { JobContext } from '../../../actors/job/context.ts'
-import { planText } from '../../../actors/stack/chart.ts'
+import { planText, restingState } from '../../../actors/stack/chart.ts'
 import type { StackContext } from '../../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, jobAddress, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { changesText, isLoss } from '../../../actors/vocabulary/engine-plan.ts'
-import type {
-  DeploymentAction,
-  DeploymentOutcome,
-  DeploymentState,
-  DeploymentView,
-  EnginePlanView,
-  OfferView,
+import {
+  type DeploymentAction,
+  type DeploymentOutcome,
+  type DeploymentState,
+  type DeploymentView,
+  type EnginePlanView,
+  isAsOrdered,
+  type OfferView,
 } from '../../control/deployment-views.ts'
 import type { DeploymentReads } from '../../control/reads.ts'
 import type { StepView } from '../../control/views.ts'
@@ -35,10 +36,12 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
+import { argoWaitText, deliveryField } from './delivery-view.ts'
 import { listDeployments } from './deployment-list.ts'
 import { livenessOf, notFound } from './look-up.ts'
 import { pageOf } from './page-of.ts'
 
+const PAST_CONFLICT = 'goes on once that is taken back, and otherwise offers to overwrite it, at the gate'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
 
 export function createDeploymentReads(standing: PositionedState, blobs: DecodedBlobs): DeploymentReads {
@@ -155,16 +158,18 @@ export function conditionOf(
     const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
     if (frozen)
       return { state, waitsFor: `konor thaw: ${frozen.by} has frozen the cluster`, needsPerson: true }
-    return { state, waitsFor: runnerText(view, stack), needsPerson: false }
+    return { state, waitsFor: runnerText(view, stack) + argoWaitText(stack), needsPerson: false }
   }
   if (isDue(view, stack)) {
     const hold = holdOf(view, path, stack.declared)
     const waitsFor = `${hold ? holdText(hold) : 'its turn'}: an output that it refers to has changed, so it is planned anew`
     return { state: 'changing', waitsFor, needsPerson: hold !== undefined && isHeldByPerson(view, hold) }
   }
-  if (trouble === null) return { state: 'ready', needsPerson: false }
+  if (trouble === null) return { state: restingState(stack), needsPerson: false }
   const mends = `puts it right${isOutdated(view, stack) ? ', and follows an output that has changed' : ''}`
-  const next = trouble.is === 'drifted' ? mends : 'plans anew'
+  const next = { drifted: mends, conflict: PAST_CONFLICT, failed: 'plans anew', stopped: 'plans anew' }[
+    trouble.is
+  ]
   const waitsFor = `a person: ${trouble.reason}; konor rollout retry ${path} ${next}`
   return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
 }
@@ -244,8 +249,10 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     on: stack.runner?.node ?? null,
     plan: plan?.counts ?? NO_CHANGES,
     ...(plan !== null && { planDigest: plan.digest }),
-    ...(state === 'failed' && trouble !== null && { diagnostics: trouble.diagnostics }),
+    ...((state === 'failed' || state === 'conflict') &&
+      trouble !== null && { diagnostics: trouble.diagnostics }),
     ...(state === 'unknown' && { unknown: doubts.length > 0 ? doubts : (plan?.changes ?? []) }),
+    ...deliveryField(stack),
     needs: neededPaths(stack),
     usedBy: usersOf(view, path).map(user => user.path),
     job: stack.job,
@@ -270,7 +277,7 @@ function looksOf(
 }
 
 export function isHeldIn(view: StateView, state: DeploymentState, stack: StackContext): boolean {
-  return state === 'ready' && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
+  return isAsOrdered(state) && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
 }
 
 export function heldText({ path, declared, applied }: StackContext): string {
@@ -341,5 +348,5 @@ function runnerText(view: StateView, { order, task, runner, touched }: StackCont
   if (touched !== null && liveness !== 'removed')
     return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}`
   const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
-  return `an agent with --engine ${engine}${groups === undefined ? '' : ` in the group ${groups}`} to take it`
+  return `an agent with --engine ${engine}${order?.options?.deliver ? ', of a release that has deliver,' : ''}${groups === undefined ? '' : ` in the group ${groups}`} to take it`
 }

@@ -46,12 +46,17 @@ export function followSources(
   return {
     ...reads,
     async syncSource(name, { prune }, { principal, scopes }) {
-      reads.source(name)
+      const { target } = reads.source(name)
       if (!scopes.includes('admin')) throw new KonorError('KONOR_ENGINE_DENIED', `${principal} may only read`)
       if (prune && !personOf(leader.view, principal).isOperator)
         throw new KonorError(
           'KONOR_ENGINE_DENIED',
           `${principal} may not prune: that needs the first key of the cluster`,
+        )
+      if (target === true)
+        throw new KonorError(
+          'KONOR_ENGINE_NOT_POSSIBLE',
+          `the source ${name} is a target, and is not read: konor rollout retry PATH delivers a deployment anew`,
         )
       const changes = await follow(name).sync(prune ? principal : undefined)
       return { changes, source: reads.source(name) }

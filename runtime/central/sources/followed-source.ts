@@ -96,7 +96,7 @@ export class FollowedSource {
     if (this.#isStopped) return []
     this.#cancelTimer()
     const declared = declaredDocument(leader.view, 'source', source)
-    if (declared === undefined) {
+    if (declared === undefined || declared.spec['target'] === true) {
       await disk
         .forget(source)
         .catch((err: unknown) => logger.warn({ err, source }, 'the copy of a source stays'))

@@ -34,7 +34,10 @@ export function sourceReads(
     version: head.version,
     updatedAt: isoTime(head.atMs),
     by: head.by,
-    status: statusOf(standing.view, name, seenOf(name)),
+    status: {
+      ...statusOf(standing.view, name, seenOf(name)),
+      ...(spec['target'] === true && { state: 'target' as const }),
+    },
   })
   return {
     sources: page => pageOf({ items: declaredSources(standing.view), keyOf: ({ name }) => name, view }, page),

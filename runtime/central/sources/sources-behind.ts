@@ -21,7 +21,7 @@ export function sourcesBehind(
       const nowMs = clock.monotonicMs()
       const behind = reads
         .sources({ limit: SOURCES_MAX })
-        .items.filter(({ status }) => status.state !== 'synced')
+        .items.filter(({ status }) => status.state !== 'synced' && status.state !== 'target')
       const before = sinceMs
       const since = new Map(
         behind.map(({ name }) => [name, before === undefined ? beganMs : (before.get(name) ?? nowMs)]),

@@ -5,6 +5,7 @@ import {
   type ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
 import {
+  type DeliveryView,
   type DeploymentView,
   type EnginePlanView,
   type EnginePreview,
@@ -35,6 +36,7 @@ export function isAtGate({ state, actions }: DeploymentView): boolean {
 export function troubleText(view: DeploymentView, plan: EnginePlanView | undefined): string {
   const { waitsFor, held, diagnostics = [], unknown = [] } = view
   return [
+    block('Delivery', view.delivery === undefined ? [] : deliveryLines(view.delivery)),
     plan === undefined ? '' : newestPlanText(view, plan),
     block('Errors of its engine', diagnostics.flatMap(diagnosticLines)),
     block('Not known whether this happened', unknown.map(changeLine)),
@@ -45,6 +47,18 @@ export function troubleText(view: DeploymentView, plan: EnginePlanView | undefin
   ]
     .filter(part => part !== '')
     .join('\n')
+}
+
+function deliveryLines({ source, url, branch, folder, commit, argocd, unwatched }: DeliveryView): string[] {
+  const at = argocd?.revision === undefined ? '' : ` at ${argocd.revision.slice(0, 12)}`
+  return [
+    `repository: ${url} (source ${source}), branch ${branch}, folder ${folder}`,
+    `commit: ${commit ?? 'none yet'}`,
+    argocd &&
+      `Argo CD: ${argocd.application} was ${argocd.sync}${at} and ${argocd.health}, seen ${argocd.seenAt}`,
+    argocd?.message,
+    unwatched,
+  ].filter(line => line !== undefined)
 }
 
 function newestPlanText(view: DeploymentView, plan: EnginePlanView): string {

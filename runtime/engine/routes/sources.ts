@@ -5,7 +5,7 @@ import { personOf } from '../../governance/person.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { Input, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { ownerOf, SYNC_KIND } from '../synced.ts'
+import { ownerOf, SYNC_KIND, syncedOf } from '../synced.ts'
 import {
   type DeclareBody,
   declareDocument,
@@ -67,6 +67,14 @@ function checkDeclaredSources(
   if (!personOf(view, by).isOperator) {
     const message = `${by} may not change a Source: it reads files of central and gives rights, so it needs the first key of the cluster`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
+  }
+  const owning = sources.find(
+    ({ name, declare }) =>
+      declare?.spec['target'] === true && Object.keys(syncedOf(view, name).documents).length > 0,
+  )
+  if (owning !== undefined) {
+    const message = `the source ${owning.name} has declared documents, and a target is not read: declare the target under another name`
+    return { code: 'KONOR_ENGINE_INVALID', message, details: { source: owning.name } }
   }
   const declared = view.list(documentKind('source')).map(record => contextOf(record))
   const names = [...declared.filter(({ head }) => !head.deleted), ...sources].map(({ name }) => name)

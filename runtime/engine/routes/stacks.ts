@@ -4,6 +4,7 @@ import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/ad
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { type ActorEvent, tell } from '../../../actors/vocabulary/instruction.ts'
+import { COMMIT_ACTION } from '../../control/deployment-views.ts'
 import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../governance/namespaces.ts'
 import { personOf } from '../../governance/person.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
@@ -49,14 +50,27 @@ export const stackFactsRoute: Route = (view, input, at, position) => {
     digest: log ?? null,
   }
   const logged = log === undefined ? [] : (stack.order?.jobs ?? [])
+  const audit = outputs?.audit ?? commitAudit(stack, events)
   return {
-    ...(outputs?.audit && { audit: outputs.audit }),
+    ...(audit && { audit }),
     instructions: [
       ...logged.map(job => tell(jobAddress(job), { type: 'LOGGED', part })),
       ...(outputs?.instructions ?? []),
       ...events.map(event => tell(stackAddress(path), event as unknown as ActorEvent)),
     ],
   }
+}
+
+/** Each commit of a delivery is in the audit once, which outlives the deployment. */
+function commitAudit(
+  { path, delivery, order }: StackContext,
+  events: readonly StackEvent[],
+): Audit | undefined {
+  const seen = events.find(event => event.type === 'DELIVERED')?.delivery
+  if (seen?.commit === undefined || seen.commit === delivery?.commit || order === null) return undefined
+  const { source, branch, folder, commit } = seen
+  const detail = { source, branch, folder, commit, job: order.jobs[0] ?? '', by: order.by }
+  return { action: COMMIT_ACTION, resource: addressNamed('deployment', path), detail }
 }
 
 /** A person promotes or aborts. A promotion is also an approval, where the namespace wants several. */

@@ -44,6 +44,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   warning: 'warn',
   aborted: 'bad',
   cancelled: 'bad',
+  conflict: 'bad',
   critical: 'bad',
   degraded: 'bad',
   failed: 'bad',

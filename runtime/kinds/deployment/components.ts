@@ -22,11 +22,23 @@ const counts = object(Object.fromEntries(CHANGE_ACTIONS.map(action => [action, i
 const changes = array(object({ address: text(), action: oneOf(...CHANGE_ACTIONS) }, { why: text() }))
 const diagnostic = object(
   { summary: text() },
-  { detail: text(), address: text(), file: text(), line: integer },
+  { detail: text(), address: text(), file: text(), line: integer, isConflict: boolean },
 )
 const enginePlan = object(
   { path: text(), counts, changes, text: text('as the engine shows it') },
   { digest, denied: array(text('in a diff: what a rule has against this plan')) },
+)
+
+const delivery = object(
+  { source: text(), url: text(), branch: text(), folder: text() },
+  {
+    commit: text('left out before the first push'),
+    argocd: object(
+      { application: text('NAMESPACE/NAME'), sync: text(), health: text(), seenAt: time },
+      { revision: text('the commit that `sync` speaks of'), message: text('why it is not through') },
+    ),
+    unwatched: text('without Argo CD: a sentence that says how little is known'),
+  },
 )
 
 export const enginePreview: Schema = {
@@ -89,6 +101,7 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       planDigest: digest,
       diagnostics: array(diagnostic),
       unknown: changes,
+      delivery,
       rollout: text('the job that rolls its newest outputs out'),
       seenAt: { ...time, description: 'when its engine last said that all is as ordered' },
       lookedAt: { ...time, description: 'when a look last said how it stands, as ordered or not' },
@@ -106,7 +119,7 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       ...object(Object.fromEntries(DEPLOYMENT_STATES.map(state => [state, integer]))),
       description: 'of all pages, by every filter but `state`',
     },
-    held: { ...integer, description: 'of those that are counted as ready' },
+    held: { ...integer, description: 'of those that are counted as ready or committed' },
   }),
   Dependencies: object(
     {

@@ -6,6 +6,7 @@ import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { plainKind } from '../plain-kind.ts'
+import { deliverProblems, deliverSchema } from './deliver.ts'
 
 const ENGINES_MAX = 16
 const TEAMS_MAX = 100
@@ -47,6 +48,7 @@ const clusterOptions = {
     maxItems: READY_MAX,
   },
   timeout: shaped(DURATION_PATTERN, 'a time that an apply may wait, such as 10m'),
+  deliver: deliverSchema,
 }
 
 const choice = closed(
@@ -92,11 +94,15 @@ export const offer = plainKind<OfferSpec>({
         message: `is only for ${CLUSTER_ENGINES.join(', ')}`,
       })),
     ),
+    ...engines.flatMap((one, index) => deliverProblems(one, `/spec/engines/${index}`)),
     ...checks.schema(form, ['spec', 'form']),
     ...secretFields(form, ['spec', 'form']),
   ],
   refersTo: ({ engines }) =>
-    engines.flatMap(({ runners }) => (runners === undefined ? [] : [['group', runners]])),
+    engines.flatMap(({ runners, deliver }) => [
+      ...(runners === undefined ? [] : [['group', runners] as const]),
+      ...(deliver === undefined ? [] : [['source', deliver.git] as const]),
+    ]),
   columns: [
     { title: 'ENGINES', cell: ({ engines }) => engines.map(one => engineOf(one).engine).join(',') },
     { title: 'OWNER', cell: ({ owner }) => owner },

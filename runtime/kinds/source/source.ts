@@ -1,6 +1,17 @@
 import { DURATION_PATTERN, parseDuration } from '../../../actors/vocabulary/duration.ts'
 import type { KeptDocument, SourceProblem, SourceSpec, SourceView } from '../../control/source-views.ts'
-import { array, closed, integer, mapOf, object, oneOf, ref, text, time } from '../../manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  closed,
+  integer,
+  mapOf,
+  object,
+  oneOf,
+  ref,
+  text,
+  time,
+} from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import type { Column } from '../column.ts'
 import { defineKind } from '../kind.ts'
@@ -10,6 +21,7 @@ import { plainKind, shortCommit } from '../plain-kind.ts'
 export const BRANCH_DEFAULT = 'main'
 export const INTERVAL_DEFAULT = '1m'
 const INTERVAL_MS = { min: 1_000, max: 86_400_000 }
+const READ_SETTINGS = ['tokenFile', 'user', 'webhookSecretFile', 'interval']
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
 /** `git@host:folder/name.git`. */
 const SSH_SHORT = /^(\w[\w.-]*@)?\w[\w.-]*:(?!:|\/\/)[^@\s]+$/
@@ -25,6 +37,7 @@ const optional = {
   user: line('the account of the token, for hosts that ask for one'),
   webhookSecretFile: file('the secret of its webhooks'),
   interval: { ...text(`a time between two looks; default: ${INTERVAL_DEFAULT}`), pattern: DURATION_PATTERN },
+  target: { ...boolean, description: 'offers may deliver to it, below `path`; central does not read it' },
 }
 
 /** No message repeats the address: it may hold a password. */
@@ -49,7 +62,14 @@ function check(spec: SourceSpec): readonly Problem[] {
     path: path.split('/').includes('..') ? 'expected a folder within the source, without ".."' : undefined,
     interval: intervalMs < INTERVAL_MS.min || intervalMs > INTERVAL_MS.max ? 'expected 1s to 24h' : undefined,
   }
-  return Object.entries(faults).flatMap(([field, message]) =>
+  const unused = READ_SETTINGS.filter(name => spec.target === true && name in spec).map(
+    name =>
+      [
+        name,
+        'is not for a target: central does not read it, and runners push with Git credentials of their own',
+      ] as const,
+  )
+  return [...Object.entries(faults), ...unused].flatMap(([field, message]) =>
     message === undefined ? [] : [{ pointer: `/spec/${field}`, message }],
   )
 }
@@ -65,7 +85,7 @@ const { routes: _, ...declared } = plainKind<SourceSpec>({
 
 const status = object(
   {
-    state: oneOf('unknown', 'synced', 'partial', 'unreadable'),
+    state: oneOf('unknown', 'synced', 'partial', 'unreadable', 'target'),
     documents: array(object({ address: text(), file: text() }, { commit: text() })),
     problems: array(object({ file: text(), line: integer, message: text() })),
     kept: array(object({ address: text('gone from the source, and not removed'), reason: text() })),

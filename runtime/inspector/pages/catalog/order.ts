@@ -1,4 +1,4 @@
-import type { DeploymentView, OfferView } from '../../../control/deployment-views.ts'
+import { type DeploymentView, isAsOrdered, type OfferView } from '../../../control/deployment-views.ts'
 import type { Fault } from '../../data/api.ts'
 import { isInexact, isPlainKey, isReadOtherwise, isShort, quoted } from '../config/change-commands.ts'
 import { type Field, furtherOf, isMap, readField, referredIn, textOf } from './form-fields.ts'
@@ -52,7 +52,11 @@ export function orderOf(uses: string, fields: readonly Field[], draft: Draft, be
   const chosen = { ...further, ...Object.fromEntries(values) }
   const { labels = {}, share = [] } = before ?? {}
   // An order that names no version gets the one that runs, which only a ready deployment is known to show.
-  const isRunning = before?.state === 'ready' && before.held === undefined && version === before.version
+  const isRunning =
+    before !== undefined &&
+    isAsOrdered(before.state) &&
+    before.held === undefined &&
+    version === before.version
   const order = {
     apiVersion: 'konorkestra/v1',
     kind: 'Deployment',

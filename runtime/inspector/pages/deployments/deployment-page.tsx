@@ -1,7 +1,12 @@
 import { Fragment } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Diagnostic } from '../../../../actors/vocabulary/engine-plan.ts'
-import type { DeploymentView, EnginePlanView, OfferView } from '../../../control/deployment-views.ts'
+import {
+  DEPLOYMENT_TONES,
+  type DeploymentView,
+  type EnginePlanView,
+  type OfferView,
+} from '../../../control/deployment-views.ts'
 import type { JobView } from '../../../control/views.ts'
 import { looksSecret } from '../../../manifest/looks-secret.ts'
 import { useRoute } from '../../app/route.ts'
@@ -16,6 +21,7 @@ import { addressHref, deploymentHref, offerHref, pathHref } from '../../parts/wo
 import { OrderForm } from '../catalog/order-form.tsx'
 import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
+import { Delivery } from './delivery.tsx'
 import { DeploymentActions } from './deployment-actions.tsx'
 import { DeploymentStatus, isUnderWay, sentenceOf } from './deployment-status.tsx'
 import { OfferVersion } from './deployments-page.tsx'
@@ -91,7 +97,7 @@ function Details({ of }: Of) {
   // The two answers come apart: a plan is shown, and promoted, only beside the state that it belongs to.
   const plan = asked.data?.digest === planDigest ? asked.data : undefined
   const ordered = useStore(lastOrdered)
-  const tone = isUnderWay(of) ? 'busy' : state === 'failed' || state === 'unknown' ? 'bad' : 'warn'
+  const tone = isUnderWay(of) ? 'busy' : DEPLOYMENT_TONES[state] === 'bad' ? 'bad' : 'warn'
   return (
     <>
       <Facts of={of} />
@@ -120,6 +126,7 @@ function Details({ of }: Of) {
           <Loaded of={{ ...asked, data: plan }}>{found => <EnginePlan plan={found} />}</Loaded>
         </Panel>
       )}
+      {of.delivery !== undefined && <Delivery of={of.delivery} />}
       <div class="columns">
         <Outputs of={of} />
         <Panel title="Chosen">

@@ -27,6 +27,11 @@ export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
     list: '/deployments?state=unknown',
   },
   'deployment-failed': { one: 'failed', many: 'deployments failed', list: '/deployments?state=failed' },
+  'deployment-conflict': {
+    one: 'has a conflict',
+    many: 'deployments have a conflict',
+    list: '/deployments?state=conflict',
+  },
   frozen: { one: 'is frozen', many: '' },
   'rollout-waits': {
     one: 'waits for a person',

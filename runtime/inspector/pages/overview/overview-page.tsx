@@ -106,12 +106,13 @@ function Moving({ groups, deployments }: OverviewView) {
 
 /** Only what was counted: never "all else is well". */
 function Well({ groups, nodes, deployments }: OverviewView) {
-  const ready = deployments.counts.ready - deployments.held
+  const { committed } = deployments.counts
+  const ready = deployments.counts.ready + committed - deployments.held
   const said = (
     [
       [groups.steady, groups.all, 'group', 'steady'],
       [nodes.counts.alive, sum(nodes.counts), 'node', 'alive'],
-      [ready, sum(deployments.counts), 'deployment', 'ready'],
+      [ready, sum(deployments.counts), 'deployment', committed > 0 ? 'ready or committed' : 'ready'],
     ] as const
   ).flatMap(([count, all, what, word]) => {
     const which = count === all ? plural(all, what) : `${count.toLocaleString()} of ${plural(all, what)}`

@@ -15,6 +15,7 @@ const ALWAYS = { isOpen: () => true } as const
 const TONES = {
   unknown: 'quiet',
   synced: 'good',
+  target: 'quiet',
   partial: 'warn',
   unreadable: 'bad',
 } as const satisfies Record<SourceState, string>
@@ -105,25 +106,30 @@ function SourceDetails({ name }: { readonly name: string }) {
             {branch !== undefined && `, branch ${branch}`}
             {path !== undefined && `, folder ${path}`}
           </p>
-          <p>
+          {status.state === 'target' && (
+            <p>Runners commit the manifests of deployments to it. Central does not read it.</p>
+          )}
+          <p hidden={status.state === 'target'}>
             Commit: <Commit is={status.commit} />. Last look: <Time at={status.lookedAt} />. Last found
             something new: <Time at={status.changedAt} />.
           </p>
           {status.failure !== undefined && (
             <p class="note bad reason">The last look failed, and all stays as it was: {status.failure}</p>
           )}
-          <div class="actions">
-            <Action
-              verb="sync"
-              object={name}
-              command={`konor source sync ${name}`}
-              effect={
-                <p>Central looks now, and declares what it finds. What a bad file declared before stays.</p>
-              }
-              act={sync}
-            />
-            <span role="status">{synced !== undefined && syncText(synced)}</span>
-          </div>
+          {status.state !== 'target' && (
+            <div class="actions">
+              <Action
+                verb="sync"
+                object={name}
+                command={`konor source sync ${name}`}
+                effect={
+                  <p>Central looks now, and declares what it finds. What a bad file declared before stays.</p>
+                }
+                act={sync}
+              />
+              <span role="status">{synced !== undefined && syncText(synced)}</span>
+            </div>
+          )}
           <Findings of={status} />
         </>
       )}

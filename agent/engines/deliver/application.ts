@@ -1,0 +1,173 @@
+// The Application of Argo CD: what one of ours looks like, and what its status means.
+
+import type { ArgoOptions, ArgoSeen } from '../../../actors/vocabulary/delivery.ts'
+import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
+import type { KubeObject, Names } from '../kubernetes/objects.ts'
+import type { Wait } from '../kubernetes/readiness.ts'
+import { type Ground, short } from './work.ts'
+
+export const ARGO_NAMESPACE_DEFAULT = 'argocd'
+/** Argo CD takes it away when it has looked. */
+export const REFRESH_ANNOTATION = 'argocd.argoproj.io/refresh'
+/** With it, an Application goes only after its objects. */
+export const FINALIZER = 'resources-finalizer.argocd.argoproj.io'
+const OWN_CLUSTER = 'https://kubernetes.default.svc'
+const STEP_INFO = 'konor-step'
+/** The second keeps a sync from taking the objects of another Application. */
+const SYNC_OPTIONS = ['CreateNamespace=true', 'FailOnSharedResource=true']
+const RESOURCES_NAMED_MAX = 5
+
+export interface Operation {
+  readonly info?: readonly { readonly name: string; readonly value: string }[]
+  readonly sync?: { readonly revision?: string }
+}
+
+interface Resource {
+  readonly kind: string
+  readonly name: string
+  readonly status?: string
+  readonly message?: string
+  readonly hookPhase?: string
+  readonly health?: { readonly status?: string; readonly message?: string }
+}
+
+export interface Application extends KubeObject {
+  /** Is there from the request of a sync to its end. */
+  readonly operation?: Operation
+  readonly status?: NonNullable<KubeObject['status']> & {
+    readonly sync?: { readonly status?: string; readonly revision?: string }
+    readonly health?: Resource['health']
+    readonly resources?: readonly Resource[]
+    readonly operationState?: {
+      readonly operation?: Operation
+      readonly phase?: string
+      readonly message?: string
+      readonly syncResult?: { readonly revision?: string; readonly resources?: readonly Resource[] }
+    }
+  }
+}
+
+/** It has no automated sync: nothing is mended unasked. */
+export function applicationOf(options: ArgoOptions, { delivery }: Ground, names: Names): KubeObject {
+  const { namespace = ARGO_NAMESPACE_DEFAULT, project = 'default', destination = OWN_CLUSTER } = options
+  return {
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Application',
+    metadata: {
+      name: names.name,
+      namespace,
+      annotations: { [PATH_ANNOTATION]: names.path },
+      finalizers: [FINALIZER],
+    },
+    spec: {
+      project,
+      source: { repoURL: delivery.url, path: delivery.folder, directory: { include: '*.yaml' } },
+      destination: {
+        [destination.includes('://') ? 'server' : 'name']: destination,
+        namespace: names.namespace,
+      },
+      syncPolicy: { syncOptions: SYNC_OPTIONS },
+    },
+  }
+}
+
+/** Pinned to a commit, so that no later push reaches the cluster past the gate. */
+export function pinnedTo(application: KubeObject, commit: string): KubeObject {
+  const { spec } = application
+  return {
+    ...application,
+    spec: { ...spec, source: { ...Object(spec?.['source']), targetRevision: commit } },
+  }
+}
+
+export function syncOf(commit: string, step: string): object {
+  return {
+    initiatedBy: { username: 'konor' },
+    info: [{ name: STEP_INFO, value: step }],
+    sync: { revision: commit, prune: true, syncOptions: SYNC_OPTIONS },
+  }
+}
+
+export function stepOf(operation: Operation | undefined): string | undefined {
+  return operation?.info?.find(({ name }) => name === STEP_INFO)?.value
+}
+
+export interface Unsynced extends Omit<Wait, 'address'> {
+  /** It is synced, and pods come or go, as they also do by themselves. */
+  readonly isPassing?: boolean
+}
+
+/** Why it is not synced at that commit and healthy; undefined when it is. */
+export function unsynced(application: Application, commit: string): Unsynced | undefined {
+  const { operation, metadata, status = {} } = application
+  const { sync = {}, health = {}, operationState: last = {}, resources = [] } = status
+  const saying = (...parts: readonly (string | undefined)[]) => ({
+    why: [...new Set([...parts, ...errorsOf(application)])].filter(Boolean).join(': '),
+  })
+  if (metadata.deletionTimestamp !== undefined) return { why: deletionText(application) }
+  if (operation !== undefined)
+    return last.phase === 'Running' || last.phase === 'Terminating'
+      ? saying(`its sync is ${last.phase}`, last.message)
+      : saying('Argo CD has not begun its sync yet')
+  const isOfCommit = (last.operation?.sync?.revision ?? last.syncResult?.revision) === commit
+  if (isOfCommit && (last.phase === 'Failed' || last.phase === 'Error')) {
+    const failed = (last.syncResult?.resources ?? []).filter(
+      one => one.status === 'SyncFailed' || one.hookPhase === 'Failed',
+    )
+    return { ...saying(`its sync is ${last.phase}`, last.message, namesOf(failed)), isFinal: true }
+  }
+  if (sync.revision !== commit)
+    return saying(
+      `Argo CD speaks of ${sync.revision ? short(sync.revision) : 'no commit'}, not of ${short(commit)}`,
+    )
+  if (sync.status !== 'Synced')
+    return saying(
+      `it is ${sync.status ?? 'Unknown'}`,
+      namesOf(resources.filter(one => one.status === 'OutOfSync')),
+    )
+  if (health.status === 'Healthy') return undefined
+  const ailing = resources.filter(one => (one.health?.status ?? 'Healthy') !== 'Healthy')
+  const said = saying(`it is ${health.status ?? 'Unknown'}`, health.message, namesOf(ailing))
+  return { ...said, isPassing: health.status === 'Progressing' }
+}
+
+export function deletionText(application: Application): string {
+  return ['it is being deleted', ...errorsOf(application)].join(': ')
+}
+
+export function seenOf(application: Application, commit: string | undefined, seenAtMs: number): ArgoSeen {
+  const { metadata, status } = application
+  const message = commit && unsynced(application, commit)?.why
+  return {
+    application: `${metadata.namespace}/${metadata.name}`,
+    sync: status?.sync?.status ?? 'Unknown',
+    health: status?.health?.status ?? 'Unknown',
+    ...(status?.sync?.revision && { revision: status.sync.revision }),
+    ...(message && { message }),
+    seenAtMs,
+  }
+}
+
+/** Whether Argo CD may leave an object when it deletes the Application. */
+export function isKeptByArgo({ kind, metadata: { annotations = {} } }: KubeObject): boolean {
+  return (
+    kind === 'CustomResourceDefinition' ||
+    annotations['helm.sh/resource-policy'] === 'keep' ||
+    /\bDelete=false\b/.test(annotations['argocd.argoproj.io/sync-options'] ?? '') ||
+    ['helm.sh/hook', 'argocd.argoproj.io/hook'].some(name => name in annotations)
+  )
+}
+
+function errorsOf({ status }: Application): readonly string[] {
+  const errors = (status?.conditions ?? []).filter(({ type }) => type.endsWith('Error'))
+  return errors.map(({ type, message }) => `${type}: ${message}`)
+}
+
+function namesOf(resources: readonly Resource[]): string {
+  const named = resources
+    .slice(0, RESOURCES_NAMED_MAX)
+    .map(({ kind, name, health, message = health?.message }) =>
+      message ? `${kind}/${name} (${message})` : `${kind}/${name}`,
+    )
+  return named.join(', ')
+}

@@ -1,0 +1,144 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { KubernetesApi } from '../../../simulations/kit/kubernetes-api.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.ts'
+import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
+import { documentsIn, type KubeObject } from '../kubernetes/objects.ts'
+import type { Application } from './application.ts'
+
+export const APPLICATIONS = '/apis/argoproj.io/v1alpha1/namespaces/argocd/applications'
+const FREE = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+
+/** As that of Argo CD, it has no subresource for its status. */
+export const APPLICATION_DEFINITION = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'applications.argoproj.io' },
+  spec: {
+    group: 'argoproj.io',
+    scope: 'Namespaced',
+    names: { kind: 'Application', plural: 'applications' },
+    versions: [{ name: 'v1alpha1', served: true, storage: true, schema: { openAPIV3Schema: FREE } }],
+  },
+}
+
+type Git = (...args: string[]) => string
+
+/**
+ * Plays the controller of Argo CD for ConfigMaps: it reads them from the commit in Git, makes them in the cluster, and
+ * writes what it finds. With `size: stuck` a sync never ends, with `refused` it fails, and `sick` is Degraded.
+ */
+export class PlayedArgo {
+  /** How each sync has ended: `Succeeded COMMIT`. */
+  readonly syncs: string[] = []
+  /** It does nothing meanwhile, and so its last word stands. */
+  isAsleep = false
+  readonly #api: KubernetesApi
+  readonly #git: Git
+  readonly #read = new Map<string, readonly KubeObject[]>()
+
+  constructor(t: TeardownContext, api: KubernetesApi, git: Git) {
+    this.#api = api
+    this.#git = git
+    let isEnded = false
+    const turn = async (): Promise<boolean> => {
+      if (isEnded || this.isAsleep) return isEnded
+      for (const one of await this.applications()) await this.#reconcile(one)
+      return false
+    }
+    const running = pollUntil('the test has ended', turn, { timeoutMs: 30 * 60_000 })
+    t.teardown(async () => void (await ((isEnded = true), running)))
+  }
+
+  async applications(): Promise<readonly Application[]> {
+    return (await this.#api.call<{ items: Application[] }>('GET', APPLICATIONS))?.items ?? []
+  }
+
+  async #reconcile(application: Application): Promise<void> {
+    const { metadata, operation, status } = application
+    const write = (change: object, more: object = {}) =>
+      this.#api.call('PATCH', `${APPLICATIONS}/${metadata.name}`, {
+        ...change,
+        metadata: { resourceVersion: metadata.resourceVersion, ...more },
+      })
+    if (metadata.deletionTimestamp !== undefined) {
+      await this.#make(application, [])
+      return void (await write({}, { finalizers: null }))
+    }
+    const phase = status?.operationState?.phase
+    if (operation !== undefined && phase !== 'Running' && phase !== 'Terminating')
+      return void (await write({
+        status: { operationState: { operation, phase: 'Running', message: 'waiting for a hook' } },
+      }))
+    const ended = operation && (await this.#sync(application))
+    if (ended !== undefined) {
+      await write({ operation: null, status: { operationState: ended } })
+      return void this.syncs.push(`${ended.phase} ${operation?.sync?.revision}`)
+    }
+    const found = await this.#compare(application)
+    const isKnown = isDeepStrictEqual([found.sync, found.health], [status?.sync, status?.health])
+    if (!isKnown || metadata.annotations?.['argocd.argoproj.io/refresh'] !== undefined)
+      await write({ status: found }, { annotations: { 'argocd.argoproj.io/refresh': null } })
+  }
+
+  async #sync(application: Application) {
+    if (application.status?.operationState?.phase === 'Terminating')
+      return { phase: 'Failed', message: 'Operation terminated' }
+    const revision = application.operation?.sync?.revision ?? ''
+    const wanted = this.#objectsAt(application, revision)
+    if (hasSize(wanted, 'stuck')) return undefined
+    if (hasSize(wanted, 'refused'))
+      return { phase: 'Failed', message: 'no room in eu-1', syncResult: { revision } }
+    await this.#make(application, wanted)
+    return { phase: 'Succeeded', message: 'successfully synced', syncResult: { revision } }
+  }
+
+  async #compare(application: Application) {
+    const revision = String(Object(application.spec?.['source']).targetRevision)
+    const [wanted, live] = [this.#objectsAt(application, revision), await this.#live(application)]
+    const contents = (all: readonly KubeObject[]) => new Map(all.map(one => [one.metadata.name, one.data]))
+    const isSick = hasSize(live, 'sick')
+    return {
+      sync: {
+        revision,
+        status: isDeepStrictEqual(contents(wanted), contents(live)) ? 'Synced' : 'OutOfSync',
+      },
+      health: { status: isSick ? 'Degraded' : 'Healthy', message: isSick ? 'its pods crash' : '' },
+    }
+  }
+
+  #objectsAt({ spec }: Application, revision: string): readonly KubeObject[] {
+    const tree = `${revision}:${Object(spec?.['source']).path}`
+    const objects =
+      this.#read.get(tree) ??
+      this.#git('ls-tree', '--name-only', tree)
+        .split('\n')
+        .flatMap(name => documentsIn(this.#git('show', `${tree}/${name}`), name) as KubeObject[])
+    this.#read.set(tree, objects)
+    return objects
+  }
+
+  async #live(application: Application): Promise<readonly KubeObject[]> {
+    const at = `${mapsOf(application)}?labelSelector=tracked-by%3D${application.metadata.name}`
+    return (await this.#api.call<{ items: KubeObject[] }>('GET', at))?.items ?? []
+  }
+
+  async #make(application: Application, wanted: readonly KubeObject[]): Promise<void> {
+    const at = mapsOf(application)
+    const name = String(Object(application.spec?.['destination']).namespace)
+    if ((await this.#api.call('GET', `/api/v1/namespaces/${name}`)) === undefined)
+      await this.#api.call('POST', '/api/v1/namespaces', { metadata: { name } })
+    for (const { metadata } of await this.#live(application))
+      await this.#api.call('DELETE', `${at}/${metadata.name}`)
+    const labels = { 'tracked-by': application.metadata.name }
+    for (const one of wanted)
+      await this.#api.call('POST', at, { ...one, metadata: { ...one.metadata, labels } })
+  }
+}
+
+function mapsOf({ spec }: Application): string {
+  return `/api/v1/namespaces/${Object(spec?.['destination']).namespace}/configmaps`
+}
+
+function hasSize(objects: readonly KubeObject[], size: string): boolean {
+  return objects.some(({ data }) => data?.['size'] === size)
+}

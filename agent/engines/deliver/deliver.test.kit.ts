@@ -1,0 +1,36 @@
+import type { ExecutionContext } from 'ava'
+import { diagnosticText } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Task } from '../../../runtime/links/runner-protocol.ts'
+import { runnerOf } from '../conformance.ts'
+import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
+import { namesOf } from '../kubernetes/objects.ts'
+import type { Report } from '../task-work.ts'
+import { delivering } from './delivering.ts'
+import { renderFolder } from './render.ts'
+import { teamRepository } from './repository.test.kit.ts'
+
+export const NAMES = namesOf('/db')
+export const FILE = `apps/${NAMES.name}/configmap_${NAMES.name}.yaml`
+
+/** Without Argo CD and outputs no cluster is asked, so there is no kubectl. */
+export function startDelivering(t: ExecutionContext) {
+  const repository = teamRepository(t)
+  const engine = delivering(kubernetesEngine('/nowhere'), '/nowhere', renderFolder)
+  const files = { 'map/map.yaml': 'apiVersion: v1\nkind: ConfigMap\ndata: { size: { $with: size } }\n' }
+  const runner = runnerOf(t, 'kubernetes', engine, files)
+  const plan = (size: string, more: Partial<Task> = {}, isRepair = false) =>
+    runner.plan(
+      { size },
+      {
+        module: 'map',
+        options: { deliver: { git: 'team', path: '{name}' } },
+        target: { url: repository.url, branch: 'main', path: 'apps', job: 'j', isRepair },
+        ...more,
+      },
+    )
+  return { ...runner, ...repository, plan }
+}
+
+export function errorOf({ result }: Report): string {
+  return result?.is === 'failed' ? result.diagnostics.map(diagnosticText).join('\n') : JSON.stringify(result)
+}

@@ -1,0 +1,43 @@
+import test from 'ava'
+import { documentsIn } from '../kubernetes/objects.ts'
+import { FILE, NAMES, startDelivering } from './deliver.test.kit.ts'
+import { filesOf } from './render.ts'
+
+const MAP = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'one' } }
+
+test('one commit past a push of somebody else, none for the same again, and one that removes', async t => {
+  const { plan, apply, editInNextPush, authors, files, head } = startDelivering(t)
+  t.like(await plan('small'), {
+    result: { changes: [{ action: 'add', address: `ConfigMap/${NAMES.name}` }] },
+  })
+  editInNextPush({ 'other.yaml': 'theirs' })
+  t.like(await apply(), { result: { is: 'done' }, delivery: { commit: head() } })
+  t.deepEqual(files(), ['README.md', FILE, 'other.yaml'])
+  t.like(await plan('small'), { result: { counts: { add: 0, change: 0 } }, delivery: { commit: head() } })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual(authors(), ['Ana', 'Ana', 'Konorkestra'])
+  t.like(await plan('small', { isDestroy: true }), { result: { counts: { destroy: 1 } } })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual(files(), ['README.md', 'other.yaml'])
+})
+
+test('Secrets and documents of Konorkestra become no files', t => {
+  const secret = { ...MAP, kind: 'Secret', stringData: { password: 'hunter2' } }
+  t.throws(() => filesOf([secret], NAMES), {
+    message: /^Secret\/one: a Secret with data would stand in Git(?!.*hunter2)/,
+  })
+  const list = { ...MAP, kind: 'SecretList', items: [secret] }
+  t.throws(() => filesOf([list], NAMES), { message: /it is a list/ })
+  t.throws(() => filesOf([{ ...MAP, apiVersion: 'konorkestra/v1' }], NAMES), { message: /are not delivered/ })
+})
+
+test('no name leaves the folder or takes the file of another, and texts stay texts', t => {
+  const data = { a: 'no', b: '0644', c: '1e3', d: 'x\n---\nkind: Secret' }
+  const objects = ['../a', '..-a', '../a\n'].map(name => ({ ...MAP, metadata: { name }, data }))
+  const files = filesOf(objects, NAMES)
+  t.is(files.size, objects.length)
+  for (const [name, { text }] of files) {
+    t.regex(name, /^\w[\w.-]*$/)
+    t.like(documentsIn(text, name), [{ data }, undefined])
+  }
+})

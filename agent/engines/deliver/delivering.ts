@@ -1,0 +1,39 @@
+import process from 'node:process'
+import { fileURLToPath } from 'node:url'
+import type { Delivery } from '../../../actors/vocabulary/delivery.ts'
+import type { Engine } from '../engine.ts'
+import { runIn } from '../kubernetes/cluster-engine.ts'
+import { Cluster } from '../kubernetes/cluster.ts'
+import { failure } from '../kubernetes/objects.ts'
+import { look } from '../kubernetes/work.ts'
+import { planDelivery } from './plan.ts'
+import type { Render } from './render.ts'
+import { readJson, seenFileOf, type Work, workFileOf } from './work.ts'
+
+const PROGRAM = fileURLToPath(new URL('./deliver-main.js', import.meta.url))
+
+/** An engine for Kubernetes that commits what it renders, where the offer has `deliver`. */
+export function delivering(plain: Engine, kubectl: string, render: Render): Engine {
+  return {
+    ...plain,
+    plan(place, isDestroy) {
+      const { deliver } = place.options
+      return deliver
+        ? planDelivery(place, deliver, isDestroy, { kubectl, render })
+        : plain.plan(place, isDestroy)
+    },
+    applying: (place, isDestroy) =>
+      place.options.deliver
+        ? { file: process.execPath, args: [PROGRAM, workFileOf(place)], cwd: place.module }
+        : plain.applying(place, isDestroy),
+    async outputs(place) {
+      if (place.options.deliver === undefined) return plain.outputs(place)
+      const work = await readJson<Work>(workFileOf(place))
+      if (work === undefined) throw failure({ summary: 'outputs are known after a plan' })
+      const { outputs, lacking } = await look(new Cluster(kubectl, runIn(place)), { ...work, awaited: [] })
+      if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
+      return outputs
+    },
+    delivery: place => readJson<Delivery>(seenFileOf(place)),
+  }
+}

@@ -1,0 +1,75 @@
+import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
+import type { ShownChange } from '../kubernetes/cluster-engine.ts'
+import { type Cluster, printed, refusalOf } from '../kubernetes/cluster.ts'
+import { changedFields, conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
+import { addressOf, failure, groupOf, type KubeObject } from '../kubernetes/objects.ts'
+import { conflictsText } from '../kubernetes/refusals.ts'
+import { type Application, pinnedTo, unsynced } from './application.ts'
+import type { ArgoWork } from './work.ts'
+
+/** Stands in a dry run for the commit that is not made yet. */
+const COMING_COMMIT = '0'.repeat(40)
+
+export interface ArgoPlanning {
+  readonly cluster: Cluster
+  readonly owner: Owner
+  readonly application: KubeObject
+  readonly live: Application | undefined
+  /** Left out where the apply will make one. */
+  readonly commit: string | undefined
+  readonly isRepair: boolean
+}
+
+export interface ArgoPlan extends ArgoWork {
+  readonly changes: readonly ShownChange[]
+  readonly conflicts: readonly Diagnostic[]
+  /** What goes on by itself, and is no drift. */
+  readonly waits: readonly string[]
+}
+
+export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan> {
+  const { cluster, owner, application, live, commit, isRepair } = planning
+  const address = addressOf(application, '')
+  if ((await cluster.kindOf(application.kind, groupOf(application))) === undefined)
+    throw failure({
+      summary: "the runner's cluster has no Argo CD: it lacks the kind Application of argoproj.io",
+    })
+  refuseForeign(owner, live ? [live] : [])
+  const wanted = [pinnedTo(application, commit ?? COMING_COMMIT)]
+  const first = await cluster.dryRun(wanted, owner.manager)
+  const edits = conflictsOf(owner, first)
+  const ran = edits.length > 0 ? await cluster.dryRun(wanted, owner.manager, true) : first
+  if (ran.code !== 0) throw refusalOf('kubectl apply', ran, address)
+  const plan = { application, isSyncNeeded: true, isForced: false, changes: [], conflicts: [], waits: [] }
+  if (live === undefined) return { ...plan, changes: [{ address, action: 'add' }] }
+  const fields = changedFields(live.spec, printed(ran)[0]?.spec, true, '.spec').filter(
+    field => !field.includes(COMING_COMMIT),
+  )
+  if (edits.length > 0) {
+    const why = conflictsText(edits)
+    return isRepair
+      ? {
+          ...plan,
+          isForced: true,
+          changes: [{ address, action: 'replace', why: `${why}; only that is set back`, fields }],
+        }
+      : {
+          ...plan,
+          changes: [{ address, action: 'change', why, fields }],
+          conflicts: [{ address, summary: `conflict: ${why}`, isConflict: true }],
+        }
+  }
+  if (fields.length > 0) return { ...plan, changes: [{ address, action: 'change', fields }] }
+  if (commit === undefined) return plan
+  const { why, isPassing } = unsynced(live, commit) ?? {}
+  if (why !== undefined && (isRepair || isPassing !== true))
+    return { ...plan, changes: [{ address, action: 'change', why }] }
+  return { ...plan, isSyncNeeded: false, waits: why === undefined ? [] : [`wait for ${address}: ${why}`] }
+}
+
+export function planRemoval({ owner, application, live }: ArgoPlanning): ArgoPlan {
+  const why = 'Argo CD deletes its objects with it'
+  const changes: ShownChange[] =
+    live !== undefined && owns(owner, live) ? [{ address: addressOf(live, ''), action: 'destroy', why }] : []
+  return { application, isSyncNeeded: false, isForced: false, changes, conflicts: [], waits: [] }
+}

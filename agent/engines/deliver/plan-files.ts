@@ -1,0 +1,123 @@
+import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
+import { type BranchFolder, type FolderAt, idOfText } from '../../../runtime/git/branch-folder.ts'
+import type { ShownChange } from '../kubernetes/cluster-engine.ts'
+import { changedFields } from '../kubernetes/compare.ts'
+import { addressOf, documentsIn, failure, type Names, refOf } from '../kubernetes/objects.ts'
+import { isKeptByArgo } from './application.ts'
+import { type ManifestFile, writtenFor } from './render.ts'
+import { conflictAt, editText, type FileWork, type Ground, type NotedFile, type State } from './work.ts'
+
+export interface FilePlanning {
+  readonly ground: Ground
+  readonly branch: BranchFolder
+  readonly names: Names
+  readonly state: State | undefined
+  readonly wanted: ReadonlyMap<string, ManifestFile>
+  readonly isDestroy: boolean
+  readonly isRepair: boolean
+}
+
+export interface FilePlan extends FileWork {
+  readonly changes: readonly ShownChange[]
+  readonly conflicts: readonly Diagnostic[]
+  /** The state has these very files, and their commit. */
+  readonly isNoted: boolean
+}
+
+/** One name of the folder: the ids of what is there, of what is wanted, and of what the deployment has written. */
+interface Compared {
+  readonly name: string
+  readonly now: string | null
+  readonly want: string | null
+  readonly own: NotedFile['ids']
+  /** Of what is there, where that is not what is wanted. */
+  readonly text: string
+}
+
+/** Compares three ways, so that an edit by somebody else is told from a change of the order. */
+export async function planFiles(planning: FilePlanning): Promise<FilePlan> {
+  const { ground, branch, state, wanted, isDestroy, isRepair } = planning
+  const at = await branch.look()
+  const all = await compared(planning, at)
+  const isSame = all.every(({ now, want }) => now === want)
+  const isNoted = state?.commit !== undefined && all.every(({ own, want }) => own.every(id => id === want))
+  const edited = all.filter(({ now, want, own }) => now !== want && !own.includes(now))
+  if (edited.length > 0 || (isSame && (!isNoted || isRepair))) await branch.deepen()
+  const edits = new Map<string, string>()
+  for (const { name } of edited) edits.set(name, await editText(branch, at, name))
+  // A deletion waits at the gate anyway, and a retry brings each overwritten edit there.
+  const conflicts = isRepair || isDestroy ? [] : [...edits].map(([name, by]) => conflictAt(ground, name, by))
+  // With the order that was delivered, the edits are drift, and the plan shows them.
+  if (conflicts.length > 0 && !isNoted) throw failure(...conflicts)
+  const commitOf = async (): Promise<string | undefined> => {
+    const known = isNoted ? state.commit : undefined
+    const isThere = known !== undefined && (!isRepair || (await branch.follows(at, known)))
+    return isThere ? known : (await branch.lastChange(at))?.commit
+  }
+  return {
+    files: Object.fromEntries(
+      all.map(({ name, now }) => [name, { seen: now, text: wanted.get(name)?.text ?? null }]),
+    ),
+    commit: isSame && all.length > 0 ? await commitOf() : undefined,
+    noted: Object.fromEntries(all.flatMap(one => notedOf(planning, one))),
+    changes: all.flatMap(one => changeOf(planning, one, edits.get(one.name)) ?? []),
+    conflicts,
+    isNoted,
+  }
+}
+
+async function compared(planning: FilePlanning, at: FolderAt): Promise<readonly Compared[]> {
+  const { ground, branch, names, state, wanted, isDestroy } = planning
+  const all: Compared[] = []
+  for (const name of new Set([...wanted.keys(), ...Object.keys(state?.files ?? {}), ...at.files.keys()])) {
+    const [file, noted] = [wanted.get(name), state?.files[name]]
+    const [now, want] = [at.files.get(name)?.id ?? null, file ? idOfText(at, file.text) : null]
+    const text = now === want ? '' : await branch.text(at, name)
+    const writer = writtenFor(text)
+    const isOthers = writer !== undefined && writer !== names.path
+    // It does not say whose the file is: the reader may be of a team that must not know.
+    if (isOthers && !isDestroy)
+      throw failure({
+        file: `${ground.delivery.folder}/${name}`,
+        summary:
+          'it belongs to another deployment, and is never overwritten: remove it, or order at another path',
+      })
+    const isLeftAlone = isDestroy && (isOthers || (noted === undefined && writer === undefined))
+    if (!isLeftAlone) all.push({ name, now, want, own: noted?.ids ?? [null], text })
+  }
+  return all
+}
+
+function notedOf({ wanted, state }: FilePlanning, { name, want }: Compared): [string, NotedFile][] {
+  const [object, before] = [wanted.get(name)?.object, state?.files[name]]
+  if (object !== undefined)
+    return [[name, { ids: [want], object: refOf(object), isKept: isKeptByArgo(object) }]]
+  return before === undefined ? [] : [[name, { ...before, ids: [null] }]]
+}
+
+function changeOf(planning: FilePlanning, one: Compared, edit: string | undefined): ShownChange | undefined {
+  const { ground, names, state, wanted, isDestroy, isRepair } = planning
+  const { name, now, want, text } = one
+  const object = wanted.get(name)?.object ?? state?.files[name]?.object
+  const file = `${ground.delivery.folder}/${name}`
+  const address = object === undefined ? file : addressOf(object, names.namespace)
+  const edited = edit === undefined ? {} : { why: object === undefined ? edit : `${file}: ${edit}` }
+  // A file that has left Git is still an object, until Argo CD has pruned it.
+  if (want === null && (now !== null || state?.home.argoNamespace !== undefined)) {
+    const why = isDestroy ? 'the deployment is deleted' : 'the offer has it no more'
+    return { address, action: 'destroy', why, ...edited }
+  }
+  if (now === want) return undefined
+  if (now === null) return { address, action: 'add', ...edited }
+  const fields = changedFields(objectIn(text), JSON.parse(JSON.stringify(object)), true)
+  return { address, action: edit !== undefined && isRepair ? 'replace' : 'change', ...edited, fields }
+}
+
+function objectIn(text: string): unknown {
+  try {
+    return documentsIn(text, '')[0]
+  } catch {
+    // Somebody has left no YAML there: all fields are shown as new.
+    return undefined
+  }
+}

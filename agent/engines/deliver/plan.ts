@@ -1,0 +1,179 @@
+import { join } from 'node:path'
+import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
+import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import { partsOf } from '../../../runtime/git/commit-files.ts'
+import type { Target } from '../../../runtime/links/runner-protocol.ts'
+import type { EnginePlan, Workplace } from '../engine.ts'
+import { changeLines, runIn, type ShownChange } from '../kubernetes/cluster-engine.ts'
+import { Cluster } from '../kubernetes/cluster.ts'
+import { owns } from '../kubernetes/compare.ts'
+import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
+import { failure, groupOf, type KubeObject, type Names, namesOf, refOf } from '../kubernetes/objects.ts'
+import { sourcesOf } from '../kubernetes/outputs.ts'
+import { awaitedOf } from '../kubernetes/readiness.ts'
+import { look } from '../kubernetes/work.ts'
+import { type Application, applicationOf, ARGO_NAMESPACE_DEFAULT, seenOf } from './application.ts'
+import { planApplication, planRemoval } from './plan-application.ts'
+import { planFiles } from './plan-files.ts'
+import { filesOf, type ManifestFile, type Render } from './render.ts'
+import {
+  branchOf,
+  type Ground,
+  noteSeen,
+  readJson,
+  seenFileOf,
+  type State,
+  type Work,
+  workFileOf,
+  writeJson,
+} from './work.ts'
+
+const TIMEOUT_DEFAULT = '10m'
+const COMMIT_CHANGES_MAX = 50
+
+export interface Tools {
+  readonly kubectl: string
+  readonly render: Render
+}
+
+/** Plans a delivery, and saves it for the program that carries it out. */
+export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy: boolean, tools: Tools) {
+  const { path, target, options, stateFile } = place
+  if (target === undefined)
+    throw failure({
+      summary: `there is no source ${deliver.git} with target: true any more: declare it again`,
+    })
+  const state = await readJson<State>(stateFile)
+  const home = homeOf(place, deliver, target, isDestroy, state)
+  const names = namesOf(path, home.namespace)
+  const ground: Ground = {
+    delivery: { source: deliver.git, url: target.url, branch: target.branch, folder: home.folder },
+    copyFolder: join(place.cache, 'copy.git'),
+    seenFile: seenFileOf(place),
+  }
+  const cluster = new Cluster(tools.kubectl, runIn(place))
+  const annotations = { [PATH_ANNOTATION]: path }
+  const owner = { home: names.namespace, manager: `konor-${names.name}`, annotations, labels: {} }
+  const wanted = isDestroy
+    ? new Map<string, ManifestFile>()
+    : filesOf(await tools.render(place, names), names)
+  const { job, isRepair } = target
+  const branch = branchOf(ground, place.stop)
+  const inGit = await planFiles({ ground, branch, names, state, wanted, isDestroy, isRepair })
+  const argoOptions = argoOf(deliver)
+  const application =
+    argoOptions &&
+    applicationOf({ ...argoOptions, namespace: home.argoNamespace ?? ARGO_NAMESPACE_DEFAULT }, ground, names)
+  const [live]: Iterable<Application> = (await cluster.get(application ? [application] : [])).values()
+  const planning = application && { cluster, owner, application, live, commit: inGit.commit, isRepair }
+  const argo = planning && (isDestroy ? planRemoval(planning) : await planApplication(planning))
+  const commit = inGit.commit ?? state?.commit
+  await noteSeen(ground, commit, live && owns(owner, live) ? seenOf(live, commit, Date.now()) : undefined)
+  const objects = [...wanted.values()].map(({ object }) => object)
+  const work: Work = {
+    ...ground,
+    ...inGit,
+    ...(isDestroy ? { awaited: [], sources: [] } : await awaitedBeside(cluster, place, objects, names)),
+    kubectl: tools.kubectl,
+    timeoutMs: durationMs(options.timeout ?? TIMEOUT_DEFAULT),
+    message: messageOf(`${isDestroy ? 'Remove' : 'Deliver'} ${path}`, inGit.changes, job),
+    conflicts: [...inGit.conflicts, ...(argo?.conflicts ?? [])],
+    stateFile,
+    owner,
+    job,
+    isDestroy,
+    home,
+    argo,
+  }
+  await writeJson(workFileOf(place), work)
+  const changes = [...inGit.changes, ...(argo?.changes ?? [])]
+  const shown = await shownPlan(cluster, work, changes, argo?.waits ?? [])
+  // A kill may have come between the push and the note of it.
+  return { ...shown, isEmpty: shown.isEmpty && inGit.isNoted && commit === state?.commit && !isDestroy }
+}
+
+/** A deletion takes away what the state says, wherever the offer or the source would put it by now. */
+function homeOf(
+  { path, options }: Workplace,
+  deliver: Deliver,
+  target: Target,
+  isDestroy: boolean,
+  state: State | undefined,
+): State['home'] {
+  const { name, namespace } = namesOf(path, options.namespace)
+  const own = deliver.path.replaceAll('{name}', name).replaceAll('{namespace}', namespace)
+  const argo = argoOf(deliver)
+  const home: State['home'] = {
+    folder: [...partsOf(target.path), own].join('/'),
+    namespace,
+    ...(argo && {
+      argoNamespace: argo.namespace ?? ARGO_NAMESPACE_DEFAULT,
+      destination: argo.destination ?? '',
+    }),
+  }
+  if (state === undefined) return home
+  if (isDestroy) return { ...home, ...state.home }
+  const words = {
+    folder: 'folder',
+    namespace: 'namespace',
+    argoNamespace: 'namespace of Argo CD',
+    destination: 'destination',
+  }
+  for (const [field, word] of Object.entries(words) as [keyof typeof words, string][]) {
+    const [before, now] = [state.home[field], home[field]].map(one => one && JSON.stringify(one))
+    if (before !== undefined && before !== now)
+      throw failure({
+        summary: `its ${word} is ${before || 'the default'}, and cannot become ${now || 'the default'}: delete it first`,
+      })
+  }
+  return home
+}
+
+/** `ready` and `outputs` of the offer. Without them no cluster is asked. */
+async function awaitedBeside(
+  cluster: Cluster,
+  { options }: Workplace,
+  all: readonly KubeObject[],
+  names: Names,
+) {
+  const { ready = [], outputs = {} } = options
+  const objects: KubeObject[] = []
+  for (const one of ready.length + Object.keys(outputs).length > 0 ? all : []) {
+    const isNamespaced = (await cluster.kindOf(one.kind, groupOf(one)))?.isNamespaced ?? true
+    objects.push(isNamespaced ? one : { ...one, metadata: { name: one.metadata.name } })
+  }
+  // Of all other objects Argo CD judges the health.
+  const named = awaitedOf(objects, ready, names.name).filter(({ conditions }) => conditions.length > 0)
+  return {
+    awaited: named.map(one => ({ ...one, object: refOf(one.object) })),
+    sources: await sourcesOf(cluster, outputs, objects, names),
+  }
+}
+
+async function shownPlan(
+  cluster: Cluster,
+  work: Work,
+  changes: readonly ShownChange[],
+  passing: readonly string[],
+) {
+  const { source, branch, folder } = work.delivery
+  const now = await look(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
+  const waits = changes.length === 0 ? now.waits.map(({ address, why }) => `wait for ${address}: ${why}`) : []
+  const lines = [...changes.flatMap(changeLines), ...passing, ...waits]
+  const title = `in ${folder} on ${branch} of ${source}${work.argo ? '' : ', as files alone'}:`
+  return {
+    changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
+    isEmpty: lines.length === 0,
+    text: lines.length === 0 ? '' : [title, ...lines].join('\n'),
+    secrets: now.secrets,
+    makesSecrets: false,
+  } satisfies EnginePlan
+}
+
+function messageOf(subject: string, changes: readonly ShownChange[], job: string): string {
+  const lines = changes.slice(0, COMMIT_CHANGES_MAX).map(({ action, address }) => `${action} ${address}`)
+  const more = changes.length > lines.length ? [`and ${changes.length - lines.length} more`] : []
+  // The name of an object may be what somebody has chosen, and must not become a line of its own.
+  const body = [...lines, ...more].map(line => line.replaceAll(/\p{Cc}/gu, ' '))
+  return [subject, '', ...body, '', `Konor-Job: ${job}`, ''].join('\n')
+}

@@ -1,0 +1,102 @@
+import { stringify } from 'yaml'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { FOLDER_FILES_MAX } from '../../../runtime/git/branch-folder.ts'
+import type { Workplace } from '../engine.ts'
+import { runIn } from '../kubernetes/cluster-engine.ts'
+import { refusalOf } from '../kubernetes/cluster.ts'
+import { objectsOf } from '../kubernetes/helm-release.ts'
+import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
+import { filesIn, manifestsOf } from '../kubernetes/manifests.ts'
+import { addressOf, failure, groupOf, isSecret, type KubeObject, type Names } from '../kubernetes/objects.ts'
+
+const FILE_NAME_LENGTH_MAX = 180
+const HEADER = /^# Written by Konorkestra for (\S+)\n/
+/** No cluster is asked, so the kinds of Kubernetes itself are listed. It ignores a namespace on any other such kind. */
+const WITHOUT_NAMESPACE =
+  /^(Namespace|PersistentVolume|ClusterRole(Binding)?|CustomResourceDefinition|APIService|(Storage|Priority|Ingress|Runtime)Class|(Mutating|Validating)WebhookConfiguration)$/
+
+/** The objects of an order, made without a cluster. */
+export type Render = (place: Workplace, names: Names) => Promise<readonly KubeObject[]>
+
+export interface ManifestFile {
+  readonly object: KubeObject
+  readonly text: string
+}
+
+export const renderFolder: Render = async ({ module, values }, names) =>
+  manifestsOf(await filesIn(module), names, values)
+
+export function renderChart(helm: string): Render {
+  return async (place, { name, namespace }) => {
+    const args = [name, place.module, `--namespace=${namespace}`, `--values=${place.valuesFile}`]
+    const render = async (): Promise<readonly KubeObject[]> => {
+      const ran = await runIn(place)(helm, ['template', ...args, '--skip-tests'])
+      if (ran.code !== 0) throw refusalOf('helm', ran)
+      return objectsOf({ manifest: ran.stdout })
+    }
+    const [first, second] = [await render(), await render()]
+    for (const one of first) refuseUnfit(one, namespace)
+    const unsteady = first.find((one, at) => JSON.stringify(one) !== JSON.stringify(second[at]))
+    if (unsteady === undefined) return first
+    throw failure({
+      address: addressOf(unsteady, namespace),
+      summary: 'the chart renders it differently each time, so every plan would commit',
+      detail: 'Take random values and times out of the chart',
+    })
+  }
+}
+
+/** One file for each object, by its name in the folder. */
+export function filesOf(objects: readonly KubeObject[], names: Names): ReadonlyMap<string, ManifestFile> {
+  if (objects.length === 0 || objects.length > FOLDER_FILES_MAX)
+    throw failure({ summary: `the offer has ${objects.length} objects: expected 1 to ${FOLDER_FILES_MAX}` })
+  const files = new Map<string, ManifestFile>()
+  for (const one of objects) {
+    refuseUnfit(one, names.namespace)
+    const { apiVersion, kind, metadata: given, ...rest } = one
+    const metadata = {
+      ...given,
+      namespace: WITHOUT_NAMESPACE.test(kind) ? undefined : given.namespace || names.namespace,
+      annotations: { ...given.annotations, [PATH_ANNOTATION]: names.path },
+    }
+    const object = { apiVersion, kind, metadata, ...rest }
+    const name = fileNameOf(object, names.namespace)
+    if (files.has(name))
+      throw failure({ address: addressOf(object, names.namespace), summary: 'the offer has it twice' })
+    // Kubernetes reads YAML 1.1, in which `no` and `0644` are no texts.
+    const yaml = stringify(object, { compat: 'yaml-1.1', aliasDuplicateObjects: false, lineWidth: 0 })
+    files.set(name, { object, text: `# Written by Konorkestra for ${names.path}\n${yaml}` })
+  }
+  return files
+}
+
+/** The path of the deployment that a file says it was written for. */
+export function writtenFor(text: string): string | undefined {
+  return HEADER.exec(text)?.[1]
+}
+
+function refuseUnfit(object: KubeObject, home: string): void {
+  const address = addressOf(object, home)
+  if (isSecret(object) && Object.keys({ ...object.data, ...object.stringData }).length > 0)
+    throw failure({
+      address,
+      summary: 'a Secret with data would stand in Git in clear, and nothing is committed',
+      detail: 'Let a controller make it, as from an ExternalSecret or a SealedSecret',
+    })
+  // Argo CD would take its items for objects that no plan has shown.
+  if (Array.isArray(Reflect.get(object, 'items')))
+    throw failure({ address, summary: 'it is a list: give its items as documents of their own' })
+  // Another source may follow the same branch, and would declare it with the rights of the first key.
+  if (object.apiVersion.startsWith('konorkestra/'))
+    throw failure({ address, summary: 'documents of Konorkestra are not delivered' })
+}
+
+function fileNameOf(object: KubeObject, home: string): string {
+  const { name, namespace = home } = object.metadata
+  const group = groupOf(object).includes('.') ? `.${groupOf(object)}` : ''
+  const whole = [object.kind.toLowerCase() + group, ...(namespace === home ? [] : [namespace]), name].join(
+    '_',
+  )
+  const plain = whole.replaceAll(/^\.|[^\w.-]/g, '-').slice(0, FILE_NAME_LENGTH_MAX)
+  return `${plain === whole ? plain : `${plain}_${digestOf(whole).slice(0, 10)}`}.yaml`
+}

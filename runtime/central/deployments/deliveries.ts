@@ -1,0 +1,53 @@
+import type { Order } from '../../../actors/stack/context.ts'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Delivery } from '../../../actors/vocabulary/delivery.ts'
+import type { SealingLeader } from '../../engine/leader.ts'
+import { targetNamed } from '../../engine/targets.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { BRANCH_DEFAULT } from '../../kinds/source/source.ts'
+import type { Progress, Task } from '../../links/runner-protocol.ts'
+import { factsInput } from './record-progress.ts'
+
+/** The field `target` of a task. No more of the source leaves central: a runner has keys of its own. */
+export function targetField(
+  view: StateView,
+  { options, jobs, to }: Order,
+  what: Task['do'],
+): Pick<Task, 'target'> {
+  const source = options?.deliver && targetNamed(view, options.deliver.git)
+  if (source === undefined) return {}
+  const { url, branch = BRANCH_DEFAULT, path = '' } = source
+  return {
+    target: { url, branch, path, job: jobs[0] ?? '', isRepair: to === 'repair' && what !== 'preview' },
+  }
+}
+
+/**
+ * Records what the runner of a deployment has seen of its delivery. A look beside the open task, as for a diff, counts
+ * only while nothing is under way, and only for the commit that central knows.
+ */
+export async function recordDelivery(
+  leader: SealingLeader,
+  node: string,
+  { path, task, delivery }: Progress,
+): Promise<void> {
+  if (delivery === undefined) return
+  const isNews = (view: StateView): boolean => {
+    const stack = contextAt(view, stackAddress(path))
+    if (stack?.runner?.node !== node || isSame(stack.delivery, delivery)) return false
+    return stack.task === null ? stack.delivery?.commit === delivery.commit : stack.task.id === task
+  }
+  if (!isNews(leader.view)) return
+  await leader.submit(({ view }) => {
+    const open = contextAt(view, stackAddress(path))?.task?.id ?? null
+    const events = isNews(view) ? [{ type: 'DELIVERED', delivery } as const] : []
+    return { input: factsInput({ path, task: open, events }) }
+  })
+}
+
+function isSame(known: Delivery | undefined, seen: Delivery): boolean {
+  return digestOf((known ?? null) as unknown as CborValue) === digestOf(seen as unknown as CborValue)
+}

@@ -1,0 +1,256 @@
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import test, { type ExecutionContext } from 'ava'
+import {
+  APPLICATION_DEFINITION,
+  APPLICATIONS,
+  PlayedArgo,
+} from '../../agent/engines/deliver/argo.test.kit.ts'
+import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
+import { type KubeObject, namesOf } from '../../agent/engines/kubernetes/objects.ts'
+import type { DeploymentView } from '../../runtime/control/deployment-views.ts'
+import type { SourceView } from '../../runtime/control/source-views.ts'
+import type { JobView } from '../../runtime/control/views.ts'
+import { type KubernetesApi, missingForKubernetes, startKubernetes } from '../kit/kubernetes-api.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { testWithout } from '../kit/test-with.ts'
+import { DB, startPlatform } from './platform.test.kit.ts'
+
+const missing = missingForKubernetes()
+const withCluster = missing === undefined ? test.serial : testWithout(missing)
+const { name: NAME, namespace: HOME } = namesOf(DB)
+const FILE = `staging/${NAME}/configmap_${NAME}.yaml`
+const MAP = `/api/v1/namespaces/${HOME}/configmaps/${NAME}`
+const LONG = { timeoutMs: 120_000 }
+const CHART = {
+  'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n',
+  'web/templates/all.yaml': `apiVersion: v1
+kind: ConfigMap
+metadata: { name: {{ .Release.Name }} }
+data: { size: {{ if eq .Values.size "random" }}{{ randAlpha 12 }}{{ else }}{{ quote .Values.size }}{{ end }} }
+{{ if .Values.extra }}
+---
+apiVersion: v1
+kind: {{ .Values.extra }}
+metadata: { name: extra }
+data: { a: aHVudGVyMg== }
+{{ end }}`,
+}
+const teardowns: (() => void | Promise<void>)[] = []
+let api: KubernetesApi
+
+test.before(async () => {
+  if (missing !== undefined) return
+  api = await startKubernetes({ teardown: one => teardowns.unshift(one) }, [APPLICATION_DEFINITION])
+  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'argocd' } })
+  process.env['KUBECONFIG'] = api.kubeconfig
+})
+test.after.always(async () => {
+  for (const one of teardowns) await one()
+})
+
+/** A real central and runner, the offer `web` that delivers a chart, its repository, and Argo CD as it is played. */
+async function start(t: ExecutionContext, argocd = true) {
+  const platform = await startPlatform(t, 'helm')
+  const { apply, ask, until, deployment, steer, inState } = platform
+  const repository = teamRepository(t)
+  const argo = new PlayedArgo(t, api, repository.git)
+  await apply('Source', { name: 'team' }, { url: repository.url, target: true })
+  const outputs = argocd ? { outputs: { size: 'ConfigMap/{name}#size' } } : {}
+  const engines = [{ helm: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...outputs }]
+  await apply(
+    'Offer',
+    { name: 'web' },
+    { form: { properties: { size: {}, extra: {} } }, engines, files: CHART },
+  )
+  const send = (route: string) => (size: string, extra?: string) =>
+    apply('Deployment', { path: DB }, { uses: 'web', with: { size, extra } }, undefined, route)
+  const isGone = () => until('it is gone', deployment, ({ status }) => status === 404)
+  return {
+    ...platform,
+    repository,
+    argo,
+    isGone,
+    first: await platform.runner('r1', 'runners'),
+    order: send('apply'),
+    diff: send('diff'),
+    waitsFor: (words: RegExp) =>
+      until(`it waits for ${words}`, deployment, ({ waitsFor = '' }) => words.test(waitsFor)),
+    async remove() {
+      await ask('DELETE', `deployments${DB}`)
+      await inState('paused')
+      await steer('promote')
+    },
+  }
+}
+
+/** Kills the program of the apply with its leader, as a crash does. */
+function killApply(home: string): void {
+  const sites = join(home, 'r1', 'engines')
+  const [site = ''] = readdirSync(sites)
+  const { pid } = JSON.parse(readFileSync(join(sites, site, 'apply', 'leader'), 'utf8')) as { pid: number }
+  process.kill(-pid, 'SIGKILL')
+}
+
+withCluster(
+  'killed after the push and in the sync, it commits once and syncs once; gone is gone',
+  async t => {
+    const platform = await start(t)
+    const { repository, argo, order, ended, deployment, waitsFor, ask, inState, steer } = platform
+    let [central, runner] = [platform.central, platform.first]
+    const killAll = async (): Promise<void> => {
+      await Promise.all([central.kill(), runner.kill()])
+      killApply(platform.home)
+      central = await platform.up()
+      runner = await platform.runner()
+    }
+    const [hold, pushed] = [join(repository.home, 'hold'), join(repository.home, 'pushed')]
+    writeFileSync(hold, '')
+    repository.hook('post-receive', `: >${pushed}; while [ -e ${hold} ]; do sleep 0.1; done`)
+    argo.isAsleep = true
+    const job = await order('small', 'ConfigMap')
+    await pollUntil('it is pushed, and the runner has no answer', () => existsSync(pushed), LONG)
+    await killAll()
+    rmSync(hold)
+    await waitsFor(/has not begun its sync/)
+    await killAll()
+    argo.isAsleep = false
+    t.like(await ended(job), { state: 'succeeded' })
+    const commit = repository.head()
+    const argocd = { application: `argocd/${NAME}`, sync: 'Synced', health: 'Healthy', revision: commit }
+    t.like(await deployment(), { state: 'ready', outputs: { size: 'small' }, delivery: { commit, argocd } })
+    t.like(await ended(await order('small', 'ConfigMap')), { state: 'succeeded' })
+    t.deepEqual([repository.authors(), argo.syncs], [['Ana', 'Konorkestra'], [`Succeeded ${commit}`]])
+    const { out } = await platform.konor(['describe', 'deployment', DB])
+    t.regex(
+      out,
+      new RegExp(`commit: ${commit}\\n +Argo CD: argocd/${NAME} was Synced at \\w+ and Healthy, seen \\d`),
+    )
+
+    await order('small')
+    t.regex((await inState('paused')).waitsFor ?? '', /destroy ConfigMap\/extra/)
+    t.is(repository.head(), commit)
+    t.like(await ended(await steer('promote')), { state: 'succeeded' })
+    t.deepEqual(repository.files(), ['README.md', FILE])
+
+    argo.isAsleep = true
+    await platform.remove()
+    await waitsFor(/it is being deleted/)
+    t.like(await deployment(), { state: 'deleting' })
+    argo.isAsleep = false
+    await platform.isGone()
+    t.deepEqual(
+      [repository.files(), await argo.applications(), await api.call('GET', MAP)],
+      [['README.md'], [], undefined],
+    )
+    const { items } = await ask<{ items: { commit: string }[] }>('GET', `gitops/history?deployment=${DB}`)
+    t.is(
+      items.map(one => one.commit).join('\n'),
+      repository.git('log', '--author=Konorkestra', '--format=%H', 'main'),
+    )
+  },
+)
+
+withCluster('an old success is none, a stuck sync gives way, and abort and retry reach Argo CD', async t => {
+  const { repository, argo, order, ended, waitsFor, steer, inState, remove, isGone } = await start(t)
+  await ended(await order('small'))
+  argo.isAsleep = true
+  const stuck = await order('stuck')
+  t.like(await waitsFor(/has not begun its sync/), { state: 'changing', outputs: { size: 'small' } })
+  argo.isAsleep = false
+  await waitsFor(/its sync is Running: waiting for a hook/)
+  await steer('abort')
+  t.like(await ended(stuck), { state: 'cancelled' })
+  const terminated = `Failed ${repository.head()}`
+  t.is(argo.syncs.at(-1), terminated)
+  const retried = await steer('retry')
+  await waitsFor(/its sync is Running/)
+  const sick = await order('sick')
+  t.like(await ended(retried), { state: 'cancelled' })
+  await waitsFor(/it is Degraded: its pods crash/)
+  t.deepEqual(argo.syncs.slice(1), [terminated, terminated, `Succeeded ${repository.head()}`])
+  await order('refused')
+  t.like(await ended(sick), { state: 'cancelled' })
+  t.regex((await inState('failed')).waitsFor ?? '', /its sync is Failed: no room in eu-1/)
+  const [{ metadata } = { metadata: { name: '' } }] = await argo.applications()
+  await api.call('PATCH', `${APPLICATIONS}/${metadata.name}`, {
+    operation: { sync: { revision: terminated.slice(7) } },
+  })
+  t.like(await ended(await order('large')), { state: 'succeeded' }, 'past a stuck sync of somebody else')
+  await remove()
+  await isGone()
+})
+
+withCluster(
+  'drift in Git, in the cluster and at the Application is told, and mended by a person',
+  async t => {
+    const { repository, argo, order, diff, ended, steer, inState, ask, deployment, remove, isGone } =
+      await start(t)
+    const drift = async (): Promise<string> =>
+      diff('small').then(async () => (await inState('drifted')).waitsFor ?? '')
+    const sync = async () => ended(await ask<JobView>('POST', 'gitops/sync', { deployment: DB }))
+    await ended(await order('small'))
+    await api.call('PATCH', MAP, { data: { size: 'by hand' } })
+    await pollUntil(
+      'Argo CD has seen it',
+      async () => (await argo.applications())[0]?.status?.sync?.status === 'OutOfSync',
+    )
+    t.regex(await drift(), /change Application\S+ \(it is OutOfSync/)
+    t.like(await deployment(), { delivery: { argocd: { sync: 'OutOfSync' } } })
+    t.like(await sync(), { state: 'succeeded' })
+    t.like(await api.call<KubeObject>('GET', MAP), { data: { size: 'small' } })
+    await api.call('DELETE', `${APPLICATIONS}/${NAME}`)
+    await pollUntil('it is deleted', async () => (await argo.applications()).length === 0)
+    t.regex(await drift(), /add Application/)
+    t.like(await sync(), { state: 'succeeded' })
+    t.deepEqual(repository.authors(), ['Ana', 'Konorkestra'])
+
+    const edited = repository.edit({ [FILE]: 'mine\n' })
+    t.regex(await drift(), /Ana has written it/)
+    await order('large')
+    t.regex(
+      (await inState('conflict')).waitsFor ?? '',
+      new RegExp(`${FILE}: conflict: .* ${edited.slice(0, 12)}`),
+    )
+    await api.call('PATCH', `${APPLICATIONS}/${NAME}`, { spec: { project: 'mine' } })
+    await steer('retry')
+    t.regex(
+      (await inState('paused')).waitsFor ?? '',
+      /replace ConfigMap.*replace Application.*by-hand has set \.spec\.project/,
+    )
+    t.is(repository.head(), edited)
+    t.like(await ended(await steer('promote')), { state: 'succeeded' })
+    t.deepEqual(repository.authors(), ['Ana', 'Konorkestra', 'Ana', 'Konorkestra'])
+    t.like(await argo.applications(), [{ spec: { project: 'default' } }])
+    await remove()
+    await isGone()
+  },
+)
+
+withCluster('without Argo CD it is committed and no more; what must not be in Git never is', async t => {
+  const { repository, argo, order, ended, ask, apply, konor } = await start(t, false)
+  t.regex((await ended(await order('small', 'Secret'))).reason ?? '', /Secret\/extra: a Secret with data/)
+  t.regex((await ended(await order('random'))).reason ?? '', /renders it differently each time/)
+  repository.hook('pre-receive', 'echo main is protected; exit 1')
+  t.regex((await ended(await order('small'))).reason ?? '', /refuses the push: remote: main is protected/)
+  t.deepEqual(repository.authors(), ['Ana'])
+  repository.hook('pre-receive', 'true')
+  const paths = [DB, '/a/b-c', '/a-b/c', '/a/b/c']
+  const jobs = await Promise.all(
+    paths.map(path => apply('Deployment', { path }, { uses: 'web', with: { size: 'small' } })),
+  )
+  for (const job of jobs) t.like(await ended(job), { state: 'succeeded' })
+  t.deepEqual([repository.files().length, repository.authors().length], [paths.length + 1, paths.length + 1])
+  const status = await ask<{ sources: SourceView[]; items: DeploymentView[] }>('GET', 'gitops/status')
+  t.like(status, {
+    sources: [{ status: { state: 'target' } }],
+    items: paths.map(() => ({ state: 'committed' })),
+  })
+  t.regex(
+    (await konor(['rollout', 'status', DB])).out,
+    /committed[^]*Whether anything has applied it is not known/,
+  )
+  t.regex((await ask('POST', 'gitops/sync', { source: 'team' })).detail ?? '', /is a target, and is not read/)
+  t.deepEqual(await argo.applications(), [])
+})
