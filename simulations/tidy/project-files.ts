@@ -17,8 +17,8 @@ export interface SourceFile extends ProjectFile, Blanked {
 
 /** Made by tools and kept out of the repository (see .gitignore), at any depth. */
 const IGNORED = new Set(['node_modules', 'build', '.git', 'data', 'target', 'dist', '__pycache__'])
-/** Logs, and what `npm pack` makes. */
-const IGNORED_FILES = /\.log$|^konorkestra-[^/]+\.tgz$/
+/** Logs, generated Go, and what `npm pack` makes. */
+const IGNORED_FILES = /\.log$|\.gen\.go$|^konorkestra-[^/]+\.tgz$/
 /** The one folder of tool configuration that holds programs. */
 const DOT_FOLDERS = new Set(['.ci'])
 

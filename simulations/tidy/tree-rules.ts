@@ -8,8 +8,8 @@ const TOP_FILES = new Set(['package.json', 'package-lock.json', 'tsconfig.json',
 const DRAWERS = new Set(['utils', 'util', 'helpers', 'helper', 'common', 'types', 'misc', 'shared', 'lib'])
 /** Names that tools look for. */
 const GIVEN_NAMES = new Set(['README.md', 'LICENSE', 'Dockerfile', 'Chart.yaml', 'NOTES.txt', '_helpers.tpl'])
-/** SDKs of other languages are named as their tools and users expect. */
-const OWN_MANNERS = /^agent\/(java|python)\//
+/** SDKs and clients of other languages are named as their tools and users expect. */
+const OWN_MANNERS = /^(agent\/(java|python)|runtime\/go)\//
 const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/
 
 /** Everything at the top that does not belong there, as sentences. */

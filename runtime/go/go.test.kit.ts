@@ -1,0 +1,36 @@
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { ChildProgram } from '../../simulations/kit/child-program.ts'
+import { findProgram } from '../../simulations/kit/system-program.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { testWithout } from '../../simulations/kit/test-with.ts'
+
+/** The first build downloads and compiles the plugin framework. */
+export const GO_HANG_MS = 15 * 60_000
+
+/** Declares tests that need these programs. They run one after the other, since each keeps the machine busy. */
+export function testNeeding(...programs: readonly string[]) {
+  const missing = programs.filter(name => findProgram(name) === undefined)
+  return missing.length === 0 ? test.serial : testWithout(`these tests need ${missing.join(' and ')}`)
+}
+
+/** Runs a tool of Go to its end, and answers what it printed; throws that when it fails. */
+export async function runTool(t: ExecutionContext, cwd: string, tool: string, ...args: string[]) {
+  t.timeout(GO_HANG_MS)
+  const program = new ChildProgram(t, tool, args, { cwd })
+  const { code } = await program.exited
+  if (code !== 0) throw new Error(`${tool} ${args.join(' ')}:\n${program.stdout}${program.stderr}`)
+  return program.stdout
+}
+
+/** Builds the program in a folder below `runtime/go`, and answers the folder that holds it. */
+export async function buildProgram(t: ExecutionContext, folder: string): Promise<string> {
+  const built = tempDir(t)
+  await runTool(t, join('runtime/go', folder), 'go', 'build', '-o', `${built}/`, '.')
+  return built
+}
+
+/** Leads a program to this cluster, whatever is set where the tests run. */
+export function variablesFor({ url, key, home }: { url: string; key: () => string; home: string }) {
+  return { KONOR_URL: url, KONOR_API_KEY: key(), KONOR_CONTEXT: '', KONOR_TIMEOUT: '', XDG_CONFIG_HOME: home }
+}
