@@ -1,0 +1,287 @@
+import { readFileSync } from 'node:fs'
+import { DB, filesWith } from '../../simulations/end-to-end/platform.test.kit.ts'
+import { startTerraform, withTerraform } from './terraform.test.kit.ts'
+
+const IDS = { configset: '/web', policy: 'careful', group: 'web', deployment: DB }
+
+const everything = (world: string, limit = 100, note = 'a') => `
+resource "konorkestra_configset" "it" {
+  path = "/web"
+  entries = {
+    limit = ${limit}, ratio = 0.10, round = 1e3, large = 9007199254740991, nothing = null, "a b/c" = "<ü>"
+    hosts = tolist(["b", "a"]), nested = { z = [1, "two", null, {}], a = tomap({ on = true }) }
+  }
+  sealed_entries = { token = "hunter-${note}" }
+  labels         = { team = "${note}" }
+}
+resource "konorkestra_policy" "it" {
+  name = "careful"
+  uses = "strong"
+  ${note === 'a' ? '' : 'with = { stageTimeout = "90s" }'}
+}
+resource "konorkestra_group" "it" {
+  name          = "web"
+  sets          = [konorkestra_configset.it.path]
+  policy        = konorkestra_policy.it.name
+  labels        = ${note === 'a' ? '{}' : '{ tier = "front" }'}
+  force_destroy = true
+  ${note === 'a' ? '' : 'processes = ["web"]\nnodes = { role = "web" }\nabsent_after = "90m"'}
+}
+resource "konorkestra_deployment" "it" {
+  path       = "${DB}"
+  uses       = "postgres"
+  with       = { world = "${world}", note = "${note}" }
+  for_groups = [konorkestra_group.it.name]
+  ${note === 'a' ? '' : 'offer_version = 1\nlabels = { env = "test" }'}
+}
+output "host" { value = konorkestra_deployment.it.outputs.host }
+`
+
+const configSet = (body: string) => `resource "konorkestra_configset" "it" {\npath = "/web"\n${body}\n}\n`
+const database = (world: string, size = 'small') =>
+  `resource "konorkestra_deployment" "it" {
+  path = "${DB}"
+  uses = "postgres"
+  with = { world = "${world}", size = "${size}" }
+}`
+
+withTerraform('all four are made, rest, change, are imported and destroyed', async t => {
+  const { folder, world, program, steer, ask, ended } = await startTerraform(t)
+  const tf = folder('own')
+  tf.write(everything(world.folder))
+  t.regex(await tf.apply(), /4 added.*host = "small.db.example"/)
+  await tf.isAtRest()
+  await tf.isAtRest()
+  t.like(tf.stateOf('deployment')?.attributes, { state: 'ready', sealed_outputs: ['password'] })
+  const web = await program('web')
+  t.like(web.snapshot.values, { large: 2 ** 53 - 1, token: 'hunter-a', host: 'small.db.example' })
+
+  tf.write(everything(world.folder, 200, 'b'))
+  t.regex(await tf.apply(), /0 added, 4 changed, 0 destroyed/)
+  t.like(web.snapshot.values, { limit: 200, token: 'hunter-b', host: 'small.db.example' })
+  await tf.isAtRest()
+
+  const blocks = folder('blocks')
+  const all = Object.entries(IDS)
+  blocks.write(all.map(([kind, id]) => `import {\nto = konorkestra_${kind}.it\nid = "${id}"\n}\n`).join(''))
+  t.regex(await blocks.run('plan -generate-config-out=made.tf'), /4 to import, 0 to add, 0 to change/)
+  await blocks.apply()
+  await blocks.isAtRest()
+
+  const verbs = folder('verbs')
+  verbs.write(blocks.read('made.tf'))
+  t.regex(await verbs.apply(1), /exists already.*terraform import konorkestra_/)
+  for (const [kind, id] of all) await verbs.run(`import konorkestra_${kind}.it ${id}`)
+  await verbs.isAtRest()
+
+  t.regex(await tf.run('destroy -auto-approve', 1), /deletion of deployment \S+ waits for a person/)
+  await ended(await steer('promote'))
+  await tf.run('destroy -auto-approve')
+  t.deepEqual(world.effects(), ['made', 'destroyed'])
+  for (const route of ['config/web/', 'groups/web', 'policies/careful', `deployments${DB}`])
+    t.is((await ask('GET', route)).status, 404)
+})
+
+withTerraform('changes by hand show, are not overwritten unseen, and only a 404 forgets', async t => {
+  const { folder, konor, apply, central, world } = await startTerraform(t)
+  const tf = folder('own')
+  tf.write(everything(world.folder))
+  await tf.apply()
+  tf.write(everything(world.folder, 200, 'b'))
+  await tf.run('plan -out=saved -target=konorkestra_configset.it -target=konorkestra_policy.it')
+  await konor(['config', 'set', '/web', 'limit=7', '--wait'])
+  await apply('Policy', { name: 'careful' }, { uses: 'eventual' })
+  t.is((await tf.run('apply saved', 1)).match(/conflicts with a change made meanwhile/g)?.length, 2)
+  await apply('Group', { name: 'web' }, { sets: ['/web'], policy: 'careful', absentAfter: '5m' })
+  tf.write(everything(world.folder))
+  const shown = await tf.changes()
+  for (const change of [/limit = 7 -> 100/, /"eventual" -> "strong"/, /"5m" -> "1h"/]) t.regex(shown, change)
+  await tf.apply()
+
+  world.set('tampered')
+  await konor(['diff', 'deployment', DB])
+  t.regex(await tf.changes(), /it is drifted/)
+  await tf.apply()
+  await tf.isAtRest()
+
+  await apply('Namespace', { path: '/web' }, { roles: { viewer: ['insiders'] }, approvals: 0 })
+  const stranger = (await konor(['key', 'create', 'stranger'])).out.trim()
+  t.regex(await tf.run('refresh', 1, { KONOR_API_KEY: stranger }), /cannot be read.*KONOR_ENGINE_DENIED/)
+  t.like(await konor(['delete', 'configset', '/web', '--force', '--wait']), { code: 0 })
+  t.regex(await tf.changes(), /konorkestra_configset.it will be created/)
+  await central.kill()
+  t.regex(await tf.run('refresh', 1), /no central answers/)
+  t.truthy(tf.stateOf('configset'))
+})
+
+withTerraform('sealed values rest through a rotation, and a write-only one is in no state', async t => {
+  const { folder, konor, home } = await startTerraform(t)
+  const tf = folder('own')
+  const sealed = (version: number) =>
+    configSet(`sealed_entries = { pin = "in-state" }
+      sealed_entries_wo = { password = "never-stored-${version}" }
+      sealed_entries_wo_version = ${version}`)
+  const revealed = async () => (await konor(['config', 'get', '/web/password', '--reveal'])).out
+  tf.write(sealed(1))
+  t.notRegex(await tf.apply(), /in-state|never-stored/)
+  t.like(await konor(['seal', 'rotate', '--wait']), { code: 0 })
+  await tf.isAtRest()
+  await konor(['config', 'set', '/web', 'password=by-hand', '--wait'])
+  await tf.changes()
+  await tf.apply()
+  t.regex(await revealed(), /never-stored-1/)
+  tf.write(sealed(2))
+  await tf.apply()
+  t.regex(await revealed(), /never-stored-2/)
+  await tf.isAtRest()
+  t.notRegex(tf.read('terraform.tfstate'), /never-stored/)
+  t.deepEqual(filesWith(`${home}/central`, 'never-stored'), [])
+})
+
+withTerraform('what a program refuses fails the apply, and the plan shows it until it is mended', async t => {
+  const { folder, program, apply, ended, konor } = await startTerraform(t)
+  const tf = folder('own')
+  const limit = (value: number) => tf.write(configSet(`entries = { limit = ${value} }`))
+  limit(1)
+  await tf.apply()
+  await ended(await apply('Group', { name: 'web' }, { sets: ['/web'], policy: 'strong' }))
+  const web = await program('web')
+  limit(0)
+  t.regex(await tf.apply(1), /configset \/web failed.*the limit is too small/)
+  t.regex(await tf.changes(), /group web runs version 1 of \/web, not 2/)
+  t.regex(await tf.apply(1), /configset \/web failed/)
+  limit(1)
+  await tf.apply()
+  await tf.isAtRest()
+  t.is(web.get('limit', 0), 1)
+
+  await ended(await apply('Group', { name: 'web' }, { sets: ['/web'], policy: 'eventual' }))
+  limit(-1)
+  t.regex(await tf.apply(1), /configset \/web failed.*the limit is too small/)
+  limit(2)
+  await tf.apply()
+
+  await apply('Namespace', { path: '/web' }, { roles: { editor: ['devs'] }, approvals: 1 })
+  const editor = (await konor(['key', 'create', 'ana', '--team', 'devs'])).out.trim()
+  limit(3)
+  t.regex(await tf.apply(1, { KONOR_API_KEY: editor }), /configset \/web needs approvals/)
+  t.regex(await tf.changes(), /limit = 2 -> 3/)
+})
+
+withTerraform('a timeout and the gate are said as that, and taint nothing', async t => {
+  const { folder, world, steer, deployment, ended } = await startTerraform(t)
+  const tf = folder('own')
+  tf.write(database(world.folder))
+  world.set('hold')
+  t.regex(await tf.apply(0, { KONOR_TIMEOUT: '5s' }), /Warning: .* was not through within the timeout/)
+  t.regex(await tf.changes(), /0 to add, 1 to change, 0 to destroy/)
+  world.unset('hold')
+  await tf.apply()
+  await tf.isAtRest()
+
+  tf.write(database(world.folder, 'large'))
+  t.regex(await tf.apply(1), /waits for a person.*konor rollout promote/)
+  const { job } = await deployment()
+  await tf.apply(1)
+  t.like(await deployment(), { job })
+  await ended(await steer('promote'))
+  await tf.run('refresh')
+  await tf.isAtRest()
+  t.like(tf.stateOf('deployment')?.attributes, { outputs: { value: { host: 'large.db.example' } } })
+
+  // A deletion that waits at the gate is called off by an apply that wants the database.
+  await tf.run('destroy -auto-approve', 1)
+  await tf.apply()
+  t.like(await deployment(), { state: 'ready' })
+  t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
+})
+
+withTerraform(
+  'a database that was mended after its creation failed is not destroyed for its taint',
+  async t => {
+    const { folder, world, steer, ended, deployment } = await startTerraform(t)
+    const tf = folder('own')
+    tf.write(database(world.folder))
+    world.set('fail')
+    t.regex(await tf.apply(1), /failed.*no room in eu-1.*terraform untaint/)
+    t.like(tf.stateOf('deployment'), { status: 'tainted' })
+    world.unset('fail')
+    await ended(await steer('retry'))
+    t.regex(await tf.apply(1), /may hold data/)
+    t.like(await deployment(), { state: 'ready' })
+    await tf.run('untaint konorkestra_deployment.it')
+    await tf.apply()
+    await tf.isAtRest()
+    t.like(tf.stateOf('deployment')?.attributes, { creation_failed: false })
+  },
+)
+
+withTerraform('a postcondition fails an open create without a taint; a freeze is said as that', async t => {
+  const { folder, konor, world } = await startTerraform(t)
+  const tf = folder('own')
+  const check = 'postcondition {\ncondition = self.unsettled == ""\nerror_message = self.unsettled\n}'
+  tf.write(database(world.folder).replace('uses', `lifecycle {\n${check}\n}\nuses`))
+  world.set('hold')
+  t.regex(await tf.apply(1, { KONOR_TIMEOUT: '5s' }), /postcondition failed/)
+  t.like(tf.stateOf('deployment'), { status: undefined })
+  world.unset('hold')
+  await tf.apply()
+  await konor(['freeze'])
+  tf.write(database(world.folder).replace('size =', 'note = "frozen", size ='))
+  t.regex(await tf.apply(1), /waits for a person.*konor thaw/)
+  await konor(['thaw'])
+  await tf.apply()
+  await tf.isAtRest()
+})
+
+withTerraform('outputs that a program refuses fail the apply, and cost no database', async t => {
+  const { folder, world, program, apply, ended } = await startTerraform(t)
+  await ended(await apply('Group', { name: 'web' }, { sets: ['/base'], policy: 'strong' }))
+  await program('web')
+  const tf = folder('own')
+  tf.write(database(world.folder, 'large').replace('uses', 'for_groups = ["web"]\nuses'))
+  t.regex(await tf.apply(1), /failed.*rollout of its outputs.*that host is not known here/)
+  t.regex(await tf.apply(1), /may hold data/)
+  await tf.run('untaint konorkestra_deployment.it')
+  t.regex(await tf.apply(1), /that host is not known here/)
+  await tf.changes()
+  t.deepEqual(world.effects(), ['made'])
+})
+
+withTerraform('an apply outlives a kill of central, and makes the database once', async t => {
+  const { folder, world, central, up } = await startTerraform(t)
+  const tf = folder('own')
+  tf.write(everything(world.folder))
+  world.set('hold')
+  const applying = tf.start('apply -auto-approve')
+  await world.inEffect()
+  await central.kill()
+  await applying.waitForOutput(/Still creating/)
+  await up()
+  world.unset('hold')
+  t.regex(await tf.ended(applying, 0), /4 added.*host = "small.db.example"/)
+  await tf.isAtRest()
+  t.deepEqual(world.effects(), ['made'])
+})
+
+withTerraform('a machine rests in the form that it was written in', async t => {
+  const tf = (await startTerraform(t)).folder('own')
+  const [example = ''] = /apiVersion(?:(?!```)[^])*one-then-all[^`]*/.exec(
+    readFileSync('docs/guides/policies.md', 'utf8'),
+  ) ?? ['']
+  tf.write(example.replaceAll(' on:', ' "on":'), 'policy.yaml')
+  tf.write(`resource "konorkestra_policy" "it" {
+    name    = "own"
+    machine = yamldecode(file("policy.yaml")).spec.machine
+  }`)
+  await tf.apply()
+  await tf.isAtRest()
+  await tf.run('state rm konorkestra_policy.it')
+  tf.write('import {\nto = konorkestra_policy.it\nid = "own"\n}\n')
+  t.regex(await tf.run('plan -generate-config-out=made.tf'), /1 to import, 0 to add, 0 to change/)
+
+  const guide = readFileSync('docs/guides/terraform.md', 'utf8')
+  const names = (await tf.run('providers schema -json')).matchAll(/"(\w+)":\{"type":/g)
+  const missing = [...names].filter(([, name]) => !guide.includes(`\`${name}\``))
+  t.deepEqual(missing, [], 'the guide names every attribute')
+})
