@@ -47,6 +47,8 @@ export interface Order {
   readonly by: string
   /** `repair` puts drift right, which `change` only reports. */
   readonly to: 'change' | 'repair' | 'destroy'
+  /** Of `destroy`: no engine is asked, and what was made may live on. Since fold version 11. */
+  readonly isForgetting?: true
   readonly spec: DeploymentSpec
   readonly labels: Readonly<Record<string, string>>
   /** `digest` names the blob with that version's form and files. */

@@ -62,6 +62,7 @@ export function followerControl(
     retryJob: refuse,
     steerDeployment: refuse,
     validateOrders: refuse,
+    forgetDeployment: refuse,
     createToken: refuse,
     revokeToken: refuse,
     createApiKey: refuse,

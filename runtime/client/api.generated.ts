@@ -3671,6 +3671,8 @@ export interface DeleteDeploymentsPathParameters {
   readonly fresh?: boolean | undefined
   /** also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there */
   readonly force?: boolean | undefined
+  /** for publishers: end it without its engine; what it made may live on */
+  readonly forget?: boolean | undefined
   /** with its slashes */
   readonly path: string
 }

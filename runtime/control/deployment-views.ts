@@ -162,6 +162,10 @@ export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
   return `programs of ${group} get ${keys.join(', ')} from ${by}, not from this deployment: remove that there, or order with a prefix`
 }
 
+export function forgettingText(path: string): string {
+  return `to forget ${path} destroys nothing: what it made may live on, and cost money, until somebody removes it by hand`
+}
+
 /** An engine's own plan. */
 export interface EnginePlanView {
   readonly path: string

@@ -51,6 +51,8 @@ export interface RolloutWrites {
 export interface DeploymentWrites {
   /** With `seen`, the digest of a plan or its beginning, a promotion of another plan is refused. */
   steerDeployment(path: string, action: DeploymentAction, caller: Caller, seen?: string): Promise<JobView>
+  /** Ends a deployment without its engine: what it made may live on. For publishers. */
+  forgetDeployment(path: string, ifMatchVersion: number | undefined, caller: Caller): Promise<JobView>
   /** All that would refuse these Deployments, for the caller or for a member of `team`. No engine is asked. */
   validateOrders(sources: readonly ManifestSource[], caller: Caller, team?: string): Promise<ValidationView>
 }

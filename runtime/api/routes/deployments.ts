@@ -137,12 +137,27 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
   )
   const summary =
     'Destroy what it made; the plan waits for a publisher, and it stays until its engine says gone'
-  app.delete<ByPath>(
+  const forget = {
+    ...boolean,
+    description: 'for publishers: end it without its engine; what it made may live on',
+  }
+  app.delete<ByPath & { Querystring: { readonly forget?: boolean } }>(
     `${url}/:path`,
-    { schema: routeSchema({ tag, summary, query: query(forceQuery), params, answers: jobAnswers }) },
+    {
+      schema: routeSchema({
+        tag,
+        summary,
+        query: query({ ...forceQuery, forget }),
+        params,
+        answers: jobAnswers,
+      }),
+    },
     async (request, reply) => {
       const version = demandedVersion(request.headers)
-      const job = await control.remove('deployment', pathOf(request), version, callerOf(request))
+      const asked = [pathOf(request), version, callerOf(request)] as const
+      const job = await (request.query.forget === true
+        ? control.forgetDeployment(...asked)
+        : control.remove('deployment', ...asked))
       return answerJob(context, request, reply, job)
     },
   )

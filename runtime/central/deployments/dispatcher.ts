@@ -26,6 +26,7 @@ import { newId } from '../writes/writes-context.ts'
 import { recordDelivery, targetField } from './deliveries.ts'
 import { OutputFollower } from './follow-outputs.ts'
 import { noRunnerText, Previews, type Rank } from './previews.ts'
+import { recordForgetting } from './record-forgetting.ts'
 import type { LookResult } from './record-look.ts'
 import {
   deniedApply,
@@ -257,6 +258,7 @@ export class Dispatcher {
       }))
     if (!task.isAssigned) {
       if (holdOf(leader.view, path, order) !== undefined) return undefined
+      if (order.isForgetting) return recordForgetting(this.#options, stack)
       const isUnresolved =
         order.to !== 'destroy' && order.needs && order.given !== givenNow(leader.view, order)
       if (isUnresolved) return recordResolution(leader, path, task.id)

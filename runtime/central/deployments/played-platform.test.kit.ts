@@ -131,6 +131,8 @@ export async function playedPlatform(
     jobState: (id: string) => valueOf(leader.view.get(jobAddress(id)) as never),
     apply: (text: string, by = FIRST) => settled(engine.apply(text, {}, by)),
     remove: (path: string, by = FIRST) => job(prepareDestroy, path, by),
+    forget: (path: string, by = FIRST) =>
+      job((...asked) => prepareDestroy(...asked, undefined, true), path, by),
     retry: (path: string) => job(prepareRepair, path, FIRST),
     steer: (action: 'promote' | 'abort', path: string, by = FIRST) =>
       settled(engine.submit(by, 'steer-stack', { path, action })),

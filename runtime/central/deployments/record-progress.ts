@@ -12,7 +12,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { diagnosticText } from '../../../actors/vocabulary/engine-plan.ts'
+import { countChanges, diagnosticText } from '../../../actors/vocabulary/engine-plan.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { EnginePreview } from '../../control/deployment-views.ts'
 import { declaredSet } from '../../engine/documents-to-changes.ts'
@@ -152,7 +152,10 @@ function deniedPlan(
   { path, order }: StackContext,
   plan: () => PlanToJudge,
 ): StackEvent | undefined {
-  const denials = order === null ? [] : denialsOf(view, { path, order }, plan)
+  // A rule that protects a deployment from a destroy protects it from being forgotten, too.
+  const loss = [{ address: path, action: 'destroy' }] as const
+  const judged = order?.isForgetting ? () => ({ counts: countChanges(loss), changes: loss }) : plan
+  const denials = order === null ? [] : denialsOf(view, { path, order }, judged)
   const diagnostics = denials.slice(0, DIAGNOSTICS_MAX).map(denial => ({ summary: denialText(denial) }))
   return denials.length === 0 ? undefined : { type: 'FAILED', diagnostics }
 }

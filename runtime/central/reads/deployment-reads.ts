@@ -12,6 +12,7 @@ import {
   type DeploymentState,
   type DeploymentView,
   type EnginePlanView,
+  forgettingText,
   isAsOrdered,
   type OfferView,
 } from '../../control/deployment-views.ts'
@@ -314,6 +315,8 @@ function gateText(view: StateView, stack: StackContext): string {
   const given = approvalsGiven(view, stack, plan.approvals)
   const who =
     needed === 0 ? 'a publisher' : `approval ${given + 1} of ${needed}, by a publisher who did not order it`
+  if (stack.order?.isForgetting)
+    return `${who}: ${forgettingText(path)}; konor rollout promote ${path} goes on`
   const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
   return `${who}: the plan would ${what || 'change no resource'}${orderChanges(stack)}${reachText(view, stack)}; konor rollout promote ${path} goes on`
 }

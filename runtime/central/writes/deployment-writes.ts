@@ -3,9 +3,10 @@ import type { DeploymentSpec, Order, StackContext } from '../../../actors/stack/
 import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { SCRIPT_PROGRAMS } from '../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { EnginePreview } from '../../control/deployment-views.ts'
+import { type EnginePreview, forgettingText } from '../../control/deployment-views.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { DeploymentWrites } from '../../control/writes.ts'
 import { isUsed } from '../../engine/dependencies.ts'
@@ -39,6 +40,13 @@ export function deploymentWrites(context: WritesContext): DeploymentWrites {
   const { leader, reads } = context
   return {
     validateOrders: (sources, caller, team) => validateOrders(context, sources, caller, team),
+    async forgetDeployment(path, ifVersion, caller) {
+      const asked = jobRequest(context, caller, 'deployment.forget')
+      const job = await submitJob(context, asked, preparation =>
+        prepareDestroy(preparation, asked, path, ifVersion, true),
+      )
+      return { ...job, warnings: [forgettingText(path)] }
+    },
     async steerDeployment(path, action, caller, seen) {
       const steer = async (what: string) => {
         const body = {
@@ -82,6 +90,7 @@ export function prepareDestroy(
   request: JobRequest,
   path: string,
   ifVersion?: number,
+  isForgetting = false,
 ): Prepared {
   const { touched, declared } = stackNamed(view, request, path)
   const found = declaredDocument(view, 'deployment', path)?.head.version ?? 0
@@ -98,6 +107,8 @@ export function prepareDestroy(
     ...(touched ?? declared),
     by: request.caller.principal,
     to: 'destroy',
+    // With a digest of its own it takes the place of a destroy that waits, and does not join it.
+    ...(isForgetting && { isForgetting, digest: digestOf(['forget', declared.digest]) }),
   })
 }
 

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView, PlanView } from '../../control/reads.ts'
 import type { JobView } from '../../control/views.ts'
 import type { Body } from '../client/client.ts'
@@ -82,4 +83,8 @@ export async function dryRun(session: Session, body: Body, query: Query): Promis
     text: () => `${renderDiff(dry.diff, session.io)}plan ${dry.plan.digest}\n`,
   })
   tellWarnings(session.io, dry.diff)
+  const denied = (dry.diff.deployments ?? []).flatMap(one =>
+    'denied' in one ? `${one.path}: ${one.denied?.join('; ')}` : [],
+  )
+  if (denied.length > 0) throw new KonorError('KONOR_ENGINE_RULE_DENIED', denied.join('; '))
 }

@@ -1,6 +1,8 @@
 import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobView } from '../../control/views.ts'
 import { offerWords, type ProgramParts, teach } from '../verb.ts'
+import { tellWarnings } from '../cli-io.ts'
 import { finishWrite } from '../follow-job.ts'
 import { openSession } from '../session.ts'
 import { takenBy, thingNamed } from '../things/things.ts'
@@ -8,6 +10,7 @@ import { takenBy, thingNamed } from '../things/things.ts'
 interface DeleteOptions {
   readonly wait?: boolean
   readonly force?: boolean
+  readonly forget?: boolean
 }
 
 const FORCED = new Set(['configset', 'group', 'namespace'])
@@ -27,17 +30,24 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
       '--force',
       'what is in use, too: processes lose what a ConfigSet or a group holds, a Namespace leaves its paths to every key',
     )
+    .option(
+      '--forget',
+      'a deployment that cannot be destroyed: end it without its engine; what it made may live on',
+    )
     .option('--wait', 'follow the job to its end')
     .action(async (kindName: string, name: string, options: DeleteOptions, command: Command) => {
       const session = await openSession(command)
       const thing = thingNamed(kindName, things)
+      if (options.forget === true && thing.singular !== 'deployment')
+        throw new KonorError('KONOR_CLI_USAGE', '--forget is for a deployment alone')
       const client = session.client()
       const job = await client.write<JobView | undefined>('DELETE', thing.route(name), {
         // Nodes and tokens go without it, and their routes do not know the word.
-        query: { force: FORCED.has(thing.singular) ? options.force : undefined },
+        query: { force: FORCED.has(thing.singular) ? options.force : undefined, forget: options.forget },
       })
       if (job !== undefined) {
-        if (job.deployments !== undefined && job.finishedAt === undefined && options.wait !== true)
+        if (options.forget === true) tellWarnings(session.io, job)
+        else if (job.deployments !== undefined && job.finishedAt === undefined && options.wait !== true)
           session.io.note(
             `nothing is destroyed until a publisher promotes the plan: konor rollout status ${name}`,
           )

@@ -220,7 +220,7 @@ export function checkOrder(
   }
   const added = order.to === 'change' ? (order.spec.for ?? []).filter(group => !before.includes(group)) : []
   return (
-    checkEditor(view, person, path) ??
+    (order.isForgetting ? checkPaths(view, person, [path]) : checkEditor(view, person, path)) ??
     checkPlace(view, person, path) ??
     firstOf(added, group =>
       setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),
