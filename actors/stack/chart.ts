@@ -13,7 +13,7 @@ import {
   totalOf,
   type Trouble,
 } from './context.ts'
-import { answered, isSound, lookGuards, lookInstructions, lookUpdates, whileIdle } from './looks.ts'
+import { answered, lookGuards, lookInstructions, lookUpdates, whileIdle } from './looks.ts'
 
 /** An apply that is killed so often, as for its memory, is not begun again. */
 export const CUTS_MAX = 3
@@ -191,12 +191,6 @@ export const stackChart = defineChart<Context>({
     isSameAsNext: ({ next }, { order }: Event<'ORDER'>) => isSame(next, order),
     isAboutOrder: ({ order }, { job }: Event<'ABORT'>) => isAbout(order, job),
     ...lookGuards,
-    // The same inputs as last time, and yet there is something to do: somebody changed the thing itself.
-    isDrift: (context, { plan }: Event<'PLANNED'>) =>
-      isSound(context) &&
-      context.order?.to === 'change' &&
-      context.order.inputs === context.applied?.inputs &&
-      totalOf(plan.counts) > 0,
     needsPerson: (_, { plan: { counts, needed } }: Event<'PLANNED'>) =>
       counts.replace + counts.destroy + needed > 0,
     areOutputsRefused: (_, { refused }: Event<'DONE'>) => refused !== null,

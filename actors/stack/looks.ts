@@ -1,5 +1,6 @@
 import { changesText } from '../vocabulary/engine-plan.ts'
 import type { On } from '../vocabulary/chart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
 import { type StackContext, type StackEvent, totalOf } from './context.ts'
 
@@ -12,6 +13,11 @@ export function isSound({ applied, touched, trouble }: StackContext): boolean {
   return (
     applied !== null && touched?.inputs === applied.inputs && (trouble === null || trouble.is === 'drifted')
   )
+}
+
+/** Whether no apply has begun since the last one that succeeded, whatever became of the plans. */
+function isUntouched({ applied, touched }: StackContext): boolean {
+  return applied !== null && touched?.jobs[0] === applied.jobs[0]
 }
 
 /** The engine has answered, so an earlier failure to look is over. */
@@ -33,6 +39,12 @@ export const whileIdle = {
 
 export const lookGuards = {
   isSound,
+  // The same inputs as last time, and yet there is something to do: somebody changed the thing itself.
+  isDrift: (context: StackContext, { plan, at }: On<StackEvent, 'PLANNED'>) =>
+    (isSound(context) || ((at.fold ?? 0) >= SINCE.driftOutlastsFailedPlan && isUntouched(context))) &&
+    context.order?.to === 'change' &&
+    context.order.inputs === context.applied?.inputs &&
+    totalOf(plan.counts) > 0,
   isNoNews: (context: StackContext, { plan, for: purpose }: Looked) =>
     purpose === 'watch' &&
     isSound(context) &&

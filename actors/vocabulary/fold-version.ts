@@ -100,6 +100,8 @@ export const SINCE = {
   versionsKeepMessage: 10,
 
   // Version 11: delivery through Git, upgrades of offers in waves, daily looks for drift.
+  /** The same order again mends no drift, also after a plan has failed. */
+  driftOutlastsFailedPlan: 11,
   /** Rollbacks and tokens need rights at the paths of the revisions that they hand out. */
   formerLayersNeedRights: 11,
 } as const

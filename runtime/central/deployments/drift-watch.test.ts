@@ -67,6 +67,16 @@ test('drift is found and said once, is not mended, and clears itself', async t =
   t.deepEqual([condition('/db')?.state, alerts()], ['ready', []])
 })
 
+test('the same order again mends no drift, also after a plan has failed', async t => {
+  const { apply, world, condition } = await start(t)
+  await apply(thing('/db', { count: 1 }))
+  world.set('/db', { count: 7 })
+  await apply(thing('/db', { fail: 'plan' }))
+  t.is(condition('/db')?.state, 'failed')
+  await apply(thing('/db', { count: 1 }))
+  t.deepEqual([condition('/db')?.state, world.get('/db')], ['drifted', { count: 7 }])
+})
+
 test('an offer turns looks off for all its versions, and a period that is none is refused', async t => {
   const { apply, nextDay, looks } = await start(t)
   const offer = (lookEvery: string) =>
