@@ -1,5 +1,5 @@
 import { addressNamed } from '../vocabulary/address.ts'
-import { jobAddress } from '../vocabulary/addresses.ts'
+import { jobAddress, turnAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { isOnlyCommitted } from '../vocabulary/delivery.ts'
 import { changesText, diagnosticText } from '../vocabulary/engine-plan.ts'
@@ -301,11 +301,14 @@ export const stackChart = defineChart<Context>({
         context.order,
         isAborted(context) ? 'cancelled' : 'failed',
         context.trouble?.reason ?? null,
+        { isConflict: context.trouble?.is === 'conflict' },
       ),
     tellSucceeded: ({ path, order }, { outputs }: Partial<Event<'DONE'>>) =>
-      ended(path, order, 'succeeded', null, outputs?.job ?? null),
-    deleteDocument: ({ path, order, job }) =>
+      ended(path, order, 'succeeded', null, { rollout: outputs?.job ?? null }),
+    deleteDocument: ({ path, order, job }) => [
       tell(addressNamed('deployment', path), { type: 'DELETE', by: order?.by ?? 'system', job }),
+      { do: 'stop', address: turnAddress(path) },
+    ],
     announceIdle: context => announce(context, context.trouble?.is ?? restingState(context)),
     announcePlanning: context => announce(context, 'planning'),
     announcePaused: context => announce(context, 'paused'),
@@ -364,11 +367,13 @@ function ended(
   order: Order | null,
   outcome: 'succeeded' | 'failed' | 'cancelled',
   reason: string | null,
-  rollout: string | null = null,
+  { rollout = null, isConflict = false }: { rollout?: string | null; isConflict?: boolean } = {},
 ): readonly Instruction[] {
-  return (order?.jobs ?? []).map(job =>
-    tell(jobAddress(job), { type: 'STACK_ENDED', path, outcome, reason, rollout }),
-  )
+  const { jobs = [], isUpgrade = false } = order ?? {}
+  return [
+    ...jobs.map(job => tell(jobAddress(job), { type: 'STACK_ENDED', path, outcome, reason, rollout })),
+    ...(isUpgrade ? [tell(turnAddress(path), { type: 'ENDED', jobs, outcome, reason, isConflict })] : []),
+  ]
 }
 
 function announce({ path, job, trouble }: Context, what: string): Instruction {

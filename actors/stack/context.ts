@@ -17,6 +17,7 @@ export interface DeploymentSpec {
   readonly for?: readonly string[]
   readonly share?: readonly string[]
   readonly prefix?: string
+  readonly upgrade?: 'first' | 'never'
 }
 
 /** One `{ $output: "PATH#NAME" }` among the values of an order. */
@@ -71,6 +72,8 @@ export interface Order {
   readonly given?: Digest
   /** Of an order that nobody typed: the digest over the changed outputs that it was placed for. */
   readonly follows?: Digest
+  /** An upgrade chose its version. The turn of the deployment is told how it ends. */
+  readonly isUpgrade?: true
 }
 
 /** What a runner is to do. */

@@ -17,6 +17,7 @@ export interface OfferSpec {
   readonly engines: readonly EngineChoice[]
   /** A duration, or `never`. */
   readonly lookEvery?: string
+  readonly upgrade?: { readonly policy: string }
   readonly files?: Readonly<Record<string, string>>
 }
 

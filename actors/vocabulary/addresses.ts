@@ -23,6 +23,8 @@ export const personAddress = (name: string): Address<'person'> => addressOf('per
 /** A request that people approve is stored as a `proposal`. */
 export const requestAddress = (id: string): Address<'proposal'> => addressOf('proposal', id)
 export const stackAddress = (path: string): Address<'stack'> => addressNamed('stack', path)
+export const upgradeAddress = (offer: string): Address<'upgrade'> => addressOf('upgrade', offer)
+export const turnAddress = (path: string): Address<'turn'> => addressNamed('turn', path)
 export const lockAddress = (resource: string): Address<'lock'> => addressOf('lock', resource)
 export const callerAddress = (principal: string): Address<'caller'> => addressOf('caller', principal)
 /** The receipt of an idempotency key is stored as a `request`. */

@@ -1,3 +1,4 @@
+import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Counts } from '../../actors/vocabulary/counts.ts'
 import type { Revision } from '../../actors/vocabulary/revision.ts'
@@ -6,6 +7,8 @@ import type { Revision } from '../../actors/vocabulary/revision.ts'
 export interface PolicyContext {
   readonly group: string
   readonly revision: Revision
+  /** The upgrade of an offer that carries out its intents; left out where that is the rollout of `group`. */
+  readonly steers?: Address
   /** Options with every default filled in; durations as written. */
   readonly options: Readonly<Record<string, CborValue>>
   readonly counts: Counts

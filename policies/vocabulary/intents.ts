@@ -110,8 +110,11 @@ function wavesOf({ options }: PolicyContext, to: OfferTo): number {
   return Array.isArray(waves) ? waves.length : 1
 }
 
-function toRollout({ group, revision }: PolicyContext, event: Parameters<typeof tell>[1]): Instruction {
-  return tell(rolloutAddress(group, revision), event)
+function toRollout(
+  { group, revision, steers }: PolicyContext,
+  event: Parameters<typeof tell>[1],
+): Instruction {
+  return tell(steers ?? rolloutAddress(group, revision), event)
 }
 
 /** An admin's control gets an answer; a deadline or a fact asks for none. */

@@ -61,6 +61,7 @@ export function followerControl(
     cancelJob: refuse,
     retryJob: refuse,
     steerDeployment: refuse,
+    steerUpgrade: refuse,
     validateOrders: refuse,
     forgetDeployment: refuse,
     createToken: refuse,

@@ -2,6 +2,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { DEPLOYMENT_STATES, type DeploymentView } from '../control/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../control/views.ts'
 import { isSpread } from '../kinds/group/spread.ts'
+import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../control/upgrade-views.ts'
 
 /** Whether a condition holds, may still come to hold, or never will. */
 export type ConditionState = 'holds' | 'not-yet' | 'never'
@@ -31,6 +32,7 @@ const KNOWN: Readonly<Record<string, readonly string[]>> = {
   job: JOB_STATES,
   group: [...GROUP_STATES, 'committed', 'applied', 'revision=N'],
   deployment: DEPLOYMENT_STATES,
+  offer: [...UPGRADE_STATES, 'ended'],
   node: [...NODE_LIFECYCLES, ...NODE_LIVENESS],
 }
 
@@ -49,6 +51,8 @@ const OF_KIND: Readonly<Record<string, (text: string) => Condition | undefined>>
     DEPLOYMENT_STATES.some(state => state === text)
       ? view => deploymentVerdict(view as DeploymentView, text)
       : undefined,
+  offer: text =>
+    KNOWN['offer']?.includes(text) ? view => upgradeVerdict(view as UpgradeView, text) : undefined,
   node(text) {
     if (NODE_LIVENESS.includes(text)) return view => yes((view as NodeView).liveness === text)
     return NODE_LIFECYCLES.includes(text) ? view => yes((view as NodeView).lifecycle === text) : undefined
@@ -94,6 +98,12 @@ function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: str
   if (wanted !== 'ready' && wanted !== 'committed') return yes(state === wanted)
   if (state === wanted && held === undefined) return 'holds'
   return actions.includes('retry') ? 'never' : 'not-yet'
+}
+
+function upgradeVerdict({ state }: UpgradeView, wanted: string): ConditionState {
+  const isOpen = OPEN_UPGRADE_STATES.includes(state)
+  if (state === wanted || (wanted === 'ended' && !isOpen)) return 'holds'
+  return isOpen ? 'not-yet' : 'never'
 }
 
 function yes(holds: boolean): ConditionState {

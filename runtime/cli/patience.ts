@@ -20,6 +20,8 @@ const GOING: ReadonlySet<string | undefined> = new Set([
   'rolling',
   'changing',
   'deleting',
+  'finishing',
+  'returning',
 ])
 
 /**

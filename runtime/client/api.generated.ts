@@ -202,7 +202,7 @@ export interface Deployment {
   readonly path: string
   readonly labels: { readonly [key: string]: string }
   readonly uses: string
-  /** of the offer */
+  /** of the offer: the one that is declared */
   readonly version: number
   /** the newest version of the offer */
   readonly latest: number
@@ -227,6 +227,14 @@ export interface Deployment {
   readonly by: string
   /** ISO 8601, UTC */
   readonly updatedAt: string
+  /** the version with which it was last seen ready */
+  readonly running?: number
+  /** why it is not with the newest version */
+  readonly behind?: {
+    readonly is: "stranded" | "at-gate" | "going-back" | "went-back" | "left-out" | "upgrading" | "waiting" | "upgraded" | "pinned" | "never" | "current"
+    readonly reason: string
+  }
+  readonly upgrade?: "first" | "never"
   /** its document names `version` */
   readonly pinned?: boolean
   /** it is only shared with the caller: all but path, offer, engine, state and outputs is left empty */
@@ -812,6 +820,10 @@ export interface Offer {
   readonly form?: { readonly [key: string]: unknown }
   /** how often its deployments are looked at for drift, such as 6h, or never; default: 1d */
   readonly lookEvery?: string
+  readonly upgrade?: {
+    /** a gradual Policy by which each new version reaches the deployments */
+    readonly policy: string
+  }
   /** files by their paths, in place of those beside this file */
   readonly files?: { readonly [key: string]: string }
   readonly source?: {
@@ -1293,6 +1305,58 @@ export interface Token {
   readonly nodes?: ReadonlyArray<string>
   /** its nodes are forgotten when they end, and give their use back */
   readonly ephemeral?: boolean
+}
+
+export interface Upgrade {
+  readonly offer: string
+  readonly state: "none" | "pending" | "rolling" | "paused" | "finishing" | "succeeded" | "committed" | "incomplete" | "returning" | "undone" | "stranded"
+  /** the one that it brings */
+  readonly version: number
+  /** the newest version of the offer */
+  readonly latest: number
+  /** counts the upgrades of this offer */
+  readonly number: number
+  /** the one that has begun last, from 1 */
+  readonly wave: number
+  readonly waves: ReadonlyArray<{
+    readonly reach: string
+    readonly ordered: number
+    readonly upgraded: number
+    readonly failed: number
+    /** how many it was to add; told to the offer's owner */
+    readonly planned?: number
+  }>
+  /** what it waits for, or how it ended */
+  readonly reason: string
+  readonly needsPerson: boolean
+  /** of all deployments for the offer's owner; for others, of those that they may see */
+  readonly counts: {
+    readonly stranded: number
+    readonly "at-gate": number
+    readonly "going-back": number
+    readonly "went-back": number
+    readonly "left-out": number
+    readonly upgrading: number
+    readonly waiting: number
+    readonly upgraded: number
+    readonly pinned: number
+    readonly never: number
+    readonly current: number
+  }
+  /** the first few of those behind that the caller may see */
+  readonly deployments: ReadonlyArray<{
+    readonly path: string
+    readonly is: "stranded" | "at-gate" | "going-back" | "went-back" | "left-out" | "upgrading" | "waiting" | "upgraded" | "pinned" | "never" | "current"
+    readonly reason: string
+    readonly wave?: number
+  }>
+  readonly actions: ReadonlyArray<"start" | "pause" | "resume" | "promote" | "abort" | "retry" | "undo">
+  readonly policy?: string
+  /** when its bake ends */
+  readonly until?: string
+  readonly by?: string
+  /** ISO 8601, UTC */
+  readonly startedAt?: string
 }
 
 export interface Validation {
@@ -2132,6 +2196,59 @@ export interface CatalogEntryPage {
   readonly items: ReadonlyArray<CatalogEntry>
   /** cursor of the next page */
   readonly next: string | null
+}
+
+export interface PostCatalogNameRolloutStartBody {
+  /** of the upgrade that was looked at: refused when it is another by now */
+  readonly number?: number
+  /** the wave that was looked at: refused when it is another by now */
+  readonly wave?: number
+  /** default: that of the offer, or of the upgrade before */
+  readonly policy?: string
+}
+
+export interface PostCatalogNameRolloutPauseBody {
+  /** of the upgrade that was looked at: refused when it is another by now */
+  readonly number?: number
+  /** the wave that was looked at: refused when it is another by now */
+  readonly wave?: number
+}
+
+export interface PostCatalogNameRolloutResumeBody {
+  /** of the upgrade that was looked at: refused when it is another by now */
+  readonly number?: number
+  /** the wave that was looked at: refused when it is another by now */
+  readonly wave?: number
+}
+
+export interface PostCatalogNameRolloutPromoteBody {
+  /** of the upgrade that was looked at: refused when it is another by now */
+  readonly number?: number
+  /** the wave that was looked at: refused when it is another by now */
+  readonly wave?: number
+}
+
+export interface PostCatalogNameRolloutAbortBody {
+  /** of the upgrade that was looked at: refused when it is another by now */
+  readonly number?: number
+  /** the wave that was looked at: refused when it is another by now */
+  readonly wave?: number
+}
+
+export interface PostCatalogNameRolloutRetryBody {
+  /** of the upgrade that was looked at: refused when it is another by now */
+  readonly number?: number
+  /** the wave that was looked at: refused when it is another by now */
+  readonly wave?: number
+  /** default: that of the offer, or of the upgrade before */
+  readonly policy?: string
+}
+
+export interface PostCatalogNameRollbackBody {
+  /** of the upgrade that was looked at: refused when it is another by now */
+  readonly number?: number
+  /** the wave that was looked at: refused when it is another by now */
+  readonly wave?: number
 }
 
 export interface QuotaPage {
@@ -3544,6 +3661,79 @@ export interface GetCatalogNameParameters {
   readonly name: string
 }
 
+export interface GetCatalogNameRolloutParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  /** as central knew it after the record of this sequence: a replay */
+  readonly at?: number | undefined
+  readonly name: string
+}
+
+export interface PostCatalogNameRolloutStartParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostCatalogNameRolloutStartBody
+}
+
+export interface PostCatalogNameRolloutPauseParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostCatalogNameRolloutPauseBody
+}
+
+export interface PostCatalogNameRolloutResumeParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostCatalogNameRolloutResumeBody
+}
+
+export interface PostCatalogNameRolloutPromoteParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostCatalogNameRolloutPromoteBody
+}
+
+export interface PostCatalogNameRolloutAbortParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostCatalogNameRolloutAbortBody
+}
+
+export interface PostCatalogNameRolloutRetryParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostCatalogNameRolloutRetryBody
+}
+
+export interface PostCatalogNameRollbackParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostCatalogNameRollbackBody
+}
+
 export interface GetDependenciesParameters {
   /** wait until this replica has folded this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -4307,6 +4497,22 @@ export interface Operations {
   getCatalog(parameters?: GetCatalogParameters, options?: CallOptions): Promise<CatalogEntryPage>
   /** `GET /api/v1/catalog/{name}`: One offer, with its form */
   getCatalogName(parameters: GetCatalogNameParameters, options?: CallOptions): Promise<CatalogEntry>
+  /** `GET /api/v1/catalog/{name}/rollout`: The upgrade of an offer's deployments: its waves, and who is behind */
+  getCatalogNameRollout(parameters: GetCatalogNameRolloutParameters, options?: CallOptions): Promise<Upgrade>
+  /** `POST /api/v1/catalog/{name}/rollout/start`: Bring the offer's newest version to its deployments, in waves */
+  postCatalogNameRolloutStart(parameters: PostCatalogNameRolloutStartParameters, options?: WriteOptions): Promise<Upgrade>
+  /** `POST /api/v1/catalog/{name}/rollout/pause`: Place no further order; those that are placed go on */
+  postCatalogNameRolloutPause(parameters: PostCatalogNameRolloutPauseParameters, options?: WriteOptions): Promise<Upgrade>
+  /** `POST /api/v1/catalog/{name}/rollout/resume`: Go on with a paused upgrade */
+  postCatalogNameRolloutResume(parameters: PostCatalogNameRolloutResumeParameters, options?: WriteOptions): Promise<Upgrade>
+  /** `POST /api/v1/catalog/{name}/rollout/promote`: Begin the next wave, or go on without the orders that wait; no plan passes a gate by it */
+  postCatalogNameRolloutPromote(parameters: PostCatalogNameRolloutPromoteParameters, options?: WriteOptions): Promise<Upgrade>
+  /** `POST /api/v1/catalog/{name}/rollout/abort`: Give the upgrade up: what it has moved goes back, each through its gate */
+  postCatalogNameRolloutAbort(parameters: PostCatalogNameRolloutAbortParameters, options?: WriteOptions): Promise<Upgrade>
+  /** `POST /api/v1/catalog/{name}/rollout/retry`: Upgrade again those that are still behind */
+  postCatalogNameRolloutRetry(parameters: PostCatalogNameRolloutRetryParameters, options?: WriteOptions): Promise<Upgrade>
+  /** `POST /api/v1/catalog/{name}/rollback`: Take this version back from all that upgrades brought it to, each through its gate */
+  postCatalogNameRollback(parameters: PostCatalogNameRollbackParameters, options?: WriteOptions): Promise<Upgrade>
   /** `GET /api/v1/dependencies`: Which deployment refers to which, in the order of making */
   getDependencies(parameters?: GetDependenciesParameters, options?: CallOptions): Promise<Dependencies>
   /** `GET /api/v1/dependencies/graph`: Which deployment refers to which, in the order of making */
@@ -4569,6 +4775,14 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   postAppsNodeNameRetry: {"method":"POST","path":"/api/v1/apps/{node}/{name}/retry"},
   getCatalog: {"method":"GET","path":"/api/v1/catalog","takesIndex":true},
   getCatalogName: {"method":"GET","path":"/api/v1/catalog/{name}","takesIndex":true},
+  getCatalogNameRollout: {"method":"GET","path":"/api/v1/catalog/{name}/rollout","takesIndex":true},
+  postCatalogNameRolloutStart: {"method":"POST","path":"/api/v1/catalog/{name}/rollout/start"},
+  postCatalogNameRolloutPause: {"method":"POST","path":"/api/v1/catalog/{name}/rollout/pause"},
+  postCatalogNameRolloutResume: {"method":"POST","path":"/api/v1/catalog/{name}/rollout/resume"},
+  postCatalogNameRolloutPromote: {"method":"POST","path":"/api/v1/catalog/{name}/rollout/promote"},
+  postCatalogNameRolloutAbort: {"method":"POST","path":"/api/v1/catalog/{name}/rollout/abort"},
+  postCatalogNameRolloutRetry: {"method":"POST","path":"/api/v1/catalog/{name}/rollout/retry"},
+  postCatalogNameRollback: {"method":"POST","path":"/api/v1/catalog/{name}/rollback"},
   getDependencies: {"method":"GET","path":"/api/v1/dependencies","takesIndex":true},
   getDependenciesGraph: {"method":"GET","path":"/api/v1/dependencies/graph","takesIndex":true},
   getQuotas: {"method":"GET","path":"/api/v1/quotas","takesIndex":true},

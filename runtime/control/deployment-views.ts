@@ -7,6 +7,7 @@ import type {
   EngineName,
   ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
+import type { StandingView } from './upgrade-views.ts'
 
 /** An offer, as those see it who may order it. */
 export interface OfferView {
@@ -67,9 +68,14 @@ export interface DeploymentView {
   readonly shared?: { readonly sealed: readonly string[] }
   readonly labels: Readonly<Record<string, string>>
   readonly uses: string
-  /** Of the offer: the one that it is pinned to, and the newest. */
+  /** Of the offer: the one that is declared, and the newest. */
   readonly version: number
   readonly latest: number
+  /** The version with which its engine last said that it is ready; left out before. */
+  readonly running?: number
+  /** Why it is not with the newest version, or cannot leave one that went back. */
+  readonly behind?: StandingView
+  readonly upgrade?: 'first' | 'never'
   /** Its document names `version`. */
   readonly pinned?: true
   readonly with: Readonly<Record<string, CborValue>>
@@ -133,7 +139,7 @@ export interface DeploymentFilter {
   readonly below?: string
   /** Words, each a part of its path, offer, state, groups or labels, or of its marks `held`, `behind`, `unlooked`. */
   readonly search?: string
-  /** Whether its offer has a newer version. */
+  /** Whether its offer has a newer version than the one that runs, or is declared. */
   readonly behind?: boolean
   /** Only those whose manifests go to Git. */
   readonly delivered?: true

@@ -40,9 +40,10 @@ import type {
   RevisionView,
   TokenView,
 } from './views.ts'
+import type { UpgradeView } from './upgrade-views.ts'
 
 /** What can be asked of any state: the present one, or one that was. */
-export interface StateReads extends DeploymentReads, PlatformReads {
+export interface StateReads extends DeploymentReads, UpgradeReads, PlatformReads {
   /** A job that `keep` leaves out is as if it were not there. */
   job(id: string, keep?: Reader['seesJob']): JobView
   jobs(
@@ -115,6 +116,14 @@ export interface DeploymentReads {
   /** The newest plan: the one at the gate, the one that was applied, or the one that mends drift. */
   deploymentPlan(path: string): Promise<EnginePlanView>
   jobLog(id: string): Promise<JobLogView>
+}
+
+export interface UpgradeReads {
+  /** It names only the deployments that `shows` lets through, and counts the others only for the offer's owner. */
+  upgrade(
+    offer: string,
+    sight?: { readonly isOwner: boolean; readonly shows: (path: string) => boolean },
+  ): UpgradeView
 }
 
 /** Who is let in, and what they may see and do. */

@@ -11,6 +11,7 @@ import type { DiffView, PlanView } from './reads.ts'
 import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
 import type { JobView, NodeView } from './views.ts'
+import type { UpgradeAction, UpgradeWish } from './upgrade-views.ts'
 
 /** Manifests and entries. */
 export interface DeclarationWrites {
@@ -55,6 +56,10 @@ export interface DeploymentWrites {
   forgetDeployment(path: string, ifMatchVersion: number | undefined, caller: Caller): Promise<JobView>
   /** All that would refuse these Deployments, for the caller or for a member of `team`. No engine is asked. */
   validateOrders(sources: readonly ManifestSource[], caller: Caller, team?: string): Promise<ValidationView>
+}
+
+export interface UpgradeWrites {
+  steerUpgrade(offer: string, action: UpgradeAction, caller: Caller, wish?: UpgradeWish): Promise<void>
 }
 
 /** Changes that wait for approvals. */
@@ -144,7 +149,14 @@ export interface AccessWrites {
 
 /** What only the leader answers: writes, which resolve when they are durable, and plans of the newest state. */
 export interface ControlWrites
-  extends DeclarationWrites, DeploymentWrites, RolloutWrites, RequestWrites, SealWrites, AccessWrites {
+  extends
+    DeclarationWrites,
+    DeploymentWrites,
+    UpgradeWrites,
+    RolloutWrites,
+    RequestWrites,
+    SealWrites,
+    AccessWrites {
   drainNode(name: string, caller: Caller): Promise<NodeView>
   undrainNode(name: string, caller: Caller): Promise<NodeView>
   removeNode(name: string, caller: Caller): Promise<void>

@@ -20,6 +20,8 @@ import { rolloutChart } from '../../actors/rollout/chart.ts'
 import { stackChart } from '../../actors/stack/chart.ts'
 import { subscriptionChart } from '../../actors/subscription/chart.ts'
 import { tokenChart } from '../../actors/token/chart.ts'
+import { turnChart } from '../../actors/turn/chart.ts'
+import { upgradeChart } from '../../actors/upgrade/chart.ts'
 import type { AnyChart } from '../../actors/vocabulary/chart.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
 import { earlierPolicies } from '../../policies/earlier-versions.ts'
@@ -51,6 +53,8 @@ export const charts: readonly AnyChart[] = [
   stackChart,
   subscriptionChart,
   tokenChart,
+  turnChart,
+  upgradeChart,
   ...[...builtInPolicies.values(), ...earlierPolicies].map(policyChartOf),
 ]
 

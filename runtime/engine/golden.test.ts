@@ -14,6 +14,7 @@ import { ADMIN, declare, SYSTEM, TestEngine } from './engine.test.kit.ts'
 import { tellApprovals, tellHistory, tellPeople, tellRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
 import { tellLooks, tellReferences } from '../central/deployments/played-platform.test.kit.ts'
+import { tellUpgrades } from '../central/deployments/played-upgrades.test.kit.ts'
 import { routes } from './routes/routes.ts'
 import { tellStacks } from './stack-story.test.kit.ts'
 import { type Deed, PRELUDE, Storyteller } from './story.test.kit.ts'
@@ -340,6 +341,7 @@ async function written(): Promise<string> {
   await tellApprovals(engine)
   await tellReferences(engine)
   await tellLooks(engine)
+  await tellUpgrades(engine)
   // Since then only the leads change anything of that group.
   const labelled = { kind: 'Group', metadata: { name: 'closed', labels: { tier: 'one' } } }
   const spec = { sets: ['/closed'], policy: 'eventual' }

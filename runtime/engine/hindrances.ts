@@ -46,6 +46,7 @@ const ASKED: Readonly<
 > = {
   group: group => ({ route: 'control', body: { group } }),
   deployment: path => ({ route: 'steer-stack', body: { path: `/${path}`, action: 'abort' } }),
+  upgrade: offer => ({ route: 'steer-upgrade', body: { offer } }),
   key: name => ({ route: 'create-key', body: { name } }),
   node: node => ({ route: 'drain-node', body: { node } }),
   configset: path => {

@@ -3,7 +3,7 @@ import type { KeyEdit } from '../../actors/job/context.ts'
 import type { DeploymentSpec, Order, StackContext } from '../../actors/stack/context.ts'
 import { engineOf, type OfferSpec, optionsOf } from '../../actors/stack/offer.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
-import { stackAddress } from '../../actors/vocabulary/addresses.ts'
+import { stackAddress, upgradeAddress } from '../../actors/vocabulary/addresses.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { argoOf, type Deliver } from '../../actors/vocabulary/delivery.ts'
@@ -60,12 +60,41 @@ export function orderOf(
   const spec = given as unknown as DeploymentSpec
   const stack = contextAt(preparation.view, stackAddress(path))
   const offer = offerFor(preparation, by, spec, stack, documents)
+  const made = madeOf(preparation.view, { path, spec, labels }, offer, documents, checkForm)
+  const carried = upgradeUnderWay(stack, spec) !== undefined && { isUpgrade: true as const }
+  return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made, ...carried } }
+}
+
+/**
+ * What a deployment's document orders, with another version of its offer. It has no job yet. Its author stays who
+ * declared it, since rules and shares go by that person's teams. Throws as `ordersOf` does.
+ */
+export function orderAt({ view, blob }: Preparation, stack: StackContext, pin: Order['offer']): PlacedOrder {
+  const { path, declared } = stack
+  const { by, spec, labels } = declared
+  const made = madeOf(view, { path, spec, labels }, { ...offerIn(blob(pin.digest)), ...pin }, [])
+  const order: Order = { jobs: [], by, to: 'change', spec, labels, ...made, isUpgrade: true }
+  // References that were allowed once stay so, also when their author has left.
+  const placesOf = ({ needs = [] }: Order) => digestOf(needs.map(need => [need.path, need.output, need.at]))
+  if (placesOf(order) === placesOf(declared))
+    return { path, order: { ...order, ...(declared.needs && { needs: declared.needs }) } }
+  return withReferencesChecked(view, by, [{ path, order }])[0] ?? { path, order }
+}
+
+function madeOf(
+  view: StateView,
+  { path, spec, labels }: Pick<Order, 'spec' | 'labels'> & { readonly path: string },
+  offer: OfferVersion,
+  documents: readonly ManifestDocument[],
+  checkForm = refuseUnfitValues,
+) {
+  const stack = contextAt(view, stackAddress(path))
   const { engine, module, runners, options } = engineFor(spec.uses, offer.spec, path, {
     ...labels,
-    ...labelsAbove(preparation.view, path, documents),
+    ...labelsAbove(view, path, documents),
   })
   refuseOtherMaker(stack, spec.uses, engine)
-  refuseUnfitDelivery(preparation.view, stack, options?.deliver, documents)
+  refuseUnfitDelivery(view, stack, options?.deliver, documents)
   if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
     throw invalid(
       `with these labels the state of ${path} would go to other runners: keep its labels`,
@@ -77,7 +106,7 @@ export function orderOf(
   checkForm(spec.uses, form, values, needs)
   const inputs = digestOf([offer.digest, engine, module, values, ...(options ? [options] : [])])
   const pin = { version: offer.version, digest: offer.digest }
-  const made = {
+  return {
     offer: pin,
     engine,
     module,
@@ -85,10 +114,25 @@ export function orderOf(
     runners,
     values,
     inputs,
-    digest: digestOf([inputs, given, labels]),
+    digest: digestOf([inputs, spec as unknown as Entries, labels]),
     ...(needs.length > 0 && { needs }),
   }
-  return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made } }
+}
+
+/**
+ * The open order of an upgrade, up or back. A document that is declared meanwhile gets its version, so that a Source
+ * does not call the upgrade off. A pin does, and `upgrade: never` does until the apply has begun.
+ */
+function upgradeUnderWay(stack: StackContext | undefined, { version, upgrade }: DeploymentSpec) {
+  if (stack?.declared.isUpgrade !== true || stack.order === null || stack.isDeleting) return undefined
+  const hasBegun = stack.touched?.offer.version === stack.declared.offer.version
+  return version === undefined && (upgrade !== 'never' || hasBegun) ? stack.declared : undefined
+}
+
+/** The version that new deployments get in place of the newest, when the upgrade to that one went back. */
+export function fallbackFor(view: StateView, offer: string, newest: number): number | undefined {
+  const upgrade = contextAt(view, upgradeAddress(offer))
+  return upgrade?.to.version === newest && upgrade.back !== null ? upgrade.fallback : undefined
 }
 
 /** A manifest need not list what deployments gave a ConfigSet or a group: to apply it again takes no address away. */
@@ -154,19 +198,20 @@ export function offerIn(bytes: Uint8Array): OfferContent {
   return content
 }
 
-/** The version that is named; else the one that runs; else the newest. */
+/** The version that is named; else that of an upgrade under way; else the one that runs; else the newest. */
 function offerFor(
   { view, blob }: Preparation,
   by: string,
-  { uses, version: named }: DeploymentSpec,
+  spec: DeploymentSpec,
   stack: StackContext | undefined,
   together: readonly ManifestDocument[],
 ): OfferVersion {
+  const { uses, version: named } = spec
   const known = declaredDocument(view, 'offer', uses)
   const coming = plainOf(together, 'offer').find(({ name }) => name === uses)
   // Both: an offer that comes with the order must not open the older versions of one that is for other teams.
   const specs = [coming, known].filter(one => one !== undefined).map(one => one.spec)
-  if (specs.length === 0 || !specs.every(spec => isOfferedTo(view, by, spec)))
+  if (specs.length === 0 || !specs.every(one => isOfferedTo(view, by, one)))
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `your catalog has no offer ${uses}: konor get catalog`, {
       details: { offer: uses },
     })
@@ -174,7 +219,8 @@ function offerFor(
   const isNew = coming !== undefined && documentDigest(coming) !== known?.head.digest
   const newest = (versions[0]?.version ?? 0) + Number(isNew)
   const own = stack?.declared.spec.uses === uses ? [stack.applied, stack.previous, stack.declared] : []
-  const wanted = named ?? own[0]?.offer.version ?? newest
+  const present = own.length === 0 ? undefined : (upgradeUnderWay(stack, spec) ?? own[0])
+  const wanted = named ?? present?.offer.version ?? fallbackFor(view, uses, newest) ?? newest
   if (isNew && wanted === newest)
     return {
       ...(documentContent(coming) as unknown as OfferContent),

@@ -42,6 +42,7 @@ import {
   WITHDRAW_ACTION,
 } from './routes/declare-body.ts'
 import { refuseDenied } from './rules.ts'
+import { refuseUnfitPolicies } from './upgrade-policy.ts'
 
 /** What becomes of sealed values, by the action of a job. */
 const MODES: Readonly<Record<string, SealEntries['sealed']>> = {
@@ -94,6 +95,7 @@ export function prepareApply(
     declared,
   )
   refuseDenied(preparation.view, orders, declared)
+  refuseUnfitPolicies(preparation.view, declared)
   if (!isOfOutputs && request.action !== SEAL_ACTION)
     refuseEditedOutputs(preparation, declared, namedIn(wishes).edits ?? [])
   const isEdit = wishes.some(({ edit }) => edit !== undefined)

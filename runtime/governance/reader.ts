@@ -22,7 +22,9 @@ const SEES_ALL: Reader = {
   isKept: () => false,
 }
 /** Kinds whose addresses end with a path. */
-const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack'])
+const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack', 'turn'])
+/** Addresses that belong to an offer, with its name. */
+const OF_OFFER = /^(?:offer|upgrade|policy-run\/offer(?=\/[^/]+\/))\/([^/]+)/
 
 /** Who sees what is said here alone; lists, counts, events and refusals ask a reader. */
 export function readerOf(view: StateView, principal: string): Reader {
@@ -53,7 +55,8 @@ export function readerOf(view: StateView, principal: string): Reader {
       const job = contextAt(view, address)
       return job !== undefined && !seesJob(job)
     }
-    if (text.startsWith('offer/')) return !seesOffer(restOf(address))
+    const offer = OF_OFFER.exec(text)?.[1]
+    if (offer !== undefined) return !seesOffer(offer)
     const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : text
     return isPath(path) && !may('viewer', path)
   }

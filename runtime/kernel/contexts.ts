@@ -19,6 +19,8 @@ import type { RolloutContext } from '../../actors/rollout/context.ts'
 import type { StackContext } from '../../actors/stack/context.ts'
 import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
 import type { TokenContext } from '../../actors/token/chart.ts'
+import type { TurnContext } from '../../actors/turn/chart.ts'
+import type { UpgradeContext } from '../../actors/upgrade/context.ts'
 import type { PolicyContext as PolicyRunContext } from '../../policies/vocabulary/context.ts'
 
 /**
@@ -48,6 +50,8 @@ export interface Contexts {
   readonly stack: StackContext
   readonly sub: SubscriptionContext
   readonly token: TokenContext
+  readonly turn: TurnContext
+  readonly upgrade: UpgradeContext
   // Plain documents of every kind share one chart.
   readonly document: DocumentContext
   readonly deployment: DocumentContext

@@ -105,7 +105,7 @@ function deployment(read: ReadDocument, view: Fields): ReadDocument {
   }
 }
 
-type OrderField = 'path' | 'labels' | 'uses' | 'version' | 'with' | 'for' | 'share' | 'prefix'
+type OrderField = 'path' | 'labels' | 'uses' | 'version' | 'with' | 'for' | 'share' | 'prefix' | 'upgrade'
 
 /** The document of a Deployment from the fields of its view, without those that are empty. */
 export function deploymentDocument(view: Readonly<Partial<Record<OrderField, unknown>>>): object {
@@ -115,7 +115,7 @@ export function deploymentDocument(view: Readonly<Partial<Record<OrderField, unk
     apiVersion: API_VERSION,
     kind: 'Deployment',
     metadata: said('path', 'labels'),
-    spec: said('uses', 'version', 'with', 'for', 'share', 'prefix'),
+    spec: said('uses', 'version', 'with', 'for', 'share', 'prefix', 'upgrade'),
   }
 }
 

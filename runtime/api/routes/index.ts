@@ -28,6 +28,7 @@ import { requestRoutes, whoAmIRoute } from './requests.ts'
 import { sealRoutes } from './seal.ts'
 import { sessionRoutes, sessionTicketRoutes } from './session.ts'
 import { gitHookRoute, sourceRoutes } from './sources.ts'
+import { upgradeRoutes } from './upgrades.ts'
 
 /**
  * Declares the routes of one resource; each runs in a scope of its own. `../route-facts.ts` says what their
@@ -60,6 +61,7 @@ export const routes: readonly DeclareRoutes[] = [
   nodeRoutes,
   appRoutes,
   catalogRoutes,
+  upgradeRoutes,
   dependencyRoutes,
   quotaRoutes,
   orderRoutes,

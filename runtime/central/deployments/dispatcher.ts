@@ -36,6 +36,7 @@ import {
   recordResolution,
   resolutionOf,
 } from './record-progress.ts'
+import { Upgrader } from './upgrader.ts'
 
 /** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
 export const RUNNER_LEASE_MS = 10 * 60_000
@@ -81,6 +82,7 @@ export class Dispatcher {
   readonly #previews: Previews
   readonly #startedAtMs: number
   readonly #follower: OutputFollower
+  readonly #upgrader: Upgrader
   readonly #unsubscribe: () => void
   #cancelLook: CancelTimer | undefined
   #isStopped = false
@@ -91,6 +93,7 @@ export class Dispatcher {
     this.#startedAtMs = clock.monotonicMs()
     this.#previews = new Previews(clock)
     this.#follower = new OutputFollower({ ...options, look: stack => this.look(stack, 'following') })
+    this.#upgrader = new Upgrader({ ...options, look: stack => this.look(stack, 'following') })
     this.#unsubscribe = leader.onFolded(({ changed }) => {
       for (const address of changed)
         if (hasKind(address, 'stack')) this.#look(address.slice('stack'.length))
@@ -102,6 +105,7 @@ export class Dispatcher {
   stop(): void {
     this.#isStopped = true
     this.#follower.stop()
+    this.#upgrader.stop()
     this.#unsubscribe()
     this.#cancelLook?.()
     this.#previews.end('this central leads no more')

@@ -137,7 +137,7 @@ export class CourseTrace {
       ...now,
       offer: cohort?.offer,
       target: cohort === undefined ? (last === undefined ? 'all' : 'the rest') : reachText(cohort.to),
-      later: isPlanned ? planned.slice(cohort.wave).map(reachText) : [],
+      later: isPlanned ? planned.slice(cohort.wave).map(to => reachText(to)) : [],
       nodes: new Map(),
     }
     this.waves.push(wave)

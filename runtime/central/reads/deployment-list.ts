@@ -7,10 +7,10 @@ import {
   type DeploymentState,
 } from '../../control/deployment-views.ts'
 import type { PageRequest } from '../../control/views.ts'
-import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import { failedLook } from '../../engine/looks.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { pageOf } from './page-of.ts'
+import { isBehind } from './upgrade-words.ts'
 
 /** What a list has to know of every deployment; only those of one page get a whole view. */
 export interface Listed {
@@ -56,14 +56,14 @@ function matcherOf(
   const prefix = below === undefined || below.endsWith('/') ? below : `${below}/`
   return ({ record, state, isHeld }: Listed): boolean => {
     const { path, declared } = contextOf(record)
-    const { spec, labels, offer } = declared
+    const { spec, labels } = declared
     if (uses !== undefined && spec.uses !== uses) return false
     if (delivered === true && declared.options?.deliver === undefined) return false
     if (prefix !== undefined && !`${path}/`.startsWith(prefix)) return false
     if (behind === undefined && words.length === 0) return true
-    const isBehind = offer.version < (declaredDocument(view, 'offer', spec.uses)?.head.version ?? 0)
-    if (behind !== undefined && behind !== isBehind) return false
-    const marks = [state, isHeld ? 'held' : '', isBehind ? 'behind' : '']
+    const isOlder = isBehind(view, contextOf(record))
+    if (behind !== undefined && behind !== isOlder) return false
+    const marks = [state, isHeld ? 'held' : '', isOlder ? 'behind' : '']
     const labelled = Object.entries(labels).map(pair => pair.join('='))
     // What a search finds must not tell more of a shared deployment than its view does.
     const unlooked = failedLook(view, contextOf(record)) ? 'unlooked' : ''

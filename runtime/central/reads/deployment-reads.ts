@@ -41,6 +41,7 @@ import { argoWaitText, deliveryField } from './delivery-view.ts'
 import { listDeployments } from './deployment-list.ts'
 import { livenessOf, notFound } from './look-up.ts'
 import { pageOf } from './page-of.ts'
+import { behindOf } from './upgrade-words.ts'
 
 const PAST_CONFLICT = 'goes on once that is taken back, and otherwise offers to overwrite it, at the gate'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
@@ -230,6 +231,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const { spec, labels, offer, engine } = declared
   const { state, waitsFor } = conditionOf(view, record)
   const isHeld = isHeldIn(view, state, stack)
+  const behind = behindOf(view, record)
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
     path,
@@ -237,6 +239,9 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     uses: spec.uses,
     version: offer.version,
     latest: declaredDocument(view, 'offer', spec.uses)?.head.version ?? offer.version,
+    ...(stack.applied !== null && { running: stack.applied.offer.version }),
+    ...(behind && { behind }),
+    ...(spec.upgrade && { upgrade: spec.upgrade }),
     ...(spec.version !== undefined && { pinned: true as const }),
     with: spec.with ?? {},
     for: spec.for ?? [],
@@ -333,10 +338,12 @@ function reachText(view: StateView, { path, order, applied, plan }: StackContext
 /** What an order changes that no engine's plan shows. */
 function orderChanges({ order, applied }: StackContext): string {
   if (order === null || applied === null || order.to === 'destroy') return ''
-  const fields = (['with', 'for', 'share', 'prefix'] as const).filter(
+  const fields = (['with', 'for', 'share', 'prefix', 'upgrade'] as const).filter(
     field => digestOf(order.spec[field] ?? null) !== digestOf(applied.spec[field] ?? null),
   )
   const shown = fields.map(field => `${field} ${JSON.stringify(order.spec[field] ?? null).slice(0, 200)}`)
+  if (order.offer.version !== applied.offer.version)
+    shown.unshift(`version ${order.offer.version} of ${order.spec.uses} in place of ${applied.offer.version}`)
   return shown.length === 0 ? '' : `, ordered now: ${shown.join(', ')}`
 }
 

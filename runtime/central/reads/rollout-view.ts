@@ -105,10 +105,10 @@ function servedOf({ activated, activatedOffline, applied, appliedOffline }: Coun
 }
 
 /** `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
-export function reachText(to: Reach): string {
-  if (typeof to === 'number') return to === 1 ? '1 node' : `${to} nodes`
+export function reachText(to: Reach, noun = 'node'): string {
+  if (typeof to === 'number') return to === 1 ? `1 ${noun}` : `${to} ${noun}s`
   if (typeof to === 'string') return to
-  if (!('where' in to)) return `${reachText(to.count)} for each ${to.perLabel}`
+  if (!('where' in to)) return `${reachText(to.count, noun)} for each ${to.perLabel}`
   return Object.entries(to.where)
     .map(([label, value]) => `${label}=${value}`)
     .join(',')

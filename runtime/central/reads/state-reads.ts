@@ -31,6 +31,7 @@ import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
 import type { TimeReference } from './rollout-view.ts'
+import { createUpgradeReads } from './upgrade-reads.ts'
 
 export interface StateSources {
   readonly standing: PositionedState
@@ -55,6 +56,7 @@ export function createStateReads({ standing, blobs, now, wallMs, kinds, version 
     ...policyReads(standing),
     ...createDocumentReads(standing),
     ...createDeploymentReads(standing, blobs),
+    ...createUpgradeReads(standing, now),
     ...createPlatformReads(standing),
     ...createRequestReads(standing, blobs),
     findKeys: (words, limit, keep = () => true) => findKeys(standing.view, blobs, { words, limit, keep }),

@@ -9,6 +9,7 @@ import { rolloutWrites } from './rollout-writes.ts'
 import { sealWrites } from './seal-writes.ts'
 import { tokenWrites } from './token-writes.ts'
 import type { WritesContext } from './writes-context.ts'
+import { upgradeWrites } from './upgrade-writes.ts'
 
 /** The writing half of `Control`: every method is one input, and resolves when its record is durable. */
 export function createWrites(context: WritesContext): ControlWrites {
@@ -22,5 +23,6 @@ export function createWrites(context: WritesContext): ControlWrites {
     ...nodeWrites(context),
     ...sealWrites(context),
     ...deploymentWrites(context),
+    ...upgradeWrites(context),
   }
 }

@@ -13,7 +13,7 @@ import { isUsed } from '../../engine/dependencies.ts'
 import { declaredDocument, documentDigest } from '../../engine/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
-import { type OfferContent, plainOf } from '../../engine/orders.ts'
+import { fallbackFor, type OfferContent, plainOf } from '../../engine/orders.ts'
 import { type JobRequest, plainJob, prepareApply } from '../../engine/prepare-apply.ts'
 import { refuseUsedDeployment } from '../../engine/references.ts'
 import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.ts'
@@ -235,7 +235,15 @@ export function deploymentWarnings(
       ? `${path} has drifted: an order with other values, or another version, also undoes what was changed by hand`
       : [],
   )
-  return [...open, ...alike, ...mended.slice(0, USED_NAMED_MAX), ...used.slice(0, USED_NAMED_MAX)]
+  const older = plainOf(documents, 'deployment').flatMap(({ name: path, spec: given }) => {
+    const { uses, version } = given as unknown as DeploymentSpec
+    const newest = declaredDocument(view, 'offer', uses)?.head.version ?? 0
+    const fallback = fallbackFor(view, uses, newest)
+    const isMade = (contextAt(view, stackAddress(path))?.applied ?? null) !== null
+    if (fallback === undefined || version !== undefined || isMade || hiddenAt(view, shownTo, path)) return []
+    return `the upgrade of ${uses} to version ${newest} went back, so ${path} gets version ${fallback}`
+  })
+  return [...open, ...alike, ...[mended, older, used].flatMap(some => some.slice(0, USED_NAMED_MAX))]
 }
 
 /** Offers with the files of their modules: those that came with their manifest, or that their `spec` holds. */

@@ -66,6 +66,8 @@ function orderLines(view: DeploymentView): readonly string[] {
         ? `${view.usedBy.length} deployments (konor get dependencies ${view.path})`
         : view.usedBy.join(', '),
     prefix: view.prefix,
+    upgrade: view.upgrade,
+    [`version ${view.running ?? view.version} of ${view.latest}`]: view.behind?.reason,
     labels: Object.entries(view.labels)
       .map(pair => pair.join('='))
       .join(', '),

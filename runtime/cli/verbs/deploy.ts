@@ -22,6 +22,7 @@ interface DeployOptions {
   readonly from?: readonly string[]
   readonly label?: readonly string[]
   readonly prefix?: string
+  readonly upgrade?: string
   readonly offerVersion?: string
   readonly dryRun?: boolean
   readonly wait?: boolean
@@ -32,7 +33,7 @@ export function declareDeploy(program: Command): void {
     .command('deploy')
     .summary('order something from the catalog')
     .description(
-      "Orders an offer at a path, or changes that order. Give all that you choose each time; groups, teams, prefix, labels and a pinned version stay unless given, and '' takes groups, teams or prefix away. With -o yaml it prints the document instead.",
+      "Orders an offer at a path, or changes that order. Give all that you choose each time; groups, teams, prefix, labels, --upgrade and a pinned version stay unless given, and '' takes groups, teams, prefix or --upgrade away. With -o yaml it prints the document instead.",
     )
     .argument('<offer>', 'as konor get catalog lists it')
     .argument('<path>', 'of the deployment, and of the ConfigSet with its outputs')
@@ -43,6 +44,10 @@ export function declareDeploy(program: Command): void {
     .option('--share <team...>', 'teams whose deployments may refer to its outputs')
     .option('--label <name=value>', 'a label; repeatable', repeated)
     .option('--offer-version <version>', 'pin this version of the offer: a number, or latest')
+    .option(
+      '--upgrade <when>',
+      'first: upgrades of the offer come here before all others; never: they leave it out',
+    )
     .option('--dry-run', "only show the engine's plan, or what would refuse the order")
     .option('--wait', 'follow it, and then the rollout of its outputs; exit 8 when either does not succeed')
     .action(deploy)
@@ -83,6 +88,7 @@ async function deploy(
     for: namesIn(options.for) ?? before?.for,
     share: namesIn(options.share) ?? before?.share,
     prefix: options.prefix ?? before?.prefix,
+    upgrade: options.upgrade ?? before?.upgrade,
   })
   for (const [key, value] of Object.entries(before?.with ?? {}))
     if (!Object.hasOwn(chosen, key))

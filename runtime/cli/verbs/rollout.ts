@@ -6,6 +6,7 @@ import { jsonBody } from '../client/client.ts'
 import { followDeployment } from '../follow-deployment.ts'
 import { finishWrite, refuseThrough } from '../follow-job.ts'
 import { followRollout } from '../follow-rollout.ts'
+import { followUpgrade, offerNamed, steerUpgrade } from '../follow-upgrade.ts'
 import { refuseDegraded, watchRetry } from '../node-answers.ts'
 import { openSession, type Session } from '../session.ts'
 import { deployments } from '../things/deployments.ts'
@@ -20,22 +21,24 @@ const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   retry: 'try again what was rejected, quarantined or held back',
 }
 
-const GROUP_OR_PATH = 'its name, or the path of a deployment'
+const GROUP_OR_PATH = 'its name, the path of a deployment, or offer/NAME'
 
 interface SteerOptions {
   readonly wait?: boolean
   readonly plan?: string
   readonly to?: string
+  readonly policy?: string
 }
 
 export function declareRollout(program: Command): void {
   const rollout = program
     .command('rollout')
-    .summary('watch and steer the rollout of a group, or a deployment')
+    .summary('watch and steer the rollout of a group, a deployment, or the upgrade of an offer')
   rollout.description(
-    'Controls never wait behind the rollout that they control. A name with a first slash is the path of a deployment.',
+    'Controls never wait behind the rollout that they control. A name with a first slash is the path of a deployment; offer/NAME is the upgrade of that offer.',
   )
   declareStatus(rollout)
+  declareStart(rollout)
   for (const [action, summary] of Object.entries(ACTIONS))
     declareAction(rollout, action as RolloutAction, summary)
   declareUndo(rollout)
@@ -62,6 +65,8 @@ function declareStatus(rollout: Command): void {
     .option('--watch', 'follow it as a tree of its waves and nodes')
     .action(async (group: string, options: StatusOptions, command: Command) => {
       const session = await openSession(command)
+      const offer = offerNamed(group)
+      if (offer !== undefined) return followUpgrade(session, offer, options.follow || options.watch === true)
       if (isDeployment(group))
         return followDeployment(session, session.client(), group, options.follow || options.watch === true)
       await followRollout(session, session.client(), group, options)
@@ -71,9 +76,26 @@ function declareStatus(rollout: Command): void {
       ['konor rollout status payments-prod', 'follow it'],
       ['konor rollout status payments-prod --watch', 'its waves and nodes'],
       ['konor rollout status /shop/orders-db', 'a deployment, and what its plan would lose'],
+      ['konor rollout status offer/postgres', 'the waves of an upgrade, and who is behind'],
       ['konor rollout status payments-prod --no-follow -o json', 'how it is now, as data'],
     ],
     next: 'konor rollout undo GROUP goes back to the revision before.',
+  })
+}
+
+function declareStart(rollout: Command): void {
+  const start = rollout
+    .command('start')
+    .summary("bring an offer's newest version to its deployments, in waves")
+    .argument('<offer>', 'offer/NAME')
+    .option('--policy <name>', 'a gradual policy; default: that of the offer, or of its last upgrade')
+    .option('--wait', 'follow it until it ends, or waits for a person')
+    .action(async (name: string, options: SteerOptions, command: Command) =>
+      steerUpgrade(await openSession(command), offerNamed(name) ?? name, 'start', options),
+    )
+  teach(start, {
+    examples: [['konor rollout start offer/postgres --policy careful', 'upgrade its deployments']],
+    next: 'konor rollout status offer/NAME.',
   })
 }
 
@@ -81,10 +103,15 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
   const verb = rollout
     .command(action)
     .summary(summary)
-    .argument('<group>', action === 'pause' || action === 'resume' ? 'its name' : GROUP_OR_PATH)
+    .argument(
+      '<group>',
+      action === 'pause' || action === 'resume' ? 'its name, or offer/NAME' : GROUP_OR_PATH,
+    )
     .option('--wait', 'follow the job to its end')
     .action(async (group: string, options: SteerOptions, command: Command) => {
       const session = await openSession(command)
+      const offer = offerNamed(group)
+      if (offer !== undefined) return steerUpgrade(session, offer, action, options)
       if (isDeployment(group)) return steerDeployment(session, group, action, options)
       if (options.plan !== undefined)
         throw new KonorError(
@@ -124,6 +151,8 @@ function declareUndo(rollout: Command): void {
     .option('--wait', 'follow the job to its end')
     .action(async (group: string, options: SteerOptions, command: Command) => {
       const session = await openSession(command)
+      const offer = offerNamed(group)
+      if (offer !== undefined) return steerUpgrade(session, offer, 'undo', options)
       if (isDeployment(group)) return steerDeployment(session, group, 'undo', options)
       const client = session.client()
       const tell = options.to === undefined ? await watchUndo(session, client, group) : undefined

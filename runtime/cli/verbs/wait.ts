@@ -12,6 +12,7 @@ import { openSession, type Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
 import { tellOnInterrupt } from '../cli-io.ts'
 import { takenBy, thingNamed } from '../things/things.ts'
+import { upgradeRoute } from '../follow-upgrade.ts'
 
 const POLL_MS = 200
 
@@ -33,7 +34,10 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
       if (slash <= 0) throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(thing)}: expected KIND/NAME`)
       const kind = thingNamed(thing.slice(0, slash), takenBy('wait', things))
       const condition = conditionOf(kind.singular, options.for)
-      const route = kind.route(thing.slice(slash + 1))
+      const name = thing.slice(slash + 1)
+      // The states of an offer are those of its upgrade.
+      const isOfUpgrade = kind.singular === 'offer' && !['exists', 'deleted'].includes(options.for)
+      const route = isOfUpgrade ? upgradeRoute(name) : kind.route(name)
       const client = patientClient(session.client(), session.io, session.timeoutMs)
       const why = createWhy(session, thing)
       const stopTelling = tellOnInterrupt(
@@ -60,6 +64,7 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
       ['konor wait job/01J… --for=succeeded --timeout 5m', 'in a pipeline'],
       ['konor wait group/payments-prod --for=revision=12', 'until it committed revision 12 or a later one'],
       ['konor wait deployment/shop/orders-db --for=ready', 'until its engine is through'],
+      ['konor wait offer/postgres --for=succeeded', 'until its deployments run its newest version'],
       ['konor wait node/n7 --for=operating', 'until a node has joined and is in step'],
     ],
     next: 'konor describe KIND NAME, when it does not come true.',

@@ -74,6 +74,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'steer-app': checkNode,
   'steer-stack': (view, person, { path, action }: { readonly path: string; readonly action: string }) =>
     action === 'abort' ? checkEditor(view, person, path) : checkPaths(view, person, [path]),
+  'steer-upgrade': checkUpgrade,
   // These hold up, or let go, what everybody rolls out.
   freeze: checkEveryGroup,
   thaw: checkEveryGroup,
@@ -205,6 +206,15 @@ function checkPlace(view: StateView, person: Person, path: string): InputRefusal
 function checkOffer(view: StateView, person: Person, name: string): InputRefusal | undefined {
   const owner = contextAt(view, addressNamed('offer', name))?.spec['owner']
   return typeof owner === 'string' && person.teams.has(owner) ? undefined : operatorsOnly(view, person)
+}
+
+function checkUpgrade(view: StateView, person: Person, { offer }: { readonly offer: string }) {
+  const refusal = checkOffer(view, person, offer)
+  const owner = contextAt(view, addressNamed('offer', offer))?.spec['owner']
+  const who =
+    typeof owner === 'string' ? `its owner, the team ${owner}` : 'the first key, since it has no owner'
+  const message = `${person.principal} may not steer the upgrades of ${offer}: that is for ${who}`
+  return refusal && { ...refusal, message }
 }
 
 /** Approvals are given later, to its plan. Its outputs add keys to the groups that it is for. */

@@ -42,6 +42,7 @@ import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
 import { checkSources, syncRoute } from './sources.ts'
 import { stackFactsRoute, steerStackRoute } from './stacks.ts'
 import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
+import { steerUpgradeRoute, upgradeStepRoute } from './upgrades.ts'
 
 /**
  * Every way into the state, by name: what an input may be. Authorisation is decided inside the fold, before
@@ -90,11 +91,13 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     'stack-facts': stackFactsRoute,
     'steer-app': steerAppRoute,
     'steer-stack': steerStackRoute,
+    'steer-upgrade': steerUpgradeRoute,
     sync: syncRoute,
     'test-alerts': testAlertsRoute,
     thaw: thawRoute,
     timer: timerRoute,
     'undrain-node': undrainNodeRoute,
+    'upgrade-step': upgradeStepRoute,
   } satisfies Record<string, Route>).map(([name, route]) => [name, authorised(route)]),
 )
 
@@ -146,6 +149,7 @@ const NEEDED: Readonly<Record<string, Scope>> = {
   'rotate-keyring': 'admin',
   'steer-app': 'admin',
   'steer-stack': 'admin',
+  'steer-upgrade': 'admin',
   reveal: 'admin',
   'seal-key': 'admin',
   freeze: 'admin',

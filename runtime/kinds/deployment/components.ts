@@ -1,6 +1,7 @@
 import { CHANGE_ACTIONS, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import { DEPLOYMENT_ACTIONS, DEPLOYMENT_STATES } from '../../control/deployment-views.ts'
 import { ORDER_CHECKS } from '../../control/platform-views.ts'
+import { UPGRADE_ACTIONS, UPGRADE_STANDINGS, UPGRADE_STATES } from '../../control/upgrade-views.ts'
 import {
   anyValue,
   array,
@@ -50,6 +51,36 @@ export const deploymentOutcome = object(
   { reason: text(), rollout: text('the job that rolls its outputs out') },
 )
 
+const standing = { is: oneOf(...UPGRADE_STANDINGS), reason: text() }
+const upgrade = object(
+  {
+    offer: text(),
+    state: oneOf(...UPGRADE_STATES),
+    version: { ...integer, description: 'the one that it brings' },
+    latest: { ...integer, description: 'the newest version of the offer' },
+    number: { ...integer, description: 'counts the upgrades of this offer' },
+    wave: { ...integer, description: 'the one that has begun last, from 1' },
+    waves: array(
+      object(
+        { reach: text(), ordered: integer, upgraded: integer, failed: integer },
+        { planned: { ...integer, description: "how many it was to add; told to the offer's owner" } },
+      ),
+    ),
+    reason: text('what it waits for, or how it ended'),
+    needsPerson: boolean,
+    counts: {
+      ...object(Object.fromEntries(UPGRADE_STANDINGS.map(one => [one, integer]))),
+      description: "of all deployments for the offer's owner; for others, of those that they may see",
+    },
+    deployments: {
+      ...array(object({ path: text(), ...standing }, { wave: integer })),
+      description: 'the first few of those behind that the caller may see',
+    },
+    actions: array(oneOf(...UPGRADE_ACTIONS)),
+  },
+  { policy: text(), until: { ...time, description: 'when its bake ends' }, by: text(), startedAt: time },
+)
+
 export const deploymentComponents: Readonly<Record<string, Schema>> = {
   CatalogEntry: object(
     {
@@ -63,12 +94,13 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
     },
     { owner: text() },
   ),
+  Upgrade: upgrade,
   Deployment: object(
     {
       path: text(),
       labels: mapOf(text()),
       uses: text(),
-      version: { ...integer, description: 'of the offer' },
+      version: { ...integer, description: 'of the offer: the one that is declared' },
       latest: { ...integer, description: 'the newest version of the offer' },
       with: mapOf(anyValue),
       for: texts,
@@ -86,6 +118,9 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       updatedAt: time,
     },
     {
+      running: { ...integer, description: 'the version with which it was last seen ready' },
+      behind: { ...object(standing), description: 'why it is not with the newest version' },
+      upgrade: oneOf('first', 'never'),
       pinned: { ...boolean, description: 'its document names `version`' },
       shared: {
         ...object({ sealed: { ...texts, description: 'the names of its sensitive outputs' } }),

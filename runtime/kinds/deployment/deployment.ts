@@ -1,6 +1,6 @@
 import type { DeploymentSpec } from '../../../actors/stack/context.ts'
 import type { DeploymentView } from '../../control/deployment-views.ts'
-import { array, closed, text } from '../../manifest/json-schema.ts'
+import { array, closed, oneOf, text } from '../../manifest/json-schema.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import type { Column } from '../column.ts'
 import { defineKind } from '../kind.ts'
@@ -40,6 +40,10 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
       },
       for: names('groups whose processes get what it gives out'),
       share: names('teams whose deployments may refer to it'),
+      upgrade: {
+        ...oneOf('first', 'never'),
+        description: 'whether upgrades of the offer reach it before all others, or not at all',
+      },
       prefix: {
         ...text('a text such as orders-db-, to stand before the name of each output'),
         pattern: '^[A-Za-z][A-Za-z0-9_.-]{0,63}$',
@@ -64,10 +68,7 @@ const columns: readonly Column<DeploymentView>[] = [
     cell: ({ state, held, unlooked }) => `${state}${held ? ' (held)' : ''}${unlooked ? ' (unlooked)' : ''}`,
   },
   { title: 'USES', cell: ({ uses }) => uses },
-  {
-    title: 'VERSION',
-    cell: ({ version, latest }) => (latest > version ? `${version} (newest ${latest})` : version),
-  },
+  { title: 'VERSION', cell: versionCell },
   { title: 'ON', cell: ({ on }) => on },
   { title: 'ENGINE', cell: ({ engine }) => engine, wide: true },
   { title: 'FOR', cell: view => view.for.join(','), wide: true },
@@ -79,6 +80,13 @@ const columns: readonly Column<DeploymentView>[] = [
       waitsFor.length > CELL_LENGTH_MAX ? `${waitsFor.slice(0, CELL_LENGTH_MAX)}…` : waitsFor || null,
   },
 ]
+
+/** `2 → 3 (at-gate)`: the one that runs, the one that is declared where that is another, and why it is behind. */
+function versionCell({ version, running = version, latest, behind }: DeploymentView): string | number {
+  const notes = [latest > version && `newest ${latest}`, behind?.is].filter(Boolean).join(', ')
+  const versions = running === version ? version : `${running} → ${version}`
+  return notes === '' ? versions : `${versions} (${notes})`
+}
 
 /** One order from the catalog. Its document is plain; what becomes of it is the business of its stack. */
 export const deployment = defineKind<DeploymentView>({

@@ -1,6 +1,7 @@
 import { engineOf, type OfferSpec, optionsOf } from '../../../actors/stack/offer.ts'
 import { DURATION_PATTERN, parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { CLUSTER_ENGINES, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { builtInPolicies } from '../../../policies/built-in.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
 import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
@@ -78,6 +79,12 @@ export const offer = plainKind<OfferSpec>({
       },
       form: { type: 'object', description: 'a JSON Schema 2020-12 of what people may choose' },
       lookEvery: text('how often its deployments are looked at for drift, such as 6h, or never; default: 1d'),
+      upgrade: closed({
+        policy: {
+          ...nameSchema,
+          description: 'a gradual Policy by which each new version reaches the deployments',
+        },
+      }),
       files: { ...mapOf(text()), description: 'files by their paths, in place of those beside this file' },
     },
   ),
@@ -98,11 +105,15 @@ export const offer = plainKind<OfferSpec>({
     ...checks.schema(form, ['spec', 'form']),
     ...secretFields(form, ['spec', 'form']),
   ],
-  refersTo: ({ engines }) =>
-    engines.flatMap(({ runners, deliver }) => [
+  refersTo: ({ engines, upgrade }) => [
+    ...engines.flatMap(({ runners, deliver }) => [
       ...(runners === undefined ? [] : [['group', runners] as const]),
       ...(deliver === undefined ? [] : [['source', deliver.git] as const]),
     ]),
+    ...(upgrade === undefined || builtInPolicies.has(upgrade.policy)
+      ? []
+      : [['policy', upgrade.policy] as const]),
+  ],
   columns: [
     { title: 'ENGINES', cell: ({ engines }) => engines.map(one => engineOf(one).engine).join(',') },
     { title: 'OWNER', cell: ({ owner }) => owner },

@@ -8,6 +8,7 @@ import { Time } from '../../parts/time.tsx'
 import { namesText, offerHref } from '../../parts/words.ts'
 import { OrderForm } from './order-form.tsx'
 import { Quotas } from './quotas.tsx'
+import { Upgrade } from './upgrade.tsx'
 
 export function CatalogPage() {
   const [text, setText] = useAddressText('find', {})
@@ -90,6 +91,7 @@ export function OfferPage({ name }: { readonly name: string }) {
             <p class="quiet">
               {factsOf(found)}, for {namesText(found.for)}; changed <Time at={found.updatedAt} />.
             </p>
+            <Upgrade offer={name} />
             <Panel title="Order">
               <OrderForm key={name} offer={found} />
             </Panel>

@@ -38,7 +38,7 @@ export function draftOf(form: OfferView['form'], fields: readonly Field[], befor
   }
 }
 
-/** The document that a draft stands for, and what of it cannot be read. Labels and teams stay as in `before`. */
+/** The document that a draft stands for, and what of it cannot be read. What has no field stays as in `before`. */
 export function orderOf(uses: string, fields: readonly Field[], draft: Draft, before?: DeploymentView) {
   const { path, groups, prefix, version } = draft
   const unreadable: Fault[] = []
@@ -50,7 +50,7 @@ export function orderOf(uses: string, fields: readonly Field[], draft: Draft, be
   const further = objectIn(draft.further)
   if (further === undefined) unreadable.push({ pointer: FURTHER, message: 'expected a JSON object' })
   const chosen = { ...further, ...Object.fromEntries(values) }
-  const { labels = {}, share = [] } = before ?? {}
+  const { labels = {}, share = [], upgrade } = before ?? {}
   // An order that names no version gets the one that runs, which only a ready deployment is known to show.
   const isRunning =
     before !== undefined &&
@@ -68,6 +68,7 @@ export function orderOf(uses: string, fields: readonly Field[], draft: Draft, be
       ...(groups.length > 0 && { for: groups }),
       ...(share.length > 0 && { share }),
       ...(prefix !== '' && { prefix }),
+      ...(upgrade !== undefined && { upgrade }),
     },
   }
   return { order, unreadable }

@@ -154,6 +154,11 @@ function Facts({ of }: Of) {
       <p>
         <OfferVersion of={of} />, ordered by {by}, <Time at={updatedAt} />.
       </p>
+      {of.behind !== undefined && (
+        <p>
+          Its version: <Reason text={of.behind.reason} hasButtons />
+        </p>
+      )}
       <p>
         Its engine is {engine}
         {on !== null && (

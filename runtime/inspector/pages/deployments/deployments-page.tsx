@@ -28,11 +28,17 @@ const PAGE_ROWS = 50
 /** With another filter the list begins anew. */
 const FROM_THE_START = { cursor: null } as const
 
-export function OfferVersion({ of: { uses, version, latest } }: { readonly of: DeploymentView }) {
+export function OfferVersion({ of }: { readonly of: DeploymentView }) {
+  const { uses, version, running = version, latest, behind } = of
   return (
     <span>
-      <a href={offerHref(uses)}>{uses}</a> version {version}
-      {version < latest && <span class="tag behind">behind {latest}</span>}
+      <a href={offerHref(uses)}>{uses}</a> version {running}
+      {running !== version && ` → ${version}`}
+      {version < latest && (
+        <span class="tag behind" title={behind?.reason}>
+          behind {latest}
+        </span>
+      )}
     </span>
   )
 }

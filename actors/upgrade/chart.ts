@@ -1,0 +1,186 @@
+import type { Address } from '../vocabulary/address.ts'
+import { policyRunAddress, upgradeAddress } from '../vocabulary/addresses.ts'
+import { defineChart, type On } from '../vocabulary/chart.ts'
+import { NO_COUNTS } from '../vocabulary/counts.ts'
+import { emit, type Instruction, spawn, type Stamp, tell } from '../vocabulary/instruction.ts'
+import type { UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
+
+type Context = UpgradeContext
+type Event<Type extends UpgradeEvent['type']> = On<UpgradeEvent, Type>
+
+/** The reason with which a policy pauses when a wave takes too long. */
+export const TIMED_OUT = 'progress-timeout'
+
+const BEGIN = { target: 'rolling', actions: 'begin' }
+const UNDO = { target: 'returning', actions: 'noteUndo' }
+const announce = (what: string) => ({ type: 'announce', params: { what } })
+
+/**
+ * A version of an offer on its way to the deployments. It stands where a rollout stands for a group: the chart of the
+ * policy `gradual` decides, and this one keeps what that intends and tells it how far the deployments are.
+ */
+export const upgradeChart = defineChart<Context>({
+  kind: 'upgrade',
+  name: 'upgrade@1',
+  initialContext: (input, at) => begun(input as unknown as UpgradePlan, 1, at),
+  config: {
+    initial: 'rolling',
+    states: {
+      rolling: {
+        entry: [announce('started'), 'spawnPolicyRun'],
+        on: {
+          OFFER: { actions: ['noteWave', announce('wave')] },
+          COUNTED: { actions: ['noteTally', 'resumeTimedOut', 'tellPolicy'] },
+          HOLD: { actions: ['noteHold', announce('paused')] },
+          CONTINUE: { actions: ['noteContinue', announce('resumed')] },
+          PASS_OVER: { actions: 'passOver' },
+          COMMIT: 'finishing',
+          ROLL_BACK: { target: 'returning', actions: 'noteFailure' },
+          UNDO: { target: 'returning', actions: ['stopPolicyRun', 'noteUndo'] },
+          BEGIN: {
+            target: 'rolling',
+            reenter: true,
+            actions: ['stopPolicyRun', announce('superseded'), 'begin'],
+          },
+        },
+      },
+      finishing: {
+        description: 'Its policy is through; orders that were passed over may still be open.',
+        entry: 'forgetTally',
+        on: {
+          COUNTED: [
+            { guard: 'isOpen', actions: 'noteTally' },
+            { guard: 'isAnyAstray', target: 'incomplete', actions: 'noteTally' },
+            { guard: 'isAnyUnseen', target: 'committed', actions: 'noteTally' },
+            { target: 'succeeded', actions: 'noteTally' },
+          ],
+          UNDO,
+          BEGIN: { target: 'rolling', actions: [announce('superseded'), 'begin'] },
+        },
+      },
+      succeeded: {
+        description: 'Every deployment that its team does not hold back was seen ready with this version.',
+        entry: announce('succeeded'),
+        on: { UNDO, BEGIN },
+      },
+      committed: {
+        description: 'The same, but some were only committed to Git: nothing has seen them run.',
+        entry: announce('committed'),
+        on: { UNDO, BEGIN },
+      },
+      incomplete: {
+        description: 'It is through, and some deployments were left out or failed.',
+        entry: announce('incomplete'),
+        on: { UNDO, BEGIN },
+      },
+      returning: {
+        entry: ['forgetTally', announce('returning')],
+        on: {
+          COUNTED: [
+            { guard: 'isOpen', actions: 'noteTally' },
+            { guard: 'isAnyAstray', target: 'stranded', actions: 'noteTally' },
+            { target: 'undone', actions: 'noteTally' },
+          ],
+          BEGIN: { target: 'rolling', actions: [announce('superseded'), 'begin'] },
+        },
+      },
+      undone: { entry: announce('undone'), on: { UNDO, BEGIN } },
+      stranded: {
+        description: 'It went back, but for some deployments that could not.',
+        entry: announce('stranded'),
+        on: { UNDO, BEGIN },
+      },
+    },
+  },
+  guards: {
+    isOpen: (_, { tally }: Event<'COUNTED'>) => tally.open > 0,
+    isAnyUnseen: (_, { tally }: Event<'COUNTED'>) => tally.unseen > 0,
+    isAnyAstray: (_, { tally }: Event<'COUNTED'>) => tally.astray > 0,
+  },
+  updates: {
+    begin: ({ number }, { plan, at }: Event<'BEGIN'>) => begun(plan, number + 1, at),
+    noteWave: (_, { offer, to, salt, wave, of }: Event<'OFFER'>) => ({
+      wave: { offer, to, salt, wave, of },
+      tally: null,
+    }),
+    noteTally: (_, { tally }: Event<'COUNTED'>) => ({ tally }),
+    forgetTally: () => ({ tally: null, hold: null }),
+    noteHold: (_, { reason }: { readonly reason: string }) => ({ hold: reason }),
+    noteContinue: () => ({ hold: null }),
+    passOver: ({ wave }, { at }: Event<'PASS_OVER'>) => ({
+      passedOver: { wave: wave?.wave ?? 0, seq: at.seq },
+      tally: null,
+    }),
+    noteFailure: ({ wave }, { at }: { readonly at: Stamp }) => ({
+      back: {
+        reason: `more failed by wave ${wave?.wave} than its policy allows`,
+        seq: at.seq,
+        isWhole: false,
+      },
+    }),
+    noteUndo: (_, { reason, isWhole, at }: Event<'UNDO'>) => ({ back: { reason, seq: at.seq, isWhole } }),
+  },
+  instructions: {
+    spawnPolicyRun,
+    stopPolicyRun: context => ({ do: 'stop', address: policyRunOf(context) }),
+    tellPolicy,
+    // A plan may wait at its gate for days. Its promotion is news enough: the owner need not resume as well.
+    resumeTimedOut: context =>
+      context.hold === TIMED_OUT ? tell(policyRunOf(context), { type: 'RESUME' }) : [],
+    announce: ({ offer, number, to, wave, hold, back }, _, { what }: { readonly what: string }) => {
+      const reason = hold ?? back?.reason
+      return emit(`upgrade.${what}`, {
+        offer,
+        number,
+        version: to.version,
+        wave: wave?.wave ?? 0,
+        ...(reason !== undefined && { reason }),
+      })
+    },
+  },
+})
+
+/** Whether its owner has paused it. A wave that only takes too long goes on being ordered. */
+export function isPaused({ hold }: Context): boolean {
+  return hold !== null && hold !== TIMED_OUT
+}
+
+/** No group has a slash in its name, so this is the address of no group's policy. */
+export function policyRunOf({ offer, number }: Pick<Context, 'offer' | 'number'>): Address<'policy-run'> {
+  return policyRunAddress(`offer/${offer}`, number)
+}
+
+function begun(plan: UpgradePlan, number: number, { wallMs }: Stamp): Context {
+  return {
+    ...plan,
+    number,
+    startedAtMs: wallMs,
+    wave: null,
+    tally: null,
+    hold: null,
+    passedOver: null,
+    back: null,
+  }
+}
+
+function spawnPolicyRun(context: Context): Instruction {
+  const { offer, number, policy, waves } = context
+  const input = {
+    group: `offer/${offer}`,
+    revision: number,
+    steers: upgradeAddress(offer),
+    options: { ...policy.options, waves: waves.map(({ to }) => to) },
+    counts: { ...NO_COUNTS, nodes: waves.reduce((sum, { adds }) => sum + adds, 0) },
+  }
+  return spawn(policyRunOf(context), input, policy.chart)
+}
+
+/** A policy counts nodes. Where it is told that there are none, it waits for none. */
+function tellPolicy(context: Context, { tally }: Event<'COUNTED'>): Instruction {
+  const counts = { ...NO_COUNTS, nodes: tally.reached, applied: tally.upgraded, rejected: tally.failed }
+  return tell(policyRunOf(context), {
+    type: 'FACTS',
+    counts: tally.isSpent ? { ...NO_COUNTS } : { ...counts, nodes: Math.max(1, tally.reached) },
+    offered: { offer: context.wave?.offer ?? 0, counts },
+  })
+}

@@ -1,0 +1,7 @@
+import type { Digest } from './canonical/digest.ts'
+
+/** One version of an offer. `digest` names the blob with its form and files. */
+export interface OfferPin {
+  readonly version: number
+  readonly digest: Digest
+}

@@ -1,0 +1,148 @@
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import {
+  OPEN_UPGRADE_STATES,
+  type UpgradeAction,
+  type UpgradeState,
+  upgradeTail,
+  type UpgradeView,
+} from '../control/upgrade-views.ts'
+import type { Column } from '../kinds/column.ts'
+import { tellOnInterrupt } from './cli-io.ts'
+import { jsonBody, patientClient } from './client/client.ts'
+import { titledTable } from './output/print.ts'
+import { createPatience } from './patience.ts'
+import { ExitWith } from './run-program.ts'
+import type { Session } from './session.ts'
+import { sleep } from './sleep.ts'
+import { catalog } from './things/deployments.ts'
+
+/** An upgrade takes a step a second at most. */
+const POLL_MS = 500
+
+const waveColumns: readonly Column<UpgradeView['waves'][number] & { readonly wave: string }>[] = [
+  { title: 'WAVE', cell: ({ wave }) => wave },
+  { title: 'REACHES', cell: ({ reach }) => reach },
+  { title: 'PLANNED', cell: ({ planned }) => planned },
+  { title: 'ORDERED', cell: ({ ordered }) => ordered },
+  { title: 'UPGRADED', cell: ({ upgraded }) => upgraded },
+  { title: 'FAILED', cell: ({ failed }) => failed },
+]
+
+const behindColumns: readonly Column<UpgradeView['deployments'][number]>[] = [
+  { title: 'PATH', cell: ({ path }) => path },
+  { title: 'IS', cell: ({ is }) => is },
+  { title: 'WHY', cell: ({ reason }) => reason },
+]
+
+/** The name in `offer/NAME`; undefined for every other word. */
+export function offerNamed(word: string): string | undefined {
+  return /^offers?\/(.+)$/.exec(word)?.[1]
+}
+
+export function upgradeRoute(offer: string): string {
+  return `${catalog.route(offer)}/rollout`
+}
+
+interface SteerOptions {
+  readonly wait?: boolean
+  readonly policy?: string
+  readonly plan?: string
+  readonly to?: string
+}
+
+export async function steerUpgrade(
+  session: Session,
+  offer: string,
+  action: UpgradeAction,
+  { wait, policy, plan, to }: SteerOptions,
+): Promise<void> {
+  if (plan !== undefined || to !== undefined) {
+    const why =
+      to === undefined
+        ? '--plan is for one deployment'
+        : '--to: each deployment goes back to the version it had'
+    throw new KonorError('KONOR_CLI_USAGE', why)
+  }
+  const route = `${catalog.route(offer)}/${upgradeTail(action)}`
+  const view = await session.client().write<UpgradeView>('POST', route, { body: jsonBody({ policy }) })
+  if (wait === true && action !== 'pause')
+    return followUpgrade(
+      session,
+      offer,
+      true,
+      action === 'abort' || action === 'undo' ? 'undone' : 'succeeded',
+    )
+  await session.print({ data: view, names: [`offer/${offer}`], text: () => `${headline(view)}\n` })
+}
+
+/**
+ * Follows an upgrade until it ends or needs a person, and prints it. Ends with 1 where it needs one, and throws
+ * `KONOR_CLI_ROLLOUT_FAILED` when it has ended otherwise than `wanted`.
+ */
+export async function followUpgrade(
+  session: Session,
+  offer: string,
+  follow: boolean,
+  wanted: UpgradeState = 'succeeded',
+): Promise<void> {
+  const first = await session.client().get<UpgradeView>(upgradeRoute(offer))
+  const stopTelling = tellOnInterrupt(session.io, `it goes on by itself: konor rollout status offer/${offer}`)
+  const view = await (follow ? untilStill(session, first) : Promise.resolve(first)).finally(stopTelling)
+  await session.print({ data: view, names: [`offer/${offer}`], text: isWide => upgradeText(view, isWide) })
+  if (OPEN_UPGRADE_STATES.includes(view.state)) {
+    if (follow) throw new ExitWith(1)
+  } else if (![wanted, 'none', 'committed'].includes(view.state))
+    throw new KonorError(
+      'KONOR_CLI_ROLLOUT_FAILED',
+      `the upgrade of ${offer} to version ${view.version} is ${view.state}`,
+      {
+        help: `\`konor get deployments --uses ${offer} --behind\` lists those that do not run it.`,
+      },
+    )
+}
+
+async function untilStill(session: Session, first: UpgradeView): Promise<UpgradeView> {
+  const { io, timeoutMs } = session
+  const reads = patientClient(session.client(), io, timeoutMs, true)
+  const isOver = createPatience(timeoutMs)
+  let [view, told] = [first, '']
+  while (OPEN_UPGRADE_STATES.includes(view.state) && !view.needsPerson) {
+    const line = `${headline(view)} (${countsText(view)})`
+    if (isOver({ state: view.state })) throw new KonorError('KONOR_CLI_TIMED_OUT', line)
+    if (line !== told) io.note(line)
+    told = line
+    await sleep(POLL_MS)
+    view = await reads.get<UpgradeView>(upgradeRoute(first.offer))
+  }
+  return view
+}
+
+function headline({ offer, version, state, reason, until }: UpgradeView): string {
+  const how = state === 'none' ? 'no upgrade' : state
+  return `offer/${offer} version ${version}, ${how}: ${reason}${until === undefined ? '' : ` until ${until}`}`
+}
+
+function countsText({ counts }: UpgradeView): string {
+  const some = Object.entries(counts).filter(([, count]) => count > 0)
+  return some.map(([is, count]) => `${count} ${is}`).join(', ') || 'no deployments'
+}
+
+function upgradeText(view: UpgradeView, isWide: boolean): string {
+  const { counts, deployments, policy } = view
+  const waves = view.waves.map((one, index) => ({
+    ...one,
+    wave: `${index + 1}${index + 1 === view.wave ? ' *' : ''}`,
+  }))
+  const behind = Object.values(counts).reduce((sum, count) => sum + count) - counts.current - counts.upgraded
+  const more = behind - deployments.length
+  return [
+    `${headline(view)}\n${countsText(view)}\n`,
+    titledTable(`Waves, by the policy ${policy}`, waves, waveColumns, isWide),
+    titledTable('Not upgraded', deployments, behindColumns, isWide),
+    more > 0
+      ? `${more} more are not listed: konor get deployments --uses ${view.offer} --behind has those that you may see\n`
+      : '',
+  ]
+    .filter(part => part !== '')
+    .join('\n')
+}

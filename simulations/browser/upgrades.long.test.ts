@@ -1,0 +1,24 @@
+import { startUpgrades } from '../end-to-end/upgrades.test.kit.ts'
+import { testWith } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+
+const testInBrowser = await testWith('chromium')
+
+testInBrowser(
+  "the owner follows an upgrade on the offer's page, promotes it, and takes it back",
+  async (t, chromium) => {
+    const policy = { waves: ['100%'], bake: '1s', promote: 'manual' }
+    const { url, key, release } = await startUpgrades(t, policy, ['first', 'other'])
+    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    person.page.setDefaultTimeout(120_000)
+    await person.goTo('/catalog/db')
+    await release(2)
+    await person.sees('wave 1 of 2 is through')
+    await person.sees('it waits for its wave')
+    t.deepEqual(await person.barriers(), [])
+    await person.does('Promote')
+    await person.sees('2 upgraded')
+    await person.does('Undo')
+    await person.sees('2 went-back')
+  },
+)
