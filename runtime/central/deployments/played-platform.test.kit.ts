@@ -43,6 +43,7 @@ export async function playedPlatform(
   t: TeardownContext,
   given?: TestEngine,
   engines: readonly EngineName[] = ['script'],
+  delivers = false,
 ) {
   const engine = given ?? (await TestEngine.start())
   const { leader, clock } = engine
@@ -78,7 +79,7 @@ export async function playedPlatform(
       random: new SeededRandom(`d${leader.position.seq}`),
       logger: silentLogger,
     })
-    dispatcher.heard('r1', link, encodeRunnerMessage({ t: 'engines', engines }))
+    dispatcher.heard('r1', link, encodeRunnerMessage({ t: 'engines', engines, delivers }))
   }
   const settle = async (): Promise<void> => {
     for (let still = 0, seq = -1; still < 3; seq = leader.position.seq) {
@@ -204,6 +205,8 @@ export async function tellReferences(engine: TestEngine): Promise<void> {
 function carryOut(world: Map<string, Task['values']>, task: Task): TaskResult {
   const { path, values, isDestroy } = task
   if (values['fail'] === task.do && !isDestroy) return { is: 'failed', diagnostics: [{ summary: 'no room' }] }
+  if (values['fail'] === 'conflict' && task.do === 'apply')
+    return { is: 'failed', diagnostics: [{ summary: 'changed in Git', isConflict: true }] }
   if (task.do !== 'apply') {
     const changes = changesOf(world.get(path), task)
     return { is: 'planned', counts: countChanges(changes), changes, text: '' }

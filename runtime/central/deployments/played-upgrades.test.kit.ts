@@ -20,7 +20,7 @@ export function dbOffer(defaults: object, more: object = { upgrade: { policy: 'w
 
 /** A played platform with the offer `db` at version 1, whose upgrades go by a gradual policy with these options. */
 export async function playedUpgrades(t: TeardownContext, options: object, given?: TestEngine) {
-  const platform = await playedPlatform(t, given)
+  const platform = await playedPlatform(t, given, ['script', 'kubernetes'], true)
   const { leader, clock } = platform.engine
   const policy = manifest('Policy', { name: 'waves' }, { uses: 'gradual', with: { bake: '1h', ...options } })
   await platform.apply(policy + dbOffer({ release: 1 }))

@@ -263,3 +263,18 @@ test('a runner gets only so many orders of an upgrade at a time', async t => {
   await Promise.all(goOns.map(goOn => goOn()))
   t.deepEqual(on(2, paths), paths)
 })
+
+test('what is only committed to Git has not succeeded, and a conflict there is no failure of the version', async t => {
+  const { apply, pass, upgrade, condition } = await playedUpgrades(t, ALL_AT_ONCE)
+  const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}' } }]
+  const delivered = (defaults: object) => dbOffer(defaults, { engines, upgrade: { policy: 'waves' } })
+  const target = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
+  await apply(target + delivered({ release: 2 }) + db('/edited') + db('/kept', { fail: 'never' }))
+  await apply(delivered({ release: 3 }))
+  await pass(1)
+  t.like(upgrade(), { state: 'committed', counts: { upgraded: 2 } })
+  await apply(delivered({ release: 4, fail: 'conflict' }))
+  await pass(1)
+  t.like(upgrade(), { state: 'incomplete', counts: { upgraded: 1, 'left-out': 1 } })
+  t.is(condition('/edited')?.state, 'conflict')
+})
