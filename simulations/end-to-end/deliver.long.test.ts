@@ -1,89 +1,32 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import test, { type ExecutionContext } from 'ava'
-import {
-  APPLICATION_DEFINITION,
-  APPLICATIONS,
-  PlayedArgo,
-} from '../../agent/engines/deliver/argo.test.kit.ts'
-import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
-import { type KubeObject, namesOf } from '../../agent/engines/kubernetes/objects.ts'
+import test from 'ava'
+import { APPLICATIONS } from '../../agent/engines/deliver/argo.test.kit.ts'
+import type { KubeObject } from '../../agent/engines/kubernetes/objects.ts'
 import type { DeploymentView } from '../../runtime/control/deployment-views.ts'
 import type { SourceView } from '../../runtime/control/source-views.ts'
 import type { JobView } from '../../runtime/control/views.ts'
-import { type KubernetesApi, missingForKubernetes, startKubernetes } from '../kit/kubernetes-api.ts'
+import { type KubernetesApi, missingForKubernetes } from '../kit/kubernetes-api.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { testWithout } from '../kit/test-with.ts'
-import { DB, startPlatform } from './platform.test.kit.ts'
+import { FILE, HOME, NAME, startArgoCluster, startDelivery } from './deliver.test.kit.ts'
+import { DB } from './platform.test.kit.ts'
 
 const missing = missingForKubernetes()
 const withCluster = missing === undefined ? test.serial : testWithout(missing)
-const { name: NAME, namespace: HOME } = namesOf(DB)
-const FILE = `staging/${NAME}/configmap_${NAME}.yaml`
 const MAP = `/api/v1/namespaces/${HOME}/configmaps/${NAME}`
 const LONG = { timeoutMs: 120_000 }
-const CHART = {
-  'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n',
-  'web/templates/all.yaml': `apiVersion: v1
-kind: ConfigMap
-metadata: { name: {{ .Release.Name }} }
-data: { size: {{ if eq .Values.size "random" }}{{ randAlpha 12 }}{{ else }}{{ quote .Values.size }}{{ end }} }
-{{ if .Values.extra }}
----
-apiVersion: v1
-kind: {{ .Values.extra }}
-metadata: { name: extra }
-data: { a: aHVudGVyMg== }
-{{ end }}`,
-}
 const teardowns: (() => void | Promise<void>)[] = []
 let api: KubernetesApi
 
 test.before(async () => {
   if (missing !== undefined) return
-  api = await startKubernetes({ teardown: one => teardowns.unshift(one) }, [APPLICATION_DEFINITION])
-  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'argocd' } })
-  process.env['KUBECONFIG'] = api.kubeconfig
+  api = await startArgoCluster({ teardown: one => teardowns.unshift(one) })
 })
 test.after.always(async () => {
   for (const one of teardowns) await one()
 })
-
-/** A real central and runner, the offer `web` that delivers a chart, its repository, and Argo CD as it is played. */
-async function start(t: ExecutionContext, argocd = true) {
-  const platform = await startPlatform(t, 'helm')
-  const { apply, ask, until, deployment, steer, inState } = platform
-  const repository = teamRepository(t)
-  const argo = new PlayedArgo(t, api, repository.git)
-  await apply('Source', { name: 'team' }, { url: repository.url, target: true })
-  const outputs = argocd ? { outputs: { size: 'ConfigMap/{name}#size' } } : {}
-  const engines = [{ helm: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...outputs }]
-  await apply(
-    'Offer',
-    { name: 'web' },
-    { form: { properties: { size: {}, extra: {} } }, engines, files: CHART },
-  )
-  const send = (route: string) => (size: string, extra?: string) =>
-    apply('Deployment', { path: DB }, { uses: 'web', with: { size, extra } }, undefined, route)
-  const isGone = () => until('it is gone', deployment, ({ status }) => status === 404)
-  return {
-    ...platform,
-    repository,
-    argo,
-    isGone,
-    first: await platform.runner('r1', 'runners'),
-    order: send('apply'),
-    diff: send('diff'),
-    waitsFor: (words: RegExp) =>
-      until(`it waits for ${words}`, deployment, ({ waitsFor = '' }) => words.test(waitsFor)),
-    async remove() {
-      await ask('DELETE', `deployments${DB}`)
-      await inState('paused')
-      await steer('promote')
-    },
-  }
-}
 
 /** Kills the program of the apply with its leader, as a crash does. */
 function killApply(home: string): void {
@@ -96,7 +39,7 @@ function killApply(home: string): void {
 withCluster(
   'killed after the push and in the sync, it commits once and syncs once; gone is gone',
   async t => {
-    const platform = await start(t)
+    const platform = await startDelivery(t, api)
     const { repository, argo, order, ended, deployment, waitsFor, ask, inState, steer } = platform
     let [central, runner] = [platform.central, platform.first]
     const killAll = async (): Promise<void> => {
@@ -153,7 +96,10 @@ withCluster(
 )
 
 withCluster('an old success is none, a stuck sync gives way, and abort and retry reach Argo CD', async t => {
-  const { repository, argo, order, ended, waitsFor, steer, inState, remove, isGone } = await start(t)
+  const { repository, argo, order, ended, waitsFor, steer, inState, remove, isGone } = await startDelivery(
+    t,
+    api,
+  )
   await ended(await order('small'))
   argo.isAsleep = true
   const stuck = await order('stuck')
@@ -186,7 +132,7 @@ withCluster(
   'drift in Git, in the cluster and at the Application is told, and mended by a person',
   async t => {
     const { repository, argo, order, diff, ended, steer, inState, ask, deployment, remove, isGone } =
-      await start(t)
+      await startDelivery(t, api)
     const drift = async (): Promise<string> =>
       diff('small').then(async () => (await inState('drifted')).waitsFor ?? '')
     const sync = async () => ended(await ask<JobView>('POST', 'gitops/sync', { deployment: DB }))
@@ -229,7 +175,7 @@ withCluster(
 )
 
 withCluster('without Argo CD it is committed and no more; what must not be in Git never is', async t => {
-  const { repository, argo, order, ended, ask, apply, konor } = await start(t, false)
+  const { repository, argo, order, ended, ask, apply, konor } = await startDelivery(t, api, false)
   t.regex((await ended(await order('small', 'Secret'))).reason ?? '', /Secret\/extra: a Secret with data/)
   t.regex((await ended(await order('random'))).reason ?? '', /renders it differently each time/)
   repository.hook('pre-receive', 'echo main is protected; exit 1')
@@ -253,4 +199,25 @@ withCluster('without Argo CD it is committed and no more; what must not be in Gi
   )
   t.regex((await ask('POST', 'gitops/sync', { source: 'team' })).detail ?? '', /is a target, and is not read/)
   t.deepEqual(await argo.applications(), [])
+})
+
+withCluster('the routes of gitops keep a deployment from people without a role there', async t => {
+  const { order, ended, ask, apply, konor } = await startDelivery(t, api, false)
+  await apply('Namespace', { path: '/shop' }, { approvals: 0, roles: { viewer: ['shop'] } })
+  t.like(await ended(await order('small')), { state: 'succeeded' })
+  t.is((await konor(['wait', `deployment${DB}`, '--for=committed'])).code, 0)
+  t.not((await konor(['wait', `deployment${DB}`, '--for=ready'])).code, 0)
+  for (const [name, teams, shown] of [
+    ['viewer', ['shop'], 1],
+    ['stranger', [], 0],
+  ] as const) {
+    const { key } = await ask<{ key: string }>('POST', 'keys', { name, teams })
+    for (const route of ['gitops/status', 'gitops/history'])
+      t.is(
+        (await ask<{ items: unknown[] }>('GET', route, undefined, key)).items.length,
+        shown,
+        `${name} ${route}`,
+      )
+    t.is((await ask('POST', 'gitops/sync', { deployment: DB }, key)).status, 403)
+  }
 })

@@ -1,6 +1,11 @@
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { dirname, join } from 'node:path'
+import process from 'node:process'
+import { buffer } from 'node:stream/consumers'
 import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
 
@@ -52,4 +57,32 @@ export function teamRepository(t: TeardownContext) {
       return made
     },
   }
+}
+
+/** Serves the repositories of a folder on loopback by Git's own backend, to one `USER:TOKEN`. Answers the origin. */
+export async function serveRepository(t: TeardownContext, folder: string, login: string): Promise<string> {
+  const server = createServer((request, response) => {
+    if (request.headers.authorization !== `Basic ${Buffer.from(login).toString('base64')}`)
+      return void response.writeHead(401, { 'www-authenticate': 'Basic realm="git"' }).end()
+    const [PATH_INFO, QUERY_STRING = ''] = (request.url ?? '').split('?')
+    const env = {
+      PATH: process.env['PATH'],
+      GIT_PROJECT_ROOT: folder,
+      GIT_HTTP_EXPORT_ALL: '1',
+      REMOTE_USER: 'runner',
+      REQUEST_METHOD: request.method,
+      CONTENT_TYPE: request.headers['content-type'],
+      PATH_INFO,
+      QUERY_STRING,
+    }
+    void buffer(request).then(input => {
+      const said = execFileSync('git', ['http-backend'], { env, input })
+      const end = said.indexOf('\r\n\r\n')
+      const type = /^Content-Type: (.*)/im.exec(said.subarray(0, end).toString())?.[1] ?? ''
+      response.writeHead(200, { 'content-type': type }).end(said.subarray(end + 4))
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }

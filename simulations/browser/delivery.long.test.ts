@@ -1,0 +1,31 @@
+import { FILE, startArgoCluster, startDelivery } from '../end-to-end/deliver.test.kit.ts'
+import { DB } from '../end-to-end/platform.test.kit.ts'
+import { missingForKubernetes } from '../kit/kubernetes-api.ts'
+import { testWith, testWithout } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+
+const HANG_MS = 120_000
+const missing = missingForKubernetes()
+const testInBrowser: Awaited<ReturnType<typeof testWith>> =
+  missing === undefined ? await testWith('chromium') : testWithout(missing)
+
+testInBrowser(
+  'the page of a delivery has its commit, the word of Argo CD, and a conflict',
+  async (t, chromium) => {
+    const { repository, order, ended, url, key } = await startDelivery(t, await startArgoCluster(t))
+    await ended(await order('small'))
+    const commit = repository.head()
+    repository.edit({ [FILE]: 'mine\n' })
+    await ended(await order('large'))
+    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    person.page.setDefaultTimeout(HANG_MS)
+    await person.goTo(`/deployments${DB}`)
+    const panel = person.page.getByRole('region', { name: 'Delivery' })
+    t.regex(
+      await panel.innerText(),
+      new RegExp(`team\\.git[^]*${commit}[^]*was Synced at \\w+ and Healthy; seen: \\w`),
+    )
+    await person.page.getByRole('region', { name: 'Why it failed' }).getByText(FILE).waitFor()
+    t.deepEqual(await person.barriers(), [])
+  },
+)

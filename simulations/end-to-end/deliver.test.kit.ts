@@ -1,0 +1,68 @@
+import process from 'node:process'
+import type { ExecutionContext } from 'ava'
+import { APPLICATION_DEFINITION, PlayedArgo } from '../../agent/engines/deliver/argo.test.kit.ts'
+import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
+import { namesOf } from '../../agent/engines/kubernetes/objects.ts'
+import { type KubernetesApi, startKubernetes } from '../kit/kubernetes-api.ts'
+import type { TeardownContext } from '../kit/teardown-context.ts'
+import { DB, startPlatform } from './platform.test.kit.ts'
+
+export const { name: NAME, namespace: HOME } = namesOf(DB)
+export const FILE = `staging/${NAME}/configmap_${NAME}.yaml`
+const CHART = {
+  'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n',
+  'web/templates/all.yaml': `apiVersion: v1
+kind: ConfigMap
+metadata: { name: {{ .Release.Name }} }
+data: { size: {{ if eq .Values.size "random" }}{{ randAlpha 12 }}{{ else }}{{ quote .Values.size }}{{ end }} }
+{{ if .Values.extra }}
+---
+apiVersion: v1
+kind: {{ .Values.extra }}
+metadata: { name: extra }
+data: { a: aHVudGVyMg== }
+{{ end }}`,
+}
+
+/** A real API server that knows Applications. Runners that start afterwards work on it. */
+export async function startArgoCluster(t: TeardownContext): Promise<KubernetesApi> {
+  const api = await startKubernetes(t, [APPLICATION_DEFINITION])
+  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'argocd' } })
+  process.env['KUBECONFIG'] = api.kubeconfig
+  return api
+}
+
+/** A real central and runner, the offer `web` that delivers a chart, its repository, and Argo CD as it is played. */
+export async function startDelivery(t: ExecutionContext, api: KubernetesApi, argocd = true) {
+  const platform = await startPlatform(t, 'helm')
+  const { apply, ask, until, deployment, steer, inState } = platform
+  const repository = teamRepository(t)
+  const argo = new PlayedArgo(t, api, repository.git)
+  await apply('Source', { name: 'team' }, { url: repository.url, target: true })
+  const outputs = argocd ? { outputs: { size: 'ConfigMap/{name}#size' } } : {}
+  const engines = [{ helm: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...outputs }]
+  await apply(
+    'Offer',
+    { name: 'web' },
+    { form: { properties: { size: {}, extra: {} } }, engines, files: CHART },
+  )
+  const send = (route: string) => (size: string, extra?: string) =>
+    apply('Deployment', { path: DB }, { uses: 'web', with: { size, extra } }, undefined, route)
+  const isGone = () => until('it is gone', deployment, ({ status }) => status === 404)
+  return {
+    ...platform,
+    repository,
+    argo,
+    isGone,
+    first: await platform.runner('r1', 'runners'),
+    order: send('apply'),
+    diff: send('diff'),
+    waitsFor: (words: RegExp) =>
+      until(`it waits for ${words}`, deployment, ({ waitsFor = '' }) => words.test(waitsFor)),
+    async remove() {
+      await ask('DELETE', `deployments${DB}`)
+      await inState('paused')
+      await steer('promote')
+    },
+  }
+}
