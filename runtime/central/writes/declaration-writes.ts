@@ -1,4 +1,5 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
 import type { Caller } from '../../control/caller.ts'
 import type { JobView } from '../../control/views.ts'
@@ -14,7 +15,8 @@ import {
   prepareDeleteSet,
   prepareEntries,
 } from '../../engine/prepare-apply.ts'
-import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
+import { type DeclareBody, ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
+import { quotasExceeded } from '../../engine/routes/quotas.ts'
 import { idleSelectors, lossesOf, movesOf } from '../../engine/selection.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
 import { hiddenFrom, kept } from '../../governance/reader.ts'
@@ -163,6 +165,7 @@ function dryRunWrites(
     const asked = { ...jobRequest(context, { principal, scopes }, 'apply', options), orderedBy: shownTo }
     const { preview, orders } = await dryRunJob(context, asked, preparation => {
       const { from, ...prepared } = prepareApply(preparation, asked, documents)
+      if (shownTo !== principal) refuseOverQuota(preparation, shownTo, prepared)
       return {
         ...prepared,
         orders: from?.orders ?? [],
@@ -195,4 +198,11 @@ function dryRunWrites(
       return tryOut(documents, {}, ANYBODY, caller.principal)
     },
   }
+}
+
+/** The fold would refuse it too, but for `ANYBODY`: with the paths of deployments that the reader may not see. */
+function refuseOverQuota({ view }: Preparation, reader: string, { input }: Prepared): void {
+  const [first] = quotasExceeded(view, reader, input.body as unknown as DeclareBody)
+  if (first !== undefined)
+    throw new KonorError('KONOR_ENGINE_QUOTA', first.message, { details: first.details })
 }
