@@ -2270,6 +2270,7 @@ export interface PostDeployBody {
   readonly share?: ReadonlyArray<string>
   /** stands before the name of each output */
   readonly prefix?: string
+  readonly upgrade?: "first" | "never"
   readonly labels?: { readonly [key: string]: string }
 }
 
@@ -2287,6 +2288,7 @@ export interface PostValidateDependenciesBody {
     readonly share?: ReadonlyArray<string>
     /** stands before the name of each output */
     readonly prefix?: string
+    readonly upgrade?: "first" | "never"
     readonly labels?: { readonly [key: string]: string }
   }>
 }
@@ -2305,6 +2307,7 @@ export interface PostTeamsNameValidateBody {
     readonly share?: ReadonlyArray<string>
     /** stands before the name of each output */
     readonly prefix?: string
+    readonly upgrade?: "first" | "never"
     readonly labels?: { readonly [key: string]: string }
   }>
 }

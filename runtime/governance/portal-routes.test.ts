@@ -98,3 +98,15 @@ test('a team is told with its roles and quotas, as far as the caller may see the
   t.deepEqual(await Promise.all([first, ana, ben].map(pathsFor)), [['/org', '/org/a'], ['/org/a'], []])
   t.is((await first('GET', 'teams/typo/quotas')).status, 404)
 })
+
+test('a full quota names only the deployments that the caller may see, also to a key that only reads', async t => {
+  const { first, ci } = await start(t)
+  await first('POST', 'apply', manifests('Namespace /org { quota: { db: 2 }, roles: { viewer: [nobody] } }'))
+  await first('POST', 'deploy', db('/org/merger'))
+  await first('POST', 'deploy', { ...db('/org/a/one'), upgrade: 'never' })
+  t.like((await ci('GET', 'deployments/org/a/one')).body, { upgrade: 'never' })
+  for (const route of ['diff', 'plan']) {
+    const { body } = await ci('POST', route, manifests('Deployment /org/a/two { uses: db }'))
+    t.regex(body.detail, /db 2 of 2 \(\/org\/a\/one and 1 more\)/)
+  }
+})

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import { deploymentDocument } from '../../manifest/documents-in.ts'
-import { anyValue, array, closed, mapOf, ref, text } from '../../manifest/json-schema.ts'
+import { anyValue, array, closed, mapOf, oneOf, ref, text } from '../../manifest/json-schema.ts'
 import type { ManifestSource } from '../../manifest/manifest-document.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
@@ -24,6 +24,7 @@ const order = closed(
     for: array(text('a group whose processes get what it gives out')),
     share: array(text('a team whose deployments may refer to it')),
     prefix: text('stands before the name of each output'),
+    upgrade: oneOf('first', 'never'),
     labels: mapOf(text()),
   },
 )
