@@ -37,3 +37,17 @@ test('after a failed apply what is called a password is covered, and an error ab
     ['DB_PASSWORD=(sensitive)', 'at pg://app:(sensitive)@db', 'password is required', 'token: Expired'],
   )
 })
+
+test('a secret is covered as Python, Go, a shell and a URL write it', t => {
+  const secrets = new Secrets({})
+  secrets.add(String.raw`é'x"y\w<&/-tail`)
+  const printed = [
+    String.raw`é\'x"y\\w<&/-tail`,
+    String.raw`\xc3\xa9\'x"y\\w<&/-tail`,
+    '\\u00e9\'x\\"y\\\\w<&/-tail',
+    'é\'x\\"y\\\\w\\u003c\\u0026/-tail',
+    String.raw`é'"'"'x"y\w<&/-tail`,
+    '%C3%A9%27x%22y%5Cw%3C%26/-tail',
+  ]
+  for (const text of printed) t.is(secrets.cover(text), '(sensitive)')
+})

@@ -28,7 +28,7 @@ export class Secrets {
     const password = /^[\w+.-]+:\/\/[^:/@]*:([^@/]+)@/.exec(text)?.[1] ?? ''
     // A log has one line of a key at a time.
     for (const part of [text, password, ...text.split('\n').map(line => line.trim())])
-      if (part.length >= SECRET_LENGTH_MIN) this.#known.add(part).add(JSON.stringify(part).slice(1, -1))
+      if (part.length >= SECRET_LENGTH_MIN) for (const one of spellingsOf(part)) this.#known.add(one)
   }
 
   /** An apply has ended before it had outputs: from here on, what is called a password is taken for one. */
@@ -45,4 +45,26 @@ export class Secrets {
     const longestFirst = [...this.#known].sort((one, other) => other.length - one.length)
     return longestFirst.reduce((covered, secret) => covered.replaceAll(secret, COVER), text).toWellFormed()
   }
+}
+
+/** A text as it is, and as JSON (also Python's and Go's), Python's `repr`, a shell and a URL write it. */
+function spellingsOf(text: string): readonly string[] {
+  const json = JSON.stringify(text).slice(1, -1)
+  const repr = text.replaceAll('\\', '\\\\')
+  const reprOfBytes = Buffer.from(repr)
+    .toString('latin1')
+    .replaceAll(/[\x80-\xFF]/g, one => `\\x${hexOf(one)}`)
+  const inUrl = encodeURIComponent(text.toWellFormed())
+  const inUrlStrictly = inUrl.replaceAll(/[!'()*]/g, one => `%${hexOf(one).toUpperCase()}`)
+  const inJson = (escaped: RegExp) => json.replaceAll(escaped, one => `\\u${hexOf(one).padStart(4, '0')}`)
+  return [
+    [text, json, inJson(/[^ -~]/g), inJson(/[<>&]/g)],
+    [repr, reprOfBytes].flatMap(one => [one, one.replaceAll("'", "\\'")]),
+    [text.replaceAll("'", `'"'"'`), text.replaceAll("'", "'\\''")],
+    [inUrl, inUrlStrictly, inUrlStrictly.replaceAll('%2F', '/')],
+  ].flat()
+}
+
+function hexOf(character: string): string {
+  return character.charCodeAt(0).toString(16)
 }
