@@ -100,6 +100,17 @@ outputs: { text: "\${text}", count: "\${count}", isOn: "\${isOn}", zones: "\${zo
   t.regex(failureOf(await plan({ 'aws:region': 'x' })), /aws:region cannot be config/)
 })
 
+withPulumi('a text stays text, also where it looks like a number, a truth or JSON', async t => {
+  const texts = { version: '1.10', isOn: 't', json: '{"a": 1}', quoted: '"x"', id: '12345678901234567890' }
+  const each = (line: (name: string) => string) => [...Object.keys(texts), 'pin'].map(line).join('')
+  const config = each(name => `  ${name}: { type: string, secret: ${name === 'pin'} }\n`)
+  const outputs = each(name => `  ${name}: \${${name}}\n`)
+  const { plan, apply } = start(t, `name: db\nruntime: yaml\nconfig:\n${config}outputs:\n${outputs}`)
+  await plan({ ...texts, pin: '1e10' })
+  const { result } = await apply()
+  t.like(result?.is === 'done' ? decodeCanonical(result.outputs) : result, texts)
+})
+
 withPulumi('a mistake in the program comes with its place', async t => {
   t.regex(
     failureOf(await start(t, PROJECT.replace('${note}', '${nowhere}')).plan()),

@@ -25,7 +25,7 @@ import {
   withoutPending,
 } from './checkpoint.ts'
 import { diagnosticsIn, hasEndedSteps, logLineOf, planIn } from './events.ts'
-import { configOf, type Project, projectIn } from './project.ts'
+import { configOf, type Project, projectIn, spelled } from './project.ts'
 
 /** From here on a shell says that a signal ended the program; but 255 is an error of Pulumi's own. */
 const SIGNALLED = 128
@@ -99,7 +99,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   await layOutCopy(place, project.name, state)
   await layOutReal(place, project.name)
   const secrets = await configure(file, place, project, state)
-  if (project.hasPackages && !isDestroy) await run(file, place, ['install', '--no-plugins'])
+  if (!project.isYaml && !isDestroy) await run(file, place, ['install', '--no-plugins'])
   const verb = isDestroy
     ? ['destroy', '--preview-only']
     : ['preview', '--refresh', `--save-plan=${join(scratch, 'plan')}`]
@@ -117,14 +117,17 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
 async function configure(file: string, place: Workplace, project: Project, { checkpoint }: Checkpoint) {
   const all = configOf(project, place)
   const secrets = all.filter(([key]) => project.secretKeys.includes(key))
-  const config = Object.fromEntries(all.filter(one => !secrets.includes(one)))
+  const config = Object.fromEntries(
+    all.filter(one => !secrets.includes(one)).map(([key, value]) => [key, spelled(project, key, value)]),
+  )
   const encryptionsalt = checkpoint.latest?.secrets_providers?.state?.salt
   const text = stringify({ encryptionsalt, config }, { defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0 })
   await writeFile(join(place.scratch, 'config.yaml'), text, { mode: 0o600 })
   const input = join(place.scratch, 'secret')
   for (const [key, value] of secrets) {
+    const given = spelled(project, key, value)
     // Pulumi takes one line end off its input.
-    await writeFile(input, `${typeof value === 'string' ? value : JSON.stringify(value)}\n`, { mode: 0o600 })
+    await writeFile(input, `${typeof given === 'string' ? given : JSON.stringify(given)}\n`, { mode: 0o600 })
     await run(file, place, ['config', 'set', '--secret', configFlag(place), key], input)
   }
   return secrets.map(([, value]) => value)
