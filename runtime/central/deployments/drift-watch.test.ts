@@ -185,3 +185,14 @@ test('a changed output is not followed where that would undo a change by hand', 
   await nextDay()
   for (const path of ['/touched', '/undone']) t.deepEqual(world.get(path), world.get('/kept'))
 })
+
+test('the look before a changed output is followed is named while it lasts, and said where it fails', async t => {
+  const { apply, stall, condition, events, world } = await start(t)
+  await apply(thing('/net', { id: 1 }) + thing('/db', { on: output('/net#id'), fail: 'preview' }))
+  const answer = stall('/db')
+  await apply(thing('/net', { id: 2 }))
+  t.regex(condition('/db')?.waitsFor ?? '', /a look for drift on r1/)
+  await answer()
+  t.true(events.includes('deployment.unlooked'))
+  t.like(world.get('/db'), { on: 2 })
+})

@@ -127,6 +127,8 @@ export class OutputFollower {
       if (typeof result === 'string' || this.#isStopped) return
       if (result?.is === 'planned' && totalOf(result.counts) > 0)
         return void (await recordLook(leader, stack, result))
+      // The plan that follows may undo a change by hand that nobody has seen: that leaves an event.
+      if (result?.is === 'failed') await recordLook(leader, stack, result)
       this.#looks.set(path, 'through')
       this.#note([])
     }

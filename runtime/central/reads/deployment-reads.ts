@@ -29,7 +29,7 @@ import {
 } from '../../engine/dependencies.ts'
 import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import type { PositionedState } from '../../engine/leader.ts'
-import { failedLook, lookedAtMs, nextLookAtMs } from '../../engine/looks.ts'
+import { failedLook, lookedAtMs, lookEveryMs, nextLookAtMs } from '../../engine/looks.ts'
 import { groupNamed } from '../../engine/lookups.ts'
 import { approvalsAt, approvalsGiven, isUnknown } from '../../engine/routes/stacks.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
@@ -164,7 +164,7 @@ export function conditionOf(
   }
   if (isDue(view, stack)) {
     const hold = holdOf(view, path, stack.declared)
-    const waitsFor = `${hold ? holdText(hold) : 'its turn'}: an output that it refers to has changed, so it is planned anew`
+    const waitsFor = `${hold ? holdText(hold) : turnText(view, stack)}: an output that it refers to has changed, so it is planned anew`
     return { state: 'changing', waitsFor, needsPerson: hold !== undefined && isHeldByPerson(view, hold) }
   }
   if (trouble === null) return { state: restingState(stack), needsPerson: false }
@@ -174,6 +174,12 @@ export function conditionOf(
   ]
   const waitsFor = `a person: ${trouble.reason}; konor rollout retry ${path} ${next}`
   return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
+}
+
+/** The look is no task, so nothing else would name a runner that is away. */
+function turnText(view: StateView, { declared, runner }: StackContext): string {
+  const isLookedAt = lookEveryMs(view, declared.spec.uses) !== undefined
+  return `its turn${isLookedAt && runner !== null ? `, and a look for drift on ${runner.node}` : ''}`
 }
 
 /** Whether the wait ends, however far along the graph, at a deployment that no runner is about to work on. */
