@@ -1,6 +1,7 @@
 import test from 'ava'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
+import { RUNNER_LEASE_MS } from './dispatcher.ts'
 import { manifest, output, playedPlatform, thing } from './played-platform.test.kit.ts'
 
 test('a publisher forgets a deployment whose runner is gone; approvals and users hold as for any deletion', async t => {
@@ -31,4 +32,20 @@ test('a rule that protects from a destroy protects from forgetting', async t => 
   )
   await forget('/shop/db')
   t.regex(condition('/shop/db')?.waitsFor ?? '', /It stays/)
+})
+
+test('forgetting waits for an apply; where its runner is lost, it is said that a promotion forgets', async t => {
+  const { apply, forget, stall, steer, unlink, settle, condition, stack, engine } = await playedPlatform(t)
+  await apply(thing('/db', { size: 1 }))
+  await apply(thing('/db', { size: 2 }))
+  stall('/db')
+  await steer('promote', '/db')
+  await forget('/db')
+  t.is(condition('/db')?.state, 'changing')
+  unlink()
+  engine.clock.advanceBy(RUNNER_LEASE_MS)
+  await settle()
+  t.regex(condition('/db')?.waitsFor ?? '', /may still run.*promote \/db goes on, and to forget/)
+  await steer('promote', '/db')
+  t.is(stack('/db'), undefined)
 })

@@ -309,13 +309,14 @@ function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {
   return (Object.keys(possible) as DeploymentAction[]).filter(action => possible[action])
 }
 
-function unknownText({ path, doubts, plan, runner, order }: StackContext): string {
+function unknownText({ path, doubts, plan, runner, order, next }: StackContext): string {
   const what =
     doubts.length > 0
       ? `the apply on ${runner?.node} was cut off, and nobody knows whether this happened: ${changesText(doubts)}`
       : `${runner?.node} went away in the middle of an apply, which may still run; it was to ${plan && planText(plan)}`
-  const next = order === null ? 'retry' : 'promote'
-  return `a person who looks: ${what}. Take away by hand what is half made; then konor rollout ${next} ${path} plans anew`
+  const verb = order === null ? 'retry' : 'promote'
+  const does = (next ?? order)?.isForgetting ? `goes on, and ${forgettingText(path)}` : 'plans anew'
+  return `a person who looks: ${what}. Take away by hand what is half made; then konor rollout ${verb} ${path} ${does}`
 }
 
 function gateText(view: StateView, stack: StackContext): string {
