@@ -165,6 +165,14 @@ test('config: set several keys in one job, read them back, remove one', async t 
   t.is((await konor(['config', 'set', '/teams/pay', 'novalue'])).code, 2)
 })
 
+test('a path with dots does not lead to the ConfigSet above it', async t => {
+  const { konor, control } = await konorWithServer(t)
+  await konor(['config', 'set', '/teams/pay', 'limit=1'])
+  for (const line of ['delete configset /teams/pay/old/..', 'config set /teams/pay/old/.. limit=2'])
+    t.regex((await konor(line.split(' '))).err, /"\.\." cannot be a name, a key or a part of a path/)
+  t.is(control.jobs({ limit: 10 }).items.length, 1)
+})
+
 test('token create prints the token alone; what is for people goes to standard error', async t => {
   const { konor } = await konorWithServer(t)
   const ran = await konor(['token', 'create', 'payments', '--uses', '3', '--expires', '24h'])

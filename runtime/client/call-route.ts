@@ -60,10 +60,10 @@ export function askingOf(
   }
 }
 
-/** An address drops the segments `.` and `..`, however they are encoded: deleting the key `.` would delete its path. */
+/** An empty segment leads to another route: deleting the key `''` would delete its ConfigSet. */
 function segmentOf(name: string, value: unknown): string {
   const text = typeof value === 'string' || typeof value === 'number' ? String(value) : ''
-  if (!/^\.{0,2}$/.test(text) && text.isWellFormed()) return encodeURIComponent(text)
+  if (text !== '' && text.isWellFormed()) return encodeURIComponent(text)
   throw new KonorError(
     'KONOR_API_INVALID_REQUEST',
     `${name} cannot be ${JSON.stringify(value)} in an address`,

@@ -282,7 +282,11 @@ function setHeader(headers: Headers, name: string, value: string): void {
   headers.set(name, value.trim())
 }
 
+/** `fetch` resolves the segments `.` and `..`: deleting the ConfigSet `/a/b/..` would delete `/a`. */
 function addressOf(base: string, path: string, query: Query = {}): string {
+  const dots = path.split('/').find(segment => segment === '.' || segment === '..')
+  if (dots !== undefined)
+    throw new KonorError('KONOR_API_INVALID_REQUEST', `"${dots}" cannot be a name, a key or a part of a path`)
   const parameters = new URLSearchParams()
   for (const [name, value] of Object.entries(query))
     if (value !== undefined) parameters.set(name, String(value))
