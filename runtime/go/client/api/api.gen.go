@@ -262,6 +262,51 @@ func (e DeploymentActions) Valid() bool {
 	}
 }
 
+// Defines values for DeploymentBehindIs.
+const (
+	DeploymentBehindIsAtGate    DeploymentBehindIs = "at-gate"
+	DeploymentBehindIsCurrent   DeploymentBehindIs = "current"
+	DeploymentBehindIsGoingBack DeploymentBehindIs = "going-back"
+	DeploymentBehindIsLeftOut   DeploymentBehindIs = "left-out"
+	DeploymentBehindIsNever     DeploymentBehindIs = "never"
+	DeploymentBehindIsPinned    DeploymentBehindIs = "pinned"
+	DeploymentBehindIsStranded  DeploymentBehindIs = "stranded"
+	DeploymentBehindIsUpgraded  DeploymentBehindIs = "upgraded"
+	DeploymentBehindIsUpgrading DeploymentBehindIs = "upgrading"
+	DeploymentBehindIsWaiting   DeploymentBehindIs = "waiting"
+	DeploymentBehindIsWentBack  DeploymentBehindIs = "went-back"
+)
+
+// Valid indicates whether the value is a known member of the DeploymentBehindIs enum.
+func (e DeploymentBehindIs) Valid() bool {
+	switch e {
+	case DeploymentBehindIsAtGate:
+		return true
+	case DeploymentBehindIsCurrent:
+		return true
+	case DeploymentBehindIsGoingBack:
+		return true
+	case DeploymentBehindIsLeftOut:
+		return true
+	case DeploymentBehindIsNever:
+		return true
+	case DeploymentBehindIsPinned:
+		return true
+	case DeploymentBehindIsStranded:
+		return true
+	case DeploymentBehindIsUpgraded:
+		return true
+	case DeploymentBehindIsUpgrading:
+		return true
+	case DeploymentBehindIsWaiting:
+		return true
+	case DeploymentBehindIsWentBack:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for DeploymentEngine.
 const (
 	DeploymentEngineAnsible    DeploymentEngine = "ansible"
@@ -352,6 +397,24 @@ func (e DeploymentUnknownAction) Valid() bool {
 	case DeploymentUnknownActionDestroy:
 		return true
 	case DeploymentUnknownActionReplace:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeploymentUpgrade.
+const (
+	DeploymentUpgradeFirst DeploymentUpgrade = "first"
+	DeploymentUpgradeNever DeploymentUpgrade = "never"
+)
+
+// Valid indicates whether the value is a known member of the DeploymentUpgrade enum.
+func (e DeploymentUpgrade) Valid() bool {
+	switch e {
+	case DeploymentUpgradeFirst:
+		return true
+	case DeploymentUpgradeNever:
 		return true
 	default:
 		return false
@@ -2008,6 +2071,129 @@ func (e TokenState) Valid() bool {
 	}
 }
 
+// Defines values for UpgradeActions.
+const (
+	UpgradeActionsAbort   UpgradeActions = "abort"
+	UpgradeActionsPause   UpgradeActions = "pause"
+	UpgradeActionsPromote UpgradeActions = "promote"
+	UpgradeActionsResume  UpgradeActions = "resume"
+	UpgradeActionsRetry   UpgradeActions = "retry"
+	UpgradeActionsStart   UpgradeActions = "start"
+	UpgradeActionsUndo    UpgradeActions = "undo"
+)
+
+// Valid indicates whether the value is a known member of the UpgradeActions enum.
+func (e UpgradeActions) Valid() bool {
+	switch e {
+	case UpgradeActionsAbort:
+		return true
+	case UpgradeActionsPause:
+		return true
+	case UpgradeActionsPromote:
+		return true
+	case UpgradeActionsResume:
+		return true
+	case UpgradeActionsRetry:
+		return true
+	case UpgradeActionsStart:
+		return true
+	case UpgradeActionsUndo:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for UpgradeDeploymentsIs.
+const (
+	UpgradeDeploymentsIsAtGate    UpgradeDeploymentsIs = "at-gate"
+	UpgradeDeploymentsIsCurrent   UpgradeDeploymentsIs = "current"
+	UpgradeDeploymentsIsGoingBack UpgradeDeploymentsIs = "going-back"
+	UpgradeDeploymentsIsLeftOut   UpgradeDeploymentsIs = "left-out"
+	UpgradeDeploymentsIsNever     UpgradeDeploymentsIs = "never"
+	UpgradeDeploymentsIsPinned    UpgradeDeploymentsIs = "pinned"
+	UpgradeDeploymentsIsStranded  UpgradeDeploymentsIs = "stranded"
+	UpgradeDeploymentsIsUpgraded  UpgradeDeploymentsIs = "upgraded"
+	UpgradeDeploymentsIsUpgrading UpgradeDeploymentsIs = "upgrading"
+	UpgradeDeploymentsIsWaiting   UpgradeDeploymentsIs = "waiting"
+	UpgradeDeploymentsIsWentBack  UpgradeDeploymentsIs = "went-back"
+)
+
+// Valid indicates whether the value is a known member of the UpgradeDeploymentsIs enum.
+func (e UpgradeDeploymentsIs) Valid() bool {
+	switch e {
+	case UpgradeDeploymentsIsAtGate:
+		return true
+	case UpgradeDeploymentsIsCurrent:
+		return true
+	case UpgradeDeploymentsIsGoingBack:
+		return true
+	case UpgradeDeploymentsIsLeftOut:
+		return true
+	case UpgradeDeploymentsIsNever:
+		return true
+	case UpgradeDeploymentsIsPinned:
+		return true
+	case UpgradeDeploymentsIsStranded:
+		return true
+	case UpgradeDeploymentsIsUpgraded:
+		return true
+	case UpgradeDeploymentsIsUpgrading:
+		return true
+	case UpgradeDeploymentsIsWaiting:
+		return true
+	case UpgradeDeploymentsIsWentBack:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for UpgradeState.
+const (
+	UpgradeStateCommitted  UpgradeState = "committed"
+	UpgradeStateFinishing  UpgradeState = "finishing"
+	UpgradeStateIncomplete UpgradeState = "incomplete"
+	UpgradeStateNone       UpgradeState = "none"
+	UpgradeStatePaused     UpgradeState = "paused"
+	UpgradeStatePending    UpgradeState = "pending"
+	UpgradeStateReturning  UpgradeState = "returning"
+	UpgradeStateRolling    UpgradeState = "rolling"
+	UpgradeStateStranded   UpgradeState = "stranded"
+	UpgradeStateSucceeded  UpgradeState = "succeeded"
+	UpgradeStateUndone     UpgradeState = "undone"
+)
+
+// Valid indicates whether the value is a known member of the UpgradeState enum.
+func (e UpgradeState) Valid() bool {
+	switch e {
+	case UpgradeStateCommitted:
+		return true
+	case UpgradeStateFinishing:
+		return true
+	case UpgradeStateIncomplete:
+		return true
+	case UpgradeStateNone:
+		return true
+	case UpgradeStatePaused:
+		return true
+	case UpgradeStatePending:
+		return true
+	case UpgradeStateReturning:
+		return true
+	case UpgradeStateRolling:
+		return true
+	case UpgradeStateStranded:
+		return true
+	case UpgradeStateSucceeded:
+		return true
+	case UpgradeStateUndone:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for ValidationViolationsCheck.
 const (
 	ValidationViolationsCheckCycle     ValidationViolationsCheck = "cycle"
@@ -2643,8 +2829,14 @@ type DependenciesNodesState string
 
 // Deployment defines model for Deployment.
 type Deployment struct {
-	Actions  []DeploymentActions `json:"actions"`
-	By       string              `json:"by"`
+	Actions []DeploymentActions `json:"actions"`
+
+	// Behind why it is not with the newest version
+	Behind *struct {
+		Is     DeploymentBehindIs `json:"is"`
+		Reason string             `json:"reason"`
+	} `json:"behind,omitempty"`
+	By       string `json:"by"`
 	Delivery *struct {
 		Argocd *struct {
 			// Application NAMESPACE/NAME
@@ -2725,6 +2917,9 @@ type Deployment struct {
 	// Rollout the job that rolls its newest outputs out
 	Rollout *string `json:"rollout,omitempty"`
 
+	// Running the version with which it was last seen ready
+	Running *int64 `json:"running,omitempty"`
+
 	// SeenAt when its engine last said that all is as ordered
 	SeenAt *time.Time `json:"seenAt,omitempty"`
 	Share  []string   `json:"share"`
@@ -2745,11 +2940,12 @@ type Deployment struct {
 	Unlooked *string `json:"unlooked,omitempty"`
 
 	// UpdatedAt ISO 8601, UTC
-	UpdatedAt time.Time `json:"updatedAt"`
-	UsedBy    []string  `json:"usedBy"`
-	Uses      string    `json:"uses"`
+	UpdatedAt time.Time          `json:"updatedAt"`
+	Upgrade   *DeploymentUpgrade `json:"upgrade,omitempty"`
+	UsedBy    []string           `json:"usedBy"`
+	Uses      string             `json:"uses"`
 
-	// Version of the offer
+	// Version of the offer: the one that is declared
 	Version int64 `json:"version"`
 
 	// WaitsFor what has to happen next, and why
@@ -2760,6 +2956,9 @@ type Deployment struct {
 // DeploymentActions defines model for Deployment.Actions.
 type DeploymentActions string
 
+// DeploymentBehindIs defines model for Deployment.Behind.Is.
+type DeploymentBehindIs string
+
 // DeploymentEngine defines model for Deployment.Engine.
 type DeploymentEngine string
 
@@ -2768,6 +2967,9 @@ type DeploymentState string
 
 // DeploymentUnknownAction defines model for Deployment.Unknown.Action.
 type DeploymentUnknownAction string
+
+// DeploymentUpgrade defines model for Deployment.Upgrade.
+type DeploymentUpgrade string
 
 // Deployments defines model for Deployments.
 type Deployments struct {
@@ -4134,7 +4336,11 @@ type Offer struct {
 
 	// UpdatedAt ISO 8601, UTC
 	UpdatedAt time.Time `json:"updatedAt"`
-	Version   int64     `json:"version"`
+	Upgrade   *struct {
+		// Policy a gradual Policy by which each new version reaches the deployments
+		Policy string `json:"policy"`
+	} `json:"upgrade,omitempty"`
+	Version int64 `json:"version"`
 }
 
 // OfferEnginesDeliverArgocd0 defines model for Offer.Engines.Deliver.Argocd.0.
@@ -4417,6 +4623,75 @@ type PostApplyAnswer struct {
 type PostAppsNodeNameRollbackBody struct {
 	// To a commit; the release before unless said
 	To *string `json:"to,omitempty"`
+}
+
+// PostCatalogNameRollbackBody defines model for PostCatalogNameRollbackBody.
+type PostCatalogNameRollbackBody struct {
+	// Number of the upgrade that was looked at: refused when it is another by now
+	Number *int64 `json:"number,omitempty"`
+
+	// Wave the wave that was looked at: refused when it is another by now
+	Wave *int64 `json:"wave,omitempty"`
+}
+
+// PostCatalogNameRolloutAbortBody defines model for PostCatalogNameRolloutAbortBody.
+type PostCatalogNameRolloutAbortBody struct {
+	// Number of the upgrade that was looked at: refused when it is another by now
+	Number *int64 `json:"number,omitempty"`
+
+	// Wave the wave that was looked at: refused when it is another by now
+	Wave *int64 `json:"wave,omitempty"`
+}
+
+// PostCatalogNameRolloutPauseBody defines model for PostCatalogNameRolloutPauseBody.
+type PostCatalogNameRolloutPauseBody struct {
+	// Number of the upgrade that was looked at: refused when it is another by now
+	Number *int64 `json:"number,omitempty"`
+
+	// Wave the wave that was looked at: refused when it is another by now
+	Wave *int64 `json:"wave,omitempty"`
+}
+
+// PostCatalogNameRolloutPromoteBody defines model for PostCatalogNameRolloutPromoteBody.
+type PostCatalogNameRolloutPromoteBody struct {
+	// Number of the upgrade that was looked at: refused when it is another by now
+	Number *int64 `json:"number,omitempty"`
+
+	// Wave the wave that was looked at: refused when it is another by now
+	Wave *int64 `json:"wave,omitempty"`
+}
+
+// PostCatalogNameRolloutResumeBody defines model for PostCatalogNameRolloutResumeBody.
+type PostCatalogNameRolloutResumeBody struct {
+	// Number of the upgrade that was looked at: refused when it is another by now
+	Number *int64 `json:"number,omitempty"`
+
+	// Wave the wave that was looked at: refused when it is another by now
+	Wave *int64 `json:"wave,omitempty"`
+}
+
+// PostCatalogNameRolloutRetryBody defines model for PostCatalogNameRolloutRetryBody.
+type PostCatalogNameRolloutRetryBody struct {
+	// Number of the upgrade that was looked at: refused when it is another by now
+	Number *int64 `json:"number,omitempty"`
+
+	// Policy default: that of the offer, or of the upgrade before
+	Policy *string `json:"policy,omitempty"`
+
+	// Wave the wave that was looked at: refused when it is another by now
+	Wave *int64 `json:"wave,omitempty"`
+}
+
+// PostCatalogNameRolloutStartBody defines model for PostCatalogNameRolloutStartBody.
+type PostCatalogNameRolloutStartBody struct {
+	// Number of the upgrade that was looked at: refused when it is another by now
+	Number *int64 `json:"number,omitempty"`
+
+	// Policy default: that of the offer, or of the upgrade before
+	Policy *string `json:"policy,omitempty"`
+
+	// Wave the wave that was looked at: refused when it is another by now
+	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostCentralsAnnounceAnswer defines model for PostCentralsAnnounceAnswer.
@@ -5449,6 +5724,78 @@ type TokenPage struct {
 	Next *string `json:"next"`
 }
 
+// Upgrade defines model for Upgrade.
+type Upgrade struct {
+	Actions []UpgradeActions `json:"actions"`
+	By      *string          `json:"by,omitempty"`
+
+	// Counts of all deployments for the offer's owner; for others, of those that they may see
+	Counts struct {
+		AtGate    int64 `json:"at-gate"`
+		Current   int64 `json:"current"`
+		GoingBack int64 `json:"going-back"`
+		LeftOut   int64 `json:"left-out"`
+		Never     int64 `json:"never"`
+		Pinned    int64 `json:"pinned"`
+		Stranded  int64 `json:"stranded"`
+		Upgraded  int64 `json:"upgraded"`
+		Upgrading int64 `json:"upgrading"`
+		Waiting   int64 `json:"waiting"`
+		WentBack  int64 `json:"went-back"`
+	} `json:"counts"`
+
+	// Deployments the first few of those behind that the caller may see
+	Deployments []struct {
+		Is     UpgradeDeploymentsIs `json:"is"`
+		Path   string               `json:"path"`
+		Reason string               `json:"reason"`
+		Wave   *int64               `json:"wave,omitempty"`
+	} `json:"deployments"`
+
+	// Latest the newest version of the offer
+	Latest      int64 `json:"latest"`
+	NeedsPerson bool  `json:"needsPerson"`
+
+	// Number counts the upgrades of this offer
+	Number int64   `json:"number"`
+	Offer  string  `json:"offer"`
+	Policy *string `json:"policy,omitempty"`
+
+	// Reason what it waits for, or how it ended
+	Reason string `json:"reason"`
+
+	// StartedAt ISO 8601, UTC
+	StartedAt *time.Time   `json:"startedAt,omitempty"`
+	State     UpgradeState `json:"state"`
+
+	// Until when its bake ends
+	Until *time.Time `json:"until,omitempty"`
+
+	// Version the one that it brings
+	Version int64 `json:"version"`
+
+	// Wave the one that has begun last, from 1
+	Wave  int64 `json:"wave"`
+	Waves []struct {
+		Failed  int64 `json:"failed"`
+		Ordered int64 `json:"ordered"`
+
+		// Planned how many it was to add; told to the offer's owner
+		Planned  *int64 `json:"planned,omitempty"`
+		Reach    string `json:"reach"`
+		Upgraded int64  `json:"upgraded"`
+	} `json:"waves"`
+}
+
+// UpgradeActions defines model for Upgrade.Actions.
+type UpgradeActions string
+
+// UpgradeDeploymentsIs defines model for Upgrade.Deployments.Is.
+type UpgradeDeploymentsIs string
+
+// UpgradeState defines model for Upgrade.State.
+type UpgradeState string
+
 // Validation defines model for Validation.
 type Validation struct {
 	// Order the paths in the order of making; empty where they are not valid
@@ -5898,6 +6245,123 @@ type GetCatalogNameParams struct {
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
+// PostCatalogNameRollbackParams defines parameters for PostCatalogNameRollback.
+type PostCatalogNameRollbackParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
+// GetCatalogNameRolloutParams defines parameters for GetCatalogNameRollout.
+type GetCatalogNameRolloutParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// At as central knew it after the record of this sequence: a replay
+	At *int64 `form:"at,omitempty" json:"at,omitempty"`
+}
+
+// PostCatalogNameRolloutAbortParams defines parameters for PostCatalogNameRolloutAbort.
+type PostCatalogNameRolloutAbortParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
+// PostCatalogNameRolloutPauseParams defines parameters for PostCatalogNameRolloutPause.
+type PostCatalogNameRolloutPauseParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
+// PostCatalogNameRolloutPromoteParams defines parameters for PostCatalogNameRolloutPromote.
+type PostCatalogNameRolloutPromoteParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
+// PostCatalogNameRolloutResumeParams defines parameters for PostCatalogNameRolloutResume.
+type PostCatalogNameRolloutResumeParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
+// PostCatalogNameRolloutRetryParams defines parameters for PostCatalogNameRolloutRetry.
+type PostCatalogNameRolloutRetryParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
+// PostCatalogNameRolloutStartParams defines parameters for PostCatalogNameRolloutStart.
+type PostCatalogNameRolloutStartParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
 // GetCentralsParams defines parameters for GetCentrals.
 type GetCentralsParams struct {
 	// Index wait until this replica has folded this TIMELINE-SEQ
@@ -6291,6 +6755,9 @@ type DeleteDeploymentsPathParams struct {
 
 	// Force also what is in use: a ConfigSet in a group, a group with nodes, a Namespace that alone holds there
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
+
+	// Forget for publishers: end it without its engine; what it made may live on
+	Forget *bool `form:"forget,omitempty" json:"forget,omitempty"`
 
 	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
 	Prefer *string `json:"Prefer,omitempty"`
@@ -8188,6 +8655,27 @@ type PostApplyApplicationVndKonorSourcesPlusJSONRequestBody = ManifestSources
 // PostAppsNodeNameRollbackJSONRequestBody defines body for PostAppsNodeNameRollback for application/json ContentType.
 type PostAppsNodeNameRollbackJSONRequestBody = PostAppsNodeNameRollbackBody
 
+// PostCatalogNameRollbackJSONRequestBody defines body for PostCatalogNameRollback for application/json ContentType.
+type PostCatalogNameRollbackJSONRequestBody = PostCatalogNameRollbackBody
+
+// PostCatalogNameRolloutAbortJSONRequestBody defines body for PostCatalogNameRolloutAbort for application/json ContentType.
+type PostCatalogNameRolloutAbortJSONRequestBody = PostCatalogNameRolloutAbortBody
+
+// PostCatalogNameRolloutPauseJSONRequestBody defines body for PostCatalogNameRolloutPause for application/json ContentType.
+type PostCatalogNameRolloutPauseJSONRequestBody = PostCatalogNameRolloutPauseBody
+
+// PostCatalogNameRolloutPromoteJSONRequestBody defines body for PostCatalogNameRolloutPromote for application/json ContentType.
+type PostCatalogNameRolloutPromoteJSONRequestBody = PostCatalogNameRolloutPromoteBody
+
+// PostCatalogNameRolloutResumeJSONRequestBody defines body for PostCatalogNameRolloutResume for application/json ContentType.
+type PostCatalogNameRolloutResumeJSONRequestBody = PostCatalogNameRolloutResumeBody
+
+// PostCatalogNameRolloutRetryJSONRequestBody defines body for PostCatalogNameRolloutRetry for application/json ContentType.
+type PostCatalogNameRolloutRetryJSONRequestBody = PostCatalogNameRolloutRetryBody
+
+// PostCatalogNameRolloutStartJSONRequestBody defines body for PostCatalogNameRolloutStart for application/json ContentType.
+type PostCatalogNameRolloutStartJSONRequestBody = PostCatalogNameRolloutStartBody
+
 // PostCentralsAnnounceJSONRequestBody defines body for PostCentralsAnnounce for application/json ContentType.
 type PostCentralsAnnounceJSONRequestBody = PostCentralsAnnounceBody
 
@@ -9528,6 +10016,109 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /api/v1/catalog/{name} (the `GetCatalogName` operationId).
 	GetCatalogName(ctx context.Context, name string, params *GetCatalogNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRollbackWithBody Take this version back from all that upgrades brought it to, each through its gate
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+	PostCatalogNameRollbackWithBody(ctx context.Context, name string, params *PostCatalogNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRollback Take this version back from all that upgrades brought it to, each through its gate
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+	PostCatalogNameRollback(ctx context.Context, name string, params *PostCatalogNameRollbackParams, body PostCatalogNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetCatalogNameRollout The upgrade of an offer's deployments: its waves, and who is behind
+	//
+	// Corresponds with GET /api/v1/catalog/{name}/rollout (the `GetCatalogNameRollout` operationId).
+	GetCatalogNameRollout(ctx context.Context, name string, params *GetCatalogNameRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutAbortWithBody Give the upgrade up: what it has moved goes back, each through its gate
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+	PostCatalogNameRolloutAbortWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutAbort Give the upgrade up: what it has moved goes back, each through its gate
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+	PostCatalogNameRolloutAbort(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, body PostCatalogNameRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutPauseWithBody Place no further order; those that are placed go on
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+	PostCatalogNameRolloutPauseWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutPause Place no further order; those that are placed go on
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+	PostCatalogNameRolloutPause(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, body PostCatalogNameRolloutPauseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutPromoteWithBody Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+	PostCatalogNameRolloutPromoteWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutPromote Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+	PostCatalogNameRolloutPromote(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, body PostCatalogNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutResumeWithBody Go on with a paused upgrade
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+	PostCatalogNameRolloutResumeWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutResume Go on with a paused upgrade
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+	PostCatalogNameRolloutResume(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, body PostCatalogNameRolloutResumeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutRetryWithBody Upgrade again those that are still behind
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+	PostCatalogNameRolloutRetryWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutRetry Upgrade again those that are still behind
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+	PostCatalogNameRolloutRetry(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, body PostCatalogNameRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutStartWithBody Bring the offer's newest version to its deployments, in waves
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+	PostCatalogNameRolloutStartWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostCatalogNameRolloutStart Bring the offer's newest version to its deployments, in waves
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+	PostCatalogNameRolloutStart(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, body PostCatalogNameRolloutStartJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetCentrals The centrals of this cluster: who leads, who follows, how far behind
 	//
@@ -10924,6 +11515,259 @@ func (c *Client) GetCatalog(ctx context.Context, params *GetCatalogParams, reqEd
 // Corresponds with GET /api/v1/catalog/{name} (the `GetCatalogName` operationId).
 func (c *Client) GetCatalogName(ctx context.Context, name string, params *GetCatalogNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetCatalogNameRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRollbackWithBody Take this version back from all that upgrades brought it to, each through its gate
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+func (c *Client) PostCatalogNameRollbackWithBody(ctx context.Context, name string, params *PostCatalogNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRollbackRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRollback Take this version back from all that upgrades brought it to, each through its gate
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+func (c *Client) PostCatalogNameRollback(ctx context.Context, name string, params *PostCatalogNameRollbackParams, body PostCatalogNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRollbackRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetCatalogNameRollout The upgrade of an offer's deployments: its waves, and who is behind
+//
+// Corresponds with GET /api/v1/catalog/{name}/rollout (the `GetCatalogNameRollout` operationId).
+func (c *Client) GetCatalogNameRollout(ctx context.Context, name string, params *GetCatalogNameRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetCatalogNameRolloutRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutAbortWithBody Give the upgrade up: what it has moved goes back, each through its gate
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+func (c *Client) PostCatalogNameRolloutAbortWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutAbortRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutAbort Give the upgrade up: what it has moved goes back, each through its gate
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+func (c *Client) PostCatalogNameRolloutAbort(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, body PostCatalogNameRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutAbortRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutPauseWithBody Place no further order; those that are placed go on
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+func (c *Client) PostCatalogNameRolloutPauseWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutPauseRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutPause Place no further order; those that are placed go on
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+func (c *Client) PostCatalogNameRolloutPause(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, body PostCatalogNameRolloutPauseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutPauseRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutPromoteWithBody Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+func (c *Client) PostCatalogNameRolloutPromoteWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutPromoteRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutPromote Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+func (c *Client) PostCatalogNameRolloutPromote(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, body PostCatalogNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutPromoteRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutResumeWithBody Go on with a paused upgrade
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+func (c *Client) PostCatalogNameRolloutResumeWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutResumeRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutResume Go on with a paused upgrade
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+func (c *Client) PostCatalogNameRolloutResume(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, body PostCatalogNameRolloutResumeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutResumeRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutRetryWithBody Upgrade again those that are still behind
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+func (c *Client) PostCatalogNameRolloutRetryWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutRetryRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutRetry Upgrade again those that are still behind
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+func (c *Client) PostCatalogNameRolloutRetry(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, body PostCatalogNameRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutRetryRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutStartWithBody Bring the offer's newest version to its deployments, in waves
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+func (c *Client) PostCatalogNameRolloutStartWithBody(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutStartRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostCatalogNameRolloutStart Bring the offer's newest version to its deployments, in waves
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+func (c *Client) PostCatalogNameRolloutStart(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, body PostCatalogNameRolloutStartJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostCatalogNameRolloutStartRequest(c.Server, name, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -15946,6 +16790,875 @@ func NewGetCatalogNameRequest(server string, name string, params *GetCatalogName
 	return req, nil
 }
 
+// NewPostCatalogNameRollbackRequest calls the generic PostCatalogNameRollback builder with application/json body
+func NewPostCatalogNameRollbackRequest(server string, name string, params *PostCatalogNameRollbackParams, body PostCatalogNameRollbackJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostCatalogNameRollbackRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostCatalogNameRollbackRequestWithBody constructs an http.Request for the PostCatalogNameRollback method, with any body, and a specified content type
+func NewPostCatalogNameRollbackRequestWithBody(server string, name string, params *PostCatalogNameRollbackParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollback"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetCatalogNameRolloutRequest constructs an http.Request for the GetCatalogNameRollout method
+func NewGetCatalogNameRolloutRequest(server string, name string, params *GetCatalogNameRolloutParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollout"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.At != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "at", *params.At, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPostCatalogNameRolloutAbortRequest calls the generic PostCatalogNameRolloutAbort builder with application/json body
+func NewPostCatalogNameRolloutAbortRequest(server string, name string, params *PostCatalogNameRolloutAbortParams, body PostCatalogNameRolloutAbortJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostCatalogNameRolloutAbortRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostCatalogNameRolloutAbortRequestWithBody constructs an http.Request for the PostCatalogNameRolloutAbort method, with any body, and a specified content type
+func NewPostCatalogNameRolloutAbortRequestWithBody(server string, name string, params *PostCatalogNameRolloutAbortParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollout/abort"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostCatalogNameRolloutPauseRequest calls the generic PostCatalogNameRolloutPause builder with application/json body
+func NewPostCatalogNameRolloutPauseRequest(server string, name string, params *PostCatalogNameRolloutPauseParams, body PostCatalogNameRolloutPauseJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostCatalogNameRolloutPauseRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostCatalogNameRolloutPauseRequestWithBody constructs an http.Request for the PostCatalogNameRolloutPause method, with any body, and a specified content type
+func NewPostCatalogNameRolloutPauseRequestWithBody(server string, name string, params *PostCatalogNameRolloutPauseParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollout/pause"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostCatalogNameRolloutPromoteRequest calls the generic PostCatalogNameRolloutPromote builder with application/json body
+func NewPostCatalogNameRolloutPromoteRequest(server string, name string, params *PostCatalogNameRolloutPromoteParams, body PostCatalogNameRolloutPromoteJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostCatalogNameRolloutPromoteRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostCatalogNameRolloutPromoteRequestWithBody constructs an http.Request for the PostCatalogNameRolloutPromote method, with any body, and a specified content type
+func NewPostCatalogNameRolloutPromoteRequestWithBody(server string, name string, params *PostCatalogNameRolloutPromoteParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollout/promote"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostCatalogNameRolloutResumeRequest calls the generic PostCatalogNameRolloutResume builder with application/json body
+func NewPostCatalogNameRolloutResumeRequest(server string, name string, params *PostCatalogNameRolloutResumeParams, body PostCatalogNameRolloutResumeJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostCatalogNameRolloutResumeRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostCatalogNameRolloutResumeRequestWithBody constructs an http.Request for the PostCatalogNameRolloutResume method, with any body, and a specified content type
+func NewPostCatalogNameRolloutResumeRequestWithBody(server string, name string, params *PostCatalogNameRolloutResumeParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollout/resume"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostCatalogNameRolloutRetryRequest calls the generic PostCatalogNameRolloutRetry builder with application/json body
+func NewPostCatalogNameRolloutRetryRequest(server string, name string, params *PostCatalogNameRolloutRetryParams, body PostCatalogNameRolloutRetryJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostCatalogNameRolloutRetryRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostCatalogNameRolloutRetryRequestWithBody constructs an http.Request for the PostCatalogNameRolloutRetry method, with any body, and a specified content type
+func NewPostCatalogNameRolloutRetryRequestWithBody(server string, name string, params *PostCatalogNameRolloutRetryParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollout/retry"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostCatalogNameRolloutStartRequest calls the generic PostCatalogNameRolloutStart builder with application/json body
+func NewPostCatalogNameRolloutStartRequest(server string, name string, params *PostCatalogNameRolloutStartParams, body PostCatalogNameRolloutStartJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostCatalogNameRolloutStartRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostCatalogNameRolloutStartRequestWithBody constructs an http.Request for the PostCatalogNameRolloutStart method, with any body, and a specified content type
+func NewPostCatalogNameRolloutStartRequestWithBody(server string, name string, params *PostCatalogNameRolloutStartParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/catalog/" + pathParam0 + "/rollout/start"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewGetCentralsRequest constructs an http.Request for the GetCentrals method
 func NewGetCentralsRequest(server string, params *GetCentralsParams) (*http.Request, error) {
 	var err error
@@ -18244,6 +19957,18 @@ func NewDeleteDeploymentsPathRequest(server string, path string, params *DeleteD
 		if params.Force != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Forget != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "forget", *params.Forget, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -30707,6 +32432,111 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/catalog/{name} (the `GetCatalogName` operationId).
 	GetCatalogNameWithResponse(ctx context.Context, name string, params *GetCatalogNameParams, reqEditors ...RequestEditorFn) (*GetCatalogNameResponse, error)
 
+	// PostCatalogNameRollbackWithBodyWithResponse Take this version back from all that upgrades brought it to, each through its gate
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+	PostCatalogNameRollbackWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRollbackResponse, error)
+
+	// PostCatalogNameRollbackWithResponse Take this version back from all that upgrades brought it to, each through its gate
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+	PostCatalogNameRollbackWithResponse(ctx context.Context, name string, params *PostCatalogNameRollbackParams, body PostCatalogNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRollbackResponse, error)
+
+	// GetCatalogNameRolloutWithResponse The upgrade of an offer's deployments: its waves, and who is behind
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /api/v1/catalog/{name}/rollout (the `GetCatalogNameRollout` operationId).
+	GetCatalogNameRolloutWithResponse(ctx context.Context, name string, params *GetCatalogNameRolloutParams, reqEditors ...RequestEditorFn) (*GetCatalogNameRolloutResponse, error)
+
+	// PostCatalogNameRolloutAbortWithBodyWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+	PostCatalogNameRolloutAbortWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutAbortResponse, error)
+
+	// PostCatalogNameRolloutAbortWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+	PostCatalogNameRolloutAbortWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, body PostCatalogNameRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutAbortResponse, error)
+
+	// PostCatalogNameRolloutPauseWithBodyWithResponse Place no further order; those that are placed go on
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+	PostCatalogNameRolloutPauseWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPauseResponse, error)
+
+	// PostCatalogNameRolloutPauseWithResponse Place no further order; those that are placed go on
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+	PostCatalogNameRolloutPauseWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, body PostCatalogNameRolloutPauseJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPauseResponse, error)
+
+	// PostCatalogNameRolloutPromoteWithBodyWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+	PostCatalogNameRolloutPromoteWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPromoteResponse, error)
+
+	// PostCatalogNameRolloutPromoteWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+	PostCatalogNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, body PostCatalogNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPromoteResponse, error)
+
+	// PostCatalogNameRolloutResumeWithBodyWithResponse Go on with a paused upgrade
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+	PostCatalogNameRolloutResumeWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutResumeResponse, error)
+
+	// PostCatalogNameRolloutResumeWithResponse Go on with a paused upgrade
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+	PostCatalogNameRolloutResumeWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, body PostCatalogNameRolloutResumeJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutResumeResponse, error)
+
+	// PostCatalogNameRolloutRetryWithBodyWithResponse Upgrade again those that are still behind
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+	PostCatalogNameRolloutRetryWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutRetryResponse, error)
+
+	// PostCatalogNameRolloutRetryWithResponse Upgrade again those that are still behind
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+	PostCatalogNameRolloutRetryWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, body PostCatalogNameRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutRetryResponse, error)
+
+	// PostCatalogNameRolloutStartWithBodyWithResponse Bring the offer's newest version to its deployments, in waves
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+	PostCatalogNameRolloutStartWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutStartResponse, error)
+
+	// PostCatalogNameRolloutStartWithResponse Bring the offer's newest version to its deployments, in waves
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+	PostCatalogNameRolloutStartWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, body PostCatalogNameRolloutStartJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutStartResponse, error)
+
 	// GetCentralsWithResponse The centrals of this cluster: who leads, who follows, how far behind
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -32829,6 +34659,326 @@ func (r GetCatalogNameResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r GetCatalogNameResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostCatalogNameRollbackResponse200Headers the declared response headers of an HTTP 200 response for PostCatalogNameRollback
+type PostCatalogNameRollbackResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostCatalogNameRollbackResponseDefaultHeaders the declared response headers of an HTTP default response for PostCatalogNameRollback
+type PostCatalogNameRollbackResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostCatalogNameRollbackResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostCatalogNameRollbackResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostCatalogNameRollbackResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostCatalogNameRollbackResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostCatalogNameRollbackResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// GetCatalogNameRolloutResponse200Headers the declared response headers of an HTTP 200 response for GetCatalogNameRollout
+type GetCatalogNameRolloutResponse200Headers struct {
+	KonorIndex *string
+}
+
+// GetCatalogNameRolloutResponseDefaultHeaders the declared response headers of an HTTP default response for GetCatalogNameRollout
+type GetCatalogNameRolloutResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type GetCatalogNameRolloutResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetCatalogNameRolloutResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetCatalogNameRolloutResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetCatalogNameRolloutResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetCatalogNameRolloutResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostCatalogNameRolloutAbortResponse200Headers the declared response headers of an HTTP 200 response for PostCatalogNameRolloutAbort
+type PostCatalogNameRolloutAbortResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostCatalogNameRolloutAbortResponseDefaultHeaders the declared response headers of an HTTP default response for PostCatalogNameRolloutAbort
+type PostCatalogNameRolloutAbortResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostCatalogNameRolloutAbortResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostCatalogNameRolloutAbortResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostCatalogNameRolloutAbortResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostCatalogNameRolloutAbortResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostCatalogNameRolloutAbortResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostCatalogNameRolloutPauseResponse200Headers the declared response headers of an HTTP 200 response for PostCatalogNameRolloutPause
+type PostCatalogNameRolloutPauseResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostCatalogNameRolloutPauseResponseDefaultHeaders the declared response headers of an HTTP default response for PostCatalogNameRolloutPause
+type PostCatalogNameRolloutPauseResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostCatalogNameRolloutPauseResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostCatalogNameRolloutPauseResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostCatalogNameRolloutPauseResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostCatalogNameRolloutPauseResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostCatalogNameRolloutPauseResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostCatalogNameRolloutPromoteResponse200Headers the declared response headers of an HTTP 200 response for PostCatalogNameRolloutPromote
+type PostCatalogNameRolloutPromoteResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostCatalogNameRolloutPromoteResponseDefaultHeaders the declared response headers of an HTTP default response for PostCatalogNameRolloutPromote
+type PostCatalogNameRolloutPromoteResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostCatalogNameRolloutPromoteResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostCatalogNameRolloutPromoteResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostCatalogNameRolloutPromoteResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostCatalogNameRolloutPromoteResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostCatalogNameRolloutPromoteResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostCatalogNameRolloutResumeResponse200Headers the declared response headers of an HTTP 200 response for PostCatalogNameRolloutResume
+type PostCatalogNameRolloutResumeResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostCatalogNameRolloutResumeResponseDefaultHeaders the declared response headers of an HTTP default response for PostCatalogNameRolloutResume
+type PostCatalogNameRolloutResumeResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostCatalogNameRolloutResumeResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostCatalogNameRolloutResumeResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostCatalogNameRolloutResumeResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostCatalogNameRolloutResumeResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostCatalogNameRolloutResumeResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostCatalogNameRolloutRetryResponse200Headers the declared response headers of an HTTP 200 response for PostCatalogNameRolloutRetry
+type PostCatalogNameRolloutRetryResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostCatalogNameRolloutRetryResponseDefaultHeaders the declared response headers of an HTTP default response for PostCatalogNameRolloutRetry
+type PostCatalogNameRolloutRetryResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostCatalogNameRolloutRetryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostCatalogNameRolloutRetryResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostCatalogNameRolloutRetryResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostCatalogNameRolloutRetryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostCatalogNameRolloutRetryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostCatalogNameRolloutStartResponse200Headers the declared response headers of an HTTP 200 response for PostCatalogNameRolloutStart
+type PostCatalogNameRolloutStartResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostCatalogNameRolloutStartResponseDefaultHeaders the declared response headers of an HTTP default response for PostCatalogNameRolloutStart
+type PostCatalogNameRolloutStartResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostCatalogNameRolloutStartResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Upgrade
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostCatalogNameRolloutStartResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostCatalogNameRolloutStartResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostCatalogNameRolloutStartResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostCatalogNameRolloutStartResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -39563,6 +41713,201 @@ func (c *ClientWithResponses) GetCatalogNameWithResponse(ctx context.Context, na
 	return ParseGetCatalogNameResponse(rsp)
 }
 
+// PostCatalogNameRollbackWithBodyWithResponse Take this version back from all that upgrades brought it to, each through its gate
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+func (c *ClientWithResponses) PostCatalogNameRollbackWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRollbackParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRollbackResponse, error) {
+	rsp, err := c.PostCatalogNameRollbackWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRollbackResponse(rsp)
+}
+
+// PostCatalogNameRollbackWithResponse Take this version back from all that upgrades brought it to, each through its gate
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollback (the `PostCatalogNameRollback` operationId).
+func (c *ClientWithResponses) PostCatalogNameRollbackWithResponse(ctx context.Context, name string, params *PostCatalogNameRollbackParams, body PostCatalogNameRollbackJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRollbackResponse, error) {
+	rsp, err := c.PostCatalogNameRollback(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRollbackResponse(rsp)
+}
+
+// GetCatalogNameRolloutWithResponse The upgrade of an offer's deployments: its waves, and who is behind
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /api/v1/catalog/{name}/rollout (the `GetCatalogNameRollout` operationId).
+func (c *ClientWithResponses) GetCatalogNameRolloutWithResponse(ctx context.Context, name string, params *GetCatalogNameRolloutParams, reqEditors ...RequestEditorFn) (*GetCatalogNameRolloutResponse, error) {
+	rsp, err := c.GetCatalogNameRollout(ctx, name, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetCatalogNameRolloutResponse(rsp)
+}
+
+// PostCatalogNameRolloutAbortWithBodyWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutAbortWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutAbortResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutAbortWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutAbortResponse(rsp)
+}
+
+// PostCatalogNameRolloutAbortWithResponse Give the upgrade up: what it has moved goes back, each through its gate
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/abort (the `PostCatalogNameRolloutAbort` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutAbortWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutAbortParams, body PostCatalogNameRolloutAbortJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutAbortResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutAbort(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutAbortResponse(rsp)
+}
+
+// PostCatalogNameRolloutPauseWithBodyWithResponse Place no further order; those that are placed go on
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutPauseWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPauseResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutPauseWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutPauseResponse(rsp)
+}
+
+// PostCatalogNameRolloutPauseWithResponse Place no further order; those that are placed go on
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/pause (the `PostCatalogNameRolloutPause` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutPauseWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPauseParams, body PostCatalogNameRolloutPauseJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPauseResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutPause(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutPauseResponse(rsp)
+}
+
+// PostCatalogNameRolloutPromoteWithBodyWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutPromoteWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPromoteResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutPromoteWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutPromoteResponse(rsp)
+}
+
+// PostCatalogNameRolloutPromoteWithResponse Begin the next wave, or go on without the orders that wait; no plan passes a gate by it
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/promote (the `PostCatalogNameRolloutPromote` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutPromoteParams, body PostCatalogNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutPromoteResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutPromote(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutPromoteResponse(rsp)
+}
+
+// PostCatalogNameRolloutResumeWithBodyWithResponse Go on with a paused upgrade
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutResumeWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutResumeResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutResumeWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutResumeResponse(rsp)
+}
+
+// PostCatalogNameRolloutResumeWithResponse Go on with a paused upgrade
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/resume (the `PostCatalogNameRolloutResume` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutResumeWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutResumeParams, body PostCatalogNameRolloutResumeJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutResumeResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutResume(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutResumeResponse(rsp)
+}
+
+// PostCatalogNameRolloutRetryWithBodyWithResponse Upgrade again those that are still behind
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutRetryWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutRetryResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutRetryWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutRetryResponse(rsp)
+}
+
+// PostCatalogNameRolloutRetryWithResponse Upgrade again those that are still behind
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/retry (the `PostCatalogNameRolloutRetry` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutRetryWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutRetryParams, body PostCatalogNameRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutRetryResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutRetry(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutRetryResponse(rsp)
+}
+
+// PostCatalogNameRolloutStartWithBodyWithResponse Bring the offer's newest version to its deployments, in waves
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutStartWithBodyWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutStartResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutStartWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutStartResponse(rsp)
+}
+
+// PostCatalogNameRolloutStartWithResponse Bring the offer's newest version to its deployments, in waves
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/catalog/{name}/rollout/start (the `PostCatalogNameRolloutStart` operationId).
+func (c *ClientWithResponses) PostCatalogNameRolloutStartWithResponse(ctx context.Context, name string, params *PostCatalogNameRolloutStartParams, body PostCatalogNameRolloutStartJSONRequestBody, reqEditors ...RequestEditorFn) (*PostCatalogNameRolloutStartResponse, error) {
+	rsp, err := c.PostCatalogNameRolloutStart(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostCatalogNameRolloutStartResponse(rsp)
+}
+
 // GetCentralsWithResponse The centrals of this cluster: who leads, who follows, how far behind
 //
 // Returns a wrapper object for the known response body format(s).
@@ -43319,6 +45664,510 @@ func ParseGetCatalogNameResponse(rsp *http.Response) (*GetCatalogNameResponse, e
 		response.Headers200 = &headers
 	case true:
 		var headers GetCatalogNameResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostCatalogNameRollbackResponse parses an HTTP response from a PostCatalogNameRollbackWithResponse call
+func ParsePostCatalogNameRollbackResponse(rsp *http.Response) (*PostCatalogNameRollbackResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostCatalogNameRollbackResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostCatalogNameRollbackResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostCatalogNameRollbackResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetCatalogNameRolloutResponse parses an HTTP response from a GetCatalogNameRolloutWithResponse call
+func ParseGetCatalogNameRolloutResponse(rsp *http.Response) (*GetCatalogNameRolloutResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetCatalogNameRolloutResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetCatalogNameRolloutResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers GetCatalogNameRolloutResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostCatalogNameRolloutAbortResponse parses an HTTP response from a PostCatalogNameRolloutAbortWithResponse call
+func ParsePostCatalogNameRolloutAbortResponse(rsp *http.Response) (*PostCatalogNameRolloutAbortResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostCatalogNameRolloutAbortResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostCatalogNameRolloutAbortResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostCatalogNameRolloutAbortResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostCatalogNameRolloutPauseResponse parses an HTTP response from a PostCatalogNameRolloutPauseWithResponse call
+func ParsePostCatalogNameRolloutPauseResponse(rsp *http.Response) (*PostCatalogNameRolloutPauseResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostCatalogNameRolloutPauseResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostCatalogNameRolloutPauseResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostCatalogNameRolloutPauseResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostCatalogNameRolloutPromoteResponse parses an HTTP response from a PostCatalogNameRolloutPromoteWithResponse call
+func ParsePostCatalogNameRolloutPromoteResponse(rsp *http.Response) (*PostCatalogNameRolloutPromoteResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostCatalogNameRolloutPromoteResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostCatalogNameRolloutPromoteResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostCatalogNameRolloutPromoteResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostCatalogNameRolloutResumeResponse parses an HTTP response from a PostCatalogNameRolloutResumeWithResponse call
+func ParsePostCatalogNameRolloutResumeResponse(rsp *http.Response) (*PostCatalogNameRolloutResumeResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostCatalogNameRolloutResumeResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostCatalogNameRolloutResumeResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostCatalogNameRolloutResumeResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostCatalogNameRolloutRetryResponse parses an HTTP response from a PostCatalogNameRolloutRetryWithResponse call
+func ParsePostCatalogNameRolloutRetryResponse(rsp *http.Response) (*PostCatalogNameRolloutRetryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostCatalogNameRolloutRetryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostCatalogNameRolloutRetryResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostCatalogNameRolloutRetryResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostCatalogNameRolloutStartResponse parses an HTTP response from a PostCatalogNameRolloutStartWithResponse call
+func ParsePostCatalogNameRolloutStartResponse(rsp *http.Response) (*PostCatalogNameRolloutStartResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostCatalogNameRolloutStartResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Upgrade
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostCatalogNameRolloutStartResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostCatalogNameRolloutStartResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
