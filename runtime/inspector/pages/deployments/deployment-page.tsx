@@ -177,7 +177,7 @@ function Facts({ of }: Of) {
         {nextLookAt !== undefined && (
           <>
             {' '}
-            Next look for drift: <Time at={nextLookAt} />.
+            {unlooked === undefined ? 'Next look for drift' : 'A look was due'}: <Time at={nextLookAt} />.
           </>
         )}
       </p>
