@@ -1,10 +1,11 @@
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
 import { type BranchFolder, type FolderAt, idOfText } from '../../../runtime/git/branch-folder.ts'
+import { writtenFor } from '../../../runtime/git/delivered-file.ts'
 import type { ShownChange } from '../kubernetes/cluster-engine.ts'
 import { changedFields } from '../kubernetes/compare.ts'
 import { addressOf, documentsIn, failure, type Names, refOf } from '../kubernetes/objects.ts'
 import { isKeptByArgo } from './application.ts'
-import { type ManifestFile, writtenFor } from './render.ts'
+import type { ManifestFile } from './render.ts'
 import { conflictAt, editText, type FileWork, type Ground, type NotedFile, type State } from './work.ts'
 
 export interface FilePlanning {

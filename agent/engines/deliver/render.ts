@@ -1,6 +1,6 @@
-import { stringify } from 'yaml'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { FOLDER_FILES_MAX } from '../../../runtime/git/branch-folder.ts'
+import { deliveredText } from '../../../runtime/git/delivered-file.ts'
 import type { Workplace } from '../engine.ts'
 import { runIn } from '../kubernetes/cluster-engine.ts'
 import { refusalOf } from '../kubernetes/cluster.ts'
@@ -8,9 +8,9 @@ import { objectsOf } from '../kubernetes/helm-release.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import { filesIn, manifestsOf } from '../kubernetes/manifests.ts'
 import { addressOf, failure, groupOf, isSecret, type KubeObject, type Names } from '../kubernetes/objects.ts'
+import { manifestText } from './manifest-text.ts'
 
 const FILE_NAME_LENGTH_MAX = 180
-const HEADER = /^# Written by Konorkestra for (\S+)\n/
 /** No cluster is asked, so the kinds of Kubernetes itself are listed. It ignores a namespace on any other such kind. */
 const WITHOUT_NAMESPACE =
   /^(Namespace|PersistentVolume|ClusterRole(Binding)?|CustomResourceDefinition|APIService|(Storage|Priority|Ingress|Runtime)Class|(Mutating|Validating)WebhookConfiguration)$/
@@ -63,16 +63,9 @@ export function filesOf(objects: readonly KubeObject[], names: Names): ReadonlyM
     const name = fileNameOf(object, names.namespace)
     if (files.has(name))
       throw failure({ address: addressOf(object, names.namespace), summary: 'the offer has it twice' })
-    // Kubernetes reads YAML 1.1, in which `no` and `0644` are no texts.
-    const yaml = stringify(object, { compat: 'yaml-1.1', aliasDuplicateObjects: false, lineWidth: 0 })
-    files.set(name, { object, text: `# Written by Konorkestra for ${names.path}\n${yaml}` })
+    files.set(name, { object, text: deliveredText(names.path, manifestText(object)) })
   }
   return files
-}
-
-/** The path of the deployment that a file says it was written for. */
-export function writtenFor(text: string): string | undefined {
-  return HEADER.exec(text)?.[1]
 }
 
 function refuseUnfit(object: KubeObject, home: string): void {
@@ -86,7 +79,7 @@ function refuseUnfit(object: KubeObject, home: string): void {
   // Argo CD would take its items for objects that no plan has shown.
   if (Array.isArray(Reflect.get(object, 'items')))
     throw failure({ address, summary: 'it is a list: give its items as documents of their own' })
-  // Another source may follow the same branch, and would declare it with the rights of the first key.
+  // Whatever applies that branch with `konor apply` would declare it, past the rights of the offer's author.
   if (object.apiVersion.startsWith('konorkestra/'))
     throw failure({ address, summary: 'documents of Konorkestra are not delivered' })
 }
