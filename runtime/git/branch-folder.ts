@@ -12,7 +12,8 @@ const FILE = '100644'
 
 /** The files `*.yaml` of the folder at one commit. */
 export interface FolderAt {
-  readonly head: string
+  /** Undefined in an empty repository. */
+  readonly head: string | undefined
   /** Name → the id of its content. */
   readonly files: ReadonlyMap<string, { readonly id: string; readonly sizeBytes: number }>
 }
@@ -43,7 +44,13 @@ export class BranchFolder {
   async look(): Promise<FolderAt> {
     const { url, branch } = this.#remote
     await this.#copy.prepare()
-    await this.#copy.prepare(await this.#copy.newest())
+    const newest = await this.#copy.newestIfAny()
+    if (newest === undefined) {
+      // Beside other branches, a missing one is more likely mistyped than wanted.
+      if (!(await this.#copy.isEmpty())) throw this.#copy.noBranch()
+      return { head: undefined, files: new Map() }
+    }
+    await this.#copy.prepare(newest)
     await this.#copy.fetch(url, `refs/heads/${branch}`, REF)
     const head = (await this.#copy.read(['rev-parse', '--verify', REF])).trim()
     let entries = await this.#list(head)
@@ -68,13 +75,14 @@ export class BranchFolder {
   }
 
   /** Fetches the history behind the newest commit, which `lastChange` and `follows` read. */
-  async deepen(): Promise<void> {
+  async deepen({ head }: FolderAt): Promise<void> {
     const { url, branch } = this.#remote
-    await this.#copy.fetch(url, `refs/heads/${branch}`, REF, HISTORY_COMMITS_MAX)
+    if (head !== undefined) await this.#copy.fetch(url, `refs/heads/${branch}`, REF, HISTORY_COMMITS_MAX)
   }
 
   /** Of one file, or of all. Where the change is older than what was fetched, it is the oldest commit that was. */
   async lastChange({ head }: FolderAt, name?: string) {
+    if (head === undefined) return undefined
     const files =
       name === undefined
         ? `:(glob)${this.#folder.replaceAll(/[*?[\]\\]/g, '\\$&')}/*.yaml`
@@ -85,7 +93,9 @@ export class BranchFolder {
   }
 
   async follows({ head }: FolderAt, commit: string): Promise<boolean> {
-    return (await this.#copy.run(['merge-base', '--is-ancestor', commit, head])).code === 0
+    return (
+      head !== undefined && (await this.#copy.run(['merge-base', '--is-ancestor', commit, head])).code === 0
+    )
   }
 
   /** Pushes one commit on top of `head`, in which these files have these texts; null removes one. */
@@ -94,10 +104,12 @@ export class BranchFolder {
     const lines: string[] = []
     for (const [name, input] of texts) {
       const id = input === null ? undefined : await copy.read(['hash-object', '-w', '--stdin'], { input })
-      lines.push(`${id ? `${FILE} ${id.trim()}` : `0 ${'0'.repeat(head.length)}`}\t${this.#folder}/${name}\0`)
+      lines.push(
+        `${id ? `${FILE} ${id.trim()}` : `0 ${'0'.repeat(head?.length ?? 40)}`}\t${this.#folder}/${name}\0`,
+      )
     }
     const tree = await copy.withIndex(async env => {
-      await copy.read(['read-tree', head], { env })
+      await copy.read(['read-tree', head ?? '--empty'], { env })
       await copy.read(['update-index', '-z', '--index-info'], { env, input: lines.join('') })
       return (await copy.read(['write-tree'], { env })).trim()
     })
@@ -107,7 +119,8 @@ export class BranchFolder {
       GIT_COMMITTER_NAME: by.name,
       GIT_COMMITTER_EMAIL: by.email,
     }
-    const commit = (await copy.read(['commit-tree', tree, '-p', head], { env, input: message })).trim()
+    const parent = head === undefined ? [] : ['-p', head]
+    const commit = (await copy.read(['commit-tree', tree, ...parent], { env, input: message })).trim()
     await copy.push(commit)
     return commit
   }
@@ -122,6 +135,6 @@ export class BranchFolder {
 
 /** The id that a text has in the repository of that commit. */
 export function idOfText({ head }: FolderAt, text: string): string {
-  const hash = createHash(head.length === 64 ? 'sha256' : 'sha1')
+  const hash = createHash(head?.length === 64 ? 'sha256' : 'sha1')
   return hash.update(`blob ${Buffer.byteLength(text)}\0${text}`).digest('hex')
 }

@@ -137,11 +137,25 @@ export class GitCopy {
 
   /** The newest commit of the branch, as its host tells. */
   async newest(): Promise<string> {
+    const commit = await this.newestIfAny()
+    if (commit === undefined) throw this.noBranch()
+    return commit
+  }
+
+  noBranch(): KonorError {
+    return sourceError(`${masked(this.#settings.url)} has no branch ${this.#settings.branch}`)
+  }
+
+  async newestIfAny(): Promise<string | undefined> {
     const { url, branch } = this.#settings
     const ask = ['ls-remote', ...this.#uploadPack(url), '--', url, `refs/heads/${branch}`]
-    const commit = /^([0-9a-f]{40,64})\t/.exec(await this.remote(url, ask))?.[1]
-    if (commit === undefined) throw sourceError(`${masked(url)} has no branch ${branch}`)
-    return commit
+    return /^([0-9a-f]{40,64})\t/.exec(await this.remote(url, ask))?.[1]
+  }
+
+  /** Whether the repository has no branch at all. */
+  async isEmpty(): Promise<boolean> {
+    const { url } = this.#settings
+    return (await this.remote(url, ['ls-remote', '--heads', ...this.#uploadPack(url), '--', url])) === ''
   }
 
   /** Git distrusts a folder of another user; the settings say that this one is to be trusted with far more. */

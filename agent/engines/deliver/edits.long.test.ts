@@ -2,6 +2,7 @@ import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
+import { BranchFolder } from '../../../runtime/git/branch-folder.ts'
 import { errorOf, FILE, startDelivering } from './deliver.test.kit.ts'
 import { serveRepository } from './repository.test.kit.ts'
 
@@ -23,12 +24,62 @@ test('an edit is drift for the same order, a conflict for another, and a loss fo
 
 test('neither a link nor the file of another deployment is written through', async t => {
   const { plan, edit, clone } = startDelivering(t)
-  edit({ [FILE]: '# Written by Konorkestra for /other\n' })
+  edit({ [FILE]: '# Written by Konorkestra for /other\r\n' })
   t.regex(errorOf(await plan('small', {}, true)), /belongs to another deployment/)
   symlinkSync('apps', join(clone, 'link'))
   edit({})
   const target = { url: join(clone, '../team.git'), branch: 'main', path: 'link', job: 'j', isRepair: false }
   t.regex(errorOf(await plan('small', { target })), /link of link\/.* is a file, a link or a submodule/)
+})
+
+test('an empty repository gets its branch, and a mistyped branch is not made', async t => {
+  const { plan, apply, git, url, files, authors } = startDelivering(t)
+  const target = { url, branch: 'mian', path: 'apps', job: 'j', isRepair: false }
+  t.regex(errorOf(await plan('small', { target })), /has no branch mian/)
+  git('update-ref', '-d', 'refs/heads/main')
+  t.like(await plan('small'), { result: { counts: { add: 1 } } })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual([files(), authors()], [[FILE], ['Konorkestra']])
+})
+
+test('a push does not bring back a commit that was taken off the branch meanwhile', async t => {
+  const { edit, git, head, home, url } = startDelivering(t)
+  const before = head()
+  edit({ 'leaked.txt': 'hunter2' })
+  const branch = new BranchFolder(join(home, 'copy.git'), { url, branch: 'main' }, 'apps')
+  const at = await branch.look()
+  git('update-ref', 'refs/heads/main', before)
+  const by = { name: 'Runner', email: 'runner@example.com' }
+  await t.throwsAsync(branch.push(at, new Map([['a.yaml', 'a']]), 'deliver', by))
+  t.is(head(), before)
+})
+
+test('a rewound branch is drift, and a retry finds the files in a rewritten one', async t => {
+  const { plan, apply, git, head } = startDelivering(t)
+  const before = head()
+  await plan('small')
+  await apply()
+  const squashed = git('commit-tree', 'main^{tree}', '-m', 'all in one')
+  git('update-ref', 'refs/heads/main', before)
+  t.like(await plan('small'), { result: { counts: { add: 1 } } })
+  t.regex(errorOf(await apply()), /conflict: it is missing at commit/)
+  git('update-ref', 'refs/heads/main', squashed)
+  await plan('small', {}, true)
+  t.like(await apply(), { result: { is: 'done' }, delivery: { commit: squashed } })
+})
+
+test("attributes, ignored names and the team's files beside ours change nothing, and stay", async t => {
+  const { plan, apply, edit, files } = startDelivering(t)
+  const notes = join(FILE, '../notes.md')
+  edit({ '.gitattributes': '* text eol=crlf ident\n', '.gitignore': '*.yaml\n', [notes]: 'ours\r\n' })
+  const theirs = files()
+  await plan('$Id$')
+  t.like(await apply(), { result: { is: 'done' } })
+  edit({ 'README.md': 'from a clone with CRLF\r\n' })
+  t.like(await plan('$Id$'), { result: { counts: { add: 0, change: 0 } } })
+  await plan('$Id$', { isDestroy: true })
+  await apply()
+  t.deepEqual(files(), theirs)
 })
 
 test.serial(
@@ -45,6 +96,9 @@ test.serial(
     await plan('small', { target })
     t.like(await apply(), { result: { is: 'done' } })
     t.deepEqual(authors(), ['Ana', 'Konorkestra'])
+    const rewritten = `[url "${origin.replace('//', '//runner:write-token-of-old@')}"]\ninsteadOf = ${origin}\n`
+    writeFileSync(join(home, 'settings'), rewritten)
+    t.regex(errorOf(await plan('large', { target })), /Authentication failed/)
     t.false(JSON.stringify(reports).includes('write-token'))
   },
 )

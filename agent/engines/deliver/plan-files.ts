@@ -43,7 +43,7 @@ export async function planFiles(planning: FilePlanning): Promise<FilePlan> {
   const isSame = all.every(({ now, want }) => now === want)
   const isNoted = state?.commit !== undefined && all.every(({ own, want }) => own.every(id => id === want))
   const edited = all.filter(({ now, want, own }) => now !== want && !own.includes(now))
-  if (edited.length > 0 || (isSame && (!isNoted || isRepair))) await branch.deepen()
+  if (edited.length > 0 || (isSame && (!isNoted || isRepair))) await branch.deepen(at)
   const edits = new Map<string, string>()
   for (const { name } of edited) edits.set(name, await editText(branch, at, name))
   // A deletion waits at the gate anyway, and a retry brings each overwritten edit there.

@@ -25,14 +25,14 @@ export interface Pushing {
 export async function pushFiles(work: Work, { stop, author, say }: Pushing): Promise<string | undefined> {
   const branch = branchOf(work, stop)
   const { source, folder } = work.delivery
-  const lost: { readonly head: string; readonly thrown: unknown }[] = []
+  const lost: { readonly head: FolderAt['head']; readonly thrown: unknown }[] = []
   for (;;) {
     const at = await branch.look()
     const texts = await textsToWrite(work, branch, at)
-    if (texts.size === 0) return branch.deepen().then(async () => (await branch.lastChange(at))?.commit)
+    if (texts.size === 0) return branch.deepen(at).then(async () => (await branch.lastChange(at))?.commit)
     const onThisHead = lost.filter(({ head }) => head === at.head)
     if (onThisHead.length >= PUSHES_ON_ONE_HEAD_MAX || lost.length >= PUSHES_MAX) throw lost.at(-1)?.thrown
-    if (lost.length > 0 && onThisHead.length === 0)
+    if (lost.length > 0 && onThisHead.length === 0 && at.head !== undefined)
       say(`somebody else has pushed ${short(at.head)}: tries again`)
     try {
       const commit = await branch.push(at, texts, work.message, author)
@@ -57,7 +57,7 @@ async function textsToWrite(work: Work, branch: BranchFolder, at: FolderAt) {
     else edited.push(name)
   }
   if (edited.length === 0) return texts
-  await branch.deepen()
+  await branch.deepen(at)
   const conflicts = []
   for (const name of edited) conflicts.push(conflictAt(work, name, await editText(branch, at, name)))
   throw failure(...conflicts)

@@ -107,6 +107,7 @@ export function branchOf({ copyFolder, delivery }: Ground, stop: AbortSignal): B
 export async function editText(branch: BranchFolder, at: FolderAt, name: string): Promise<string> {
   const last = await branch.lastChange(at, name)
   const did = at.files.has(name) ? 'written' : 'removed'
+  if (at.head === undefined) return 'the repository is empty'
   if (last === undefined) return `it is missing at commit ${short(at.head)}`
   return last.isOldest
     ? `it was ${did} in commit ${short(last.commit)} or before`
