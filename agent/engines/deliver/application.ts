@@ -9,6 +9,8 @@ import { type Ground, short } from './work.ts'
 export const ARGO_NAMESPACE_DEFAULT = 'argocd'
 /** Argo CD takes it away when it has looked. */
 export const REFRESH_ANNOTATION = 'argocd.argoproj.io/refresh'
+/** With a newer one, a look that had begun before does not take the request away. */
+export const REFRESH_TIME_ANNOTATION = 'argocd.argoproj.io/refresh-timestamp'
 /** With it, an Application goes only after its objects. */
 export const FINALIZER = 'resources-finalizer.argocd.argoproj.io'
 const OWN_CLUSTER = 'https://kubernetes.default.svc'

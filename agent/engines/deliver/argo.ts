@@ -1,8 +1,16 @@
+import { isoTime } from '../../../runtime/ports/iso-time.ts'
 import { type Cluster, refusalOf } from '../kubernetes/cluster.ts'
 import { conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, type KubeObject, refOf } from '../kubernetes/objects.ts'
 import { conflictsText } from '../kubernetes/refusals.ts'
-import { type Application, FINALIZER, pinnedTo, REFRESH_ANNOTATION, syncOf } from './application.ts'
+import {
+  type Application,
+  FINALIZER,
+  pinnedTo,
+  REFRESH_ANNOTATION,
+  REFRESH_TIME_ANNOTATION,
+  syncOf,
+} from './application.ts'
 
 /** One Application, steered by the Kubernetes API alone, with the writes that Argo CD's own server makes. */
 export class Argo {
@@ -52,8 +60,9 @@ export class Argo {
     await this.#patch(phase === 'Running' ? terminating : { operation: null }, seen)
   }
 
-  async refresh(): Promise<void> {
-    await this.#patch({ metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } })
+  async refresh(nowMs: number): Promise<void> {
+    const annotations = { [REFRESH_ANNOTATION]: 'normal', [REFRESH_TIME_ANNOTATION]: isoTime(nowMs) }
+    await this.#patch({ metadata: { annotations } })
   }
 
   /** Without its finalizer, which somebody may have taken off, it would leave its objects behind. */

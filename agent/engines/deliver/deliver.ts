@@ -93,7 +93,7 @@ export class Deliver {
       await this.#until(argo, async live => (live ? this.#begin(argo, live, commit) : gone))
       await this.#until(argo, live => (live?.operation ? unsynced(live, commit) : undefined))
       // The health that it has now may be from before the sync.
-      await argo.refresh()
+      await argo.refresh(Date.now())
     }
     await this.#until(argo, live => {
       if (live === undefined) return gone
