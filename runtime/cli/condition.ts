@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { DEPLOYMENT_STATES, type DeploymentView } from '../control/deployment-views.ts'
+import { DEPLOYMENT_STATES, type DeploymentView, isAsOrdered } from '../control/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../control/views.ts'
 import { isSpread } from '../kinds/group/spread.ts'
 import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../control/upgrade-views.ts'
@@ -96,7 +96,8 @@ function jobVerdict(state: string, wanted: string): ConditionState {
 /** An order that has failed or was aborted does not become ready: that takes a retry, which is another job. */
 function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: string): ConditionState {
   if (wanted !== 'ready' && wanted !== 'committed') return yes(state === wanted)
-  if (state === wanted && held === undefined) return 'holds'
+  // A delivery without Argo CD gets no further than `committed`, and one with it goes past that.
+  if (isAsOrdered(state) && held === undefined) return 'holds'
   return actions.includes('retry') ? 'never' : 'not-yet'
 }
 

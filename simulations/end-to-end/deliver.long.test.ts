@@ -206,7 +206,9 @@ withCluster('the routes of gitops keep a deployment from people without a role t
   await apply('Namespace', { path: '/shop' }, { approvals: 0, roles: { viewer: ['shop'] } })
   t.like(await ended(await order('small')), { state: 'succeeded' })
   t.is((await konor(['wait', `deployment${DB}`, '--for=committed'])).code, 0)
-  t.not((await konor(['wait', `deployment${DB}`, '--for=ready'])).code, 0)
+  const waited = await konor(['wait', `deployment${DB}`, '--for=ready'])
+  t.like(waited, { code: 0, out: `deployment${DB} committed\n` })
+  t.regex(waited.err, /Whether anything has applied it is not known/)
   for (const [name, teams, shown] of [
     ['viewer', ['shop'], 1],
     ['stranger', [], 0],

@@ -4,6 +4,7 @@ import { patientClient } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { conditionOf, type ConditionState } from '../condition.ts'
 import { ExitWith } from '../run-program.ts'
+import type { DeploymentView } from '../../control/deployment-views.ts'
 import type { GroupView } from '../../control/views.ts'
 import { wentBackText } from '../output/held-text.ts'
 import { createPatience } from '../patience.ts'
@@ -44,18 +45,20 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
         session.io,
         `nobody waits for ${thing} any more; it goes on by itself`,
       )
+      let reached = options.for
       const verdict = await poll(session, thing, options.for, async () => {
         const view = await unlessMissing(client.get<unknown>(route))
         const verdict = condition(view)
         why(view, verdict)
+        if (verdict === 'holds' && kind.singular === 'deployment') reached = reachedBy(view, options.for)
         return { verdict, view }
       }).finally(stopTelling)
       const names = [thing]
-      const data = { thing, condition: options.for, holds: verdict === 'holds' }
+      const data = { thing, condition: reached, holds: verdict === 'holds' }
       await session.print({
         data,
         names,
-        text: () => `${thing} ${verdict === 'holds' ? options.for : 'never'}\n`,
+        text: () => `${thing} ${verdict === 'holds' ? reached : 'never'}\n`,
       })
       if (verdict === 'never') throw new ExitWith(1)
     })
@@ -71,19 +74,28 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
   })
 }
 
+/** A wait for `ready` also ends at `committed`, and must not call that ready. */
+function reachedBy(view: unknown, wanted: string): string {
+  const isOnlyCommitted = (view as DeploymentView | undefined)?.state === 'committed'
+  return isOnlyCommitted && wanted.endsWith('ready') ? 'committed' : wanted
+}
+
 type Why = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &
-  Pick<GroupView, 'wentBack'> & { readonly held?: unknown }
+  Pick<GroupView, 'wentBack'> &
+  Pick<DeploymentView, 'delivery'> & { readonly held?: unknown }
 
 /** Tells why something does not come true, each reason once: what it says of itself, and a freeze that holds it up. */
 function createWhy({ io, settings }: Session, thing: string) {
   let told = ''
   return (view: unknown, verdict: ConditionState): void => {
     if (settings.isOn('quiet')) return
-    const { state, reason, frozen, wentBack, waitsFor, held } = (view ?? {}) as Why
+    const { state, reason, frozen, wentBack, waitsFor, held, delivery } = (view ?? {}) as Why
     // Of a deployment. The `held` of a group is a list.
     const ordered = typeof held === 'string' ? held : waitsFor && `waits for ${waitsFor}`
-    const own = frozen ?? ordered ?? (wentBack === undefined ? reason : wentBackText(wentBack))
-    const isTold = verdict === 'holds' ? wentBack !== undefined : own !== undefined || verdict === 'never'
+    const unwatched = state === 'committed' ? delivery?.unwatched : undefined
+    const own = frozen ?? ordered ?? unwatched ?? (wentBack === undefined ? reason : wentBackText(wentBack))
+    const isTold =
+      verdict === 'holds' ? (wentBack ?? unwatched) !== undefined : own !== undefined || verdict === 'never'
     const text = isTold ? [state, own].filter(Boolean).join(': ') : ''
     if (text !== '' && text !== told) io.note(`${thing} ${text}`)
     told = text
