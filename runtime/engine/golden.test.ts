@@ -13,6 +13,7 @@ import { charts } from './charts.ts'
 import { ADMIN, declare, SYSTEM, TestEngine } from './engine.test.kit.ts'
 import { tellApprovals, tellHistory, tellPeople, tellRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
+import { tellDeliveries } from '../central/deployments/played-deliveries.test.kit.ts'
 import { tellLooks, tellReferences } from '../central/deployments/played-platform.test.kit.ts'
 import { tellUpgrades } from '../central/deployments/played-upgrades.test.kit.ts'
 import { routes } from './routes/routes.ts'
@@ -342,6 +343,7 @@ async function written(): Promise<string> {
   await tellReferences(engine)
   await tellLooks(engine)
   await tellUpgrades(engine)
+  await tellDeliveries(engine)
   // Since then only the leads change anything of that group.
   const labelled = { kind: 'Group', metadata: { name: 'closed', labels: { tier: 'one' } } }
   const spec = { sets: ['/closed'], policy: 'eventual' }

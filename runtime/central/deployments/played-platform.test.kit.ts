@@ -11,6 +11,7 @@ import type { LongMessages } from '../../links/long-messages.ts'
 import {
   decodeToRunner,
   encodeRunnerMessage,
+  type Progress,
   type Task,
   type TaskResult,
 } from '../../links/runner-protocol.ts'
@@ -65,6 +66,7 @@ export async function playedPlatform(
         path: task.path,
         log: [],
         result: carryOut(world, task),
+        ...deliveryOf(task),
       } as const
       tasks.push(task)
       void Promise.resolve(stalled.get(task.path)).then(() =>
@@ -219,6 +221,17 @@ function carryOut(world: Map<string, Task['values']>, task: Task): TaskResult {
     is: 'done',
     outputs: encodeCanonical(isDestroy ? {} : Object.fromEntries(Object.entries(values).map(sealed))),
   }
+}
+
+/** Each job of a delivery makes a commit. */
+function deliveryOf({ do: what, target, options, values }: Task): Pick<Progress, 'delivery'> {
+  if (what !== 'apply' || target === undefined || options?.deliver === undefined || 'fail' in values)
+    return {}
+  const { url, branch, job } = target
+  const { git: source, path: folder, argocd } = options.deliver
+  const commit = digestOf(job).slice(-40)
+  const seen = { application: 'argocd/web', sync: 'Synced', health: 'Healthy', revision: commit, seenAtMs: 0 }
+  return { delivery: { source, url, branch, folder, commit, ...(argocd === true && { argocd: seen }) } }
 }
 
 function changesOf(
