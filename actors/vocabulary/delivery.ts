@@ -1,6 +1,6 @@
 /** `deliver` of an offer: its manifests are committed, and not applied. docs/guides/deliver.md has the forms. */
 export type Deliver = {
-  /** A Source that is a target. */
+  /** The name of a Source. */
   readonly git: string
   /** The folder below that source's `path`, with `{name}` in it. */
   readonly path: string

@@ -789,7 +789,7 @@ export interface Offer {
     /** a time that an apply may wait, such as 10m */
     readonly timeout?: string
     readonly deliver?: {
-      /** a Source with target: true */
+      /** a Source that is a Git repository */
       readonly git: string
       /** a folder such as staging/{name}, with no part that begins with a dot */
       readonly path: string
@@ -1237,7 +1237,7 @@ export interface Source {
   }
   /** a branch; default: main */
   readonly branch?: string
-  /** the folder in it that is read; default: all of it */
+  /** the folder in it that is read, and delivered to; default: all of it */
   readonly path?: string
   /** an absolute path on central of a file with the token for https */
   readonly tokenFile?: string
@@ -1247,7 +1247,7 @@ export interface Source {
   readonly webhookSecretFile?: string
   /** a time between two looks; default: 1m */
   readonly interval?: string
-  /** offers may deliver to it, below `path`; central does not read it */
+  /** it is only delivered to: central does not read it */
   readonly target?: boolean
 }
 

@@ -20,7 +20,6 @@ import type { Preparation } from './leader.ts'
 import { groupNamed } from './lookups.ts'
 import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
-import { targetNamed } from './targets.ts'
 
 /** One version of an offer, as its blob holds it. */
 export interface OfferContent {
@@ -283,11 +282,9 @@ function refuseUnfitDelivery(
   deliver: Deliver | undefined,
   together: readonly ManifestDocument[],
 ): void {
-  const isComing = plainOf(together, 'source').some(
-    ({ name, spec }) => name === deliver?.git && spec['target'],
-  )
-  if (deliver !== undefined && !isComing && targetNamed(view, deliver.git) === undefined)
-    throw invalid(`its offer delivers to the source ${deliver.git}, which lacks target: true`, '/spec/uses')
+  const isComing = plainOf(together, 'source').some(({ name }) => name === deliver?.git)
+  if (deliver !== undefined && !isComing && declaredDocument(view, 'source', deliver.git) === undefined)
+    throw invalid(`its offer delivers to the source ${deliver.git}, which is not declared`, '/spec/uses')
   if (stack === undefined || stack.touched === null) return
   const before = stack.touched.options?.deliver
   const losesArgo = argoOf(before) !== undefined && argoOf(deliver) === undefined

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
 import type { SourceSpec } from '../control/source-views.ts'
 import { CommitFiles, type Entry } from '../git/commit-files.ts'
+import { writtenFor } from '../git/delivered-file.ts'
 import { GitCopy } from '../git/git-copy.ts'
 import { BRANCH_DEFAULT } from '../kinds/source/source.ts'
 import { type FoundFile, listFolder, manifestsIn, refuseLarge, unreadable } from './source-folder.ts'
@@ -86,9 +87,19 @@ async function readRepository(look: Look, home: string): Promise<SourceFiles | u
     await mkdir(folder)
     await copy.writeTree(entry.id, folder)
     const root = await realpath(folder)
+    await removeDelivered(root)
     return { mark: commit, commit, files: await manifestsIn(root, await listFolder(root), look.known) }
   } finally {
     await clear()
+  }
+}
+
+/** The author of an offer decides what runners commit, and must not get a file into the catalog or a module that way. */
+async function removeDelivered(root: string): Promise<void> {
+  for (const file of (await listFolder(root)).candidates.map(name => join(root, name))) {
+    // A link may lead to a file that is removed already.
+    const text = existsSync(file) ? await readFile(file, 'utf8') : ''
+    if (writtenFor(text) !== undefined) await rm(file)
   }
 }
 

@@ -9,7 +9,7 @@ import { DB, startPlatform } from './platform.test.kit.ts'
 
 export const { name: NAME, namespace: HOME } = namesOf(DB)
 export const FILE = `staging/${NAME}/configmap_${NAME}.yaml`
-const CHART = {
+export const CHART = {
   'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n',
   'web/templates/all.yaml': `apiVersion: v1
 kind: ConfigMap

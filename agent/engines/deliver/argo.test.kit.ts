@@ -5,7 +5,10 @@ import type { TeardownContext } from '../../../simulations/kit/teardown-context.
 import { documentsIn, type KubeObject } from '../kubernetes/objects.ts'
 import type { Application } from './application.ts'
 
-export const APPLICATIONS = '/apis/argoproj.io/v1alpha1/namespaces/argocd/applications'
+const GROUP = '/apis/argoproj.io/v1alpha1'
+export const APPLICATIONS = `${GROUP}/namespaces/argocd/applications`
+/** Argo CD's own definition of the kind requires one. */
+const STARTED_AT = '2026-01-01T00:00:00Z'
 const FREE = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
 /** As that of Argo CD, it has no subresource for its status. */
@@ -50,13 +53,13 @@ export class PlayedArgo {
   }
 
   async applications(): Promise<readonly Application[]> {
-    return (await this.#api.call<{ items: Application[] }>('GET', APPLICATIONS))?.items ?? []
+    return (await this.#api.call<{ items: Application[] }>('GET', `${GROUP}/applications`))?.items ?? []
   }
 
   async #reconcile(application: Application): Promise<void> {
     const { metadata, operation, status } = application
     const write = (change: object, more: object = {}) =>
-      this.#api.call('PATCH', `${APPLICATIONS}/${metadata.name}`, {
+      this.#api.call('PATCH', `${GROUP}/namespaces/${metadata.namespace}/applications/${metadata.name}`, {
         ...change,
         metadata: { resourceVersion: metadata.resourceVersion, ...more },
       })
@@ -67,7 +70,14 @@ export class PlayedArgo {
     const phase = status?.operationState?.phase
     if (operation !== undefined && phase !== 'Running' && phase !== 'Terminating')
       return void (await write({
-        status: { operationState: { operation, phase: 'Running', message: 'waiting for a hook' } },
+        status: {
+          operationState: {
+            operation,
+            phase: 'Running',
+            message: 'waiting for a hook',
+            startedAt: STARTED_AT,
+          },
+        },
       }))
     const ended = operation && (await this.#sync(application))
     if (ended !== undefined) {

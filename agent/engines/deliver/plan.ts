@@ -41,7 +41,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
   const { path, target, options, stateFile } = place
   if (target === undefined)
     throw failure({
-      summary: `there is no source ${deliver.git} with target: true any more: declare it again`,
+      summary: `there is no source ${deliver.git} any more: declare it again`,
     })
   const state = await readJson<State>(stateFile)
   const home = homeOf(place, deliver, target, isDestroy, state)

@@ -13,7 +13,7 @@ function web(chosen: object = {}): string {
   return manifest('Deployment', { path: '/web' }, { uses: 'web', with: chosen })
 }
 
-test('an offer cannot deliver out of its folder, from the runner, or to a source that is followed', async t => {
+test('an offer cannot deliver out of its folder, from the runner, or to no source', async t => {
   const { apply } = await playedPlatform(t)
   const refusal = async (text: string): Promise<string> => {
     const thrown = await t.throwsAsync(async () => apply(text))
@@ -23,7 +23,30 @@ test('an offer cannot deliver out of its folder, from the runner, or to a source
     t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, path } })), /deliver\/path/)
   t.regex(await refusal(TEAM + offer({ kubernetes: '/etc/kubernetes' })), /none of the runner's files/)
   t.regex(await refusal(TEAM.replace('"target"', '"tokenFile":"/t","target"')), /is not for a target/)
-  t.regex(await refusal(TEAM.replace('true', 'false') + offer({}) + web()), /lacks target: true/)
+  t.regex(await refusal(offer({}) + web()), /the source team, which is not declared/)
+  const argocd = { destination: 'https://ana:hunter2@prod.example' }
+  t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, argocd } })), /^(?!.*hunter2).*without user/)
+})
+
+test('a source that is followed takes deliveries too, and its token stays on central', async t => {
+  const { apply, tasks } = await playedPlatform(t, undefined, ['kubernetes'], true)
+  const place = { url: 'https://git.example/platform.git', branch: 'main', path: 'catalog' }
+  await apply(manifest('Source', { name: 'team' }, { ...place, tokenFile: '/git-token' }) + offer({}) + web())
+  t.like(tasks, [{ do: 'plan', target: place }, { do: 'apply' }])
+  t.notRegex(JSON.stringify(tasks), /git-token/)
+})
+
+test('a version of the offer that would leave files or an Application behind is refused', async t => {
+  const { apply, condition } = await playedPlatform(t, undefined, ['kubernetes'], true)
+  const deliver = { ...DELIVER, argocd: true }
+  await apply(TEAM + TEAM.replace('"team"', '"other"') + offer({ deliver }) + web())
+  const moves = [{ ...deliver, path: 'prod/{name}' }, { ...deliver, git: 'other' }, DELIVER, undefined]
+  for (const [at, moved] of moves.entries()) {
+    await apply(offer({ deliver: moved }))
+    const newest = manifest('Deployment', { path: '/web' }, { uses: 'web', version: at + 2 })
+    await t.throwsAsync(async () => apply(newest), { message: /delete it first/ })
+  }
+  t.is(condition('/web')?.state, 'ready')
 })
 
 test('a runner from before deliver gets no such task, and a sealed output fails the order', async t => {

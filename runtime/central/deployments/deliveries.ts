@@ -3,8 +3,9 @@ import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Delivery } from '../../../actors/vocabulary/delivery.ts'
+import type { SourceSpec } from '../../control/source-views.ts'
+import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import type { SealingLeader } from '../../engine/leader.ts'
-import { targetNamed } from '../../engine/targets.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { BRANCH_DEFAULT } from '../../kinds/source/source.ts'
@@ -17,9 +18,9 @@ export function targetField(
   { options, jobs, to }: Order,
   what: Task['do'],
 ): Pick<Task, 'target'> {
-  const source = options?.deliver && targetNamed(view, options.deliver.git)
+  const source = options?.deliver && declaredDocument(view, 'source', options.deliver.git)
   if (source === undefined) return {}
-  const { url, branch = BRANCH_DEFAULT, path = '' } = source
+  const { url, branch = BRANCH_DEFAULT, path = '' } = source.spec as unknown as SourceSpec
   return {
     target: { url, branch, path, job: jobs[0] ?? '', isRepair: to === 'repair' && what !== 'preview' },
   }

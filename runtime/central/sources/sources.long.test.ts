@@ -11,6 +11,7 @@ import { filesWith } from '../../../simulations/end-to-end/platform.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
 import { runKonor } from '../../cli/run-konor.test.kit.ts'
+import { deliveredText } from '../../git/delivered-file.ts'
 import { journalPaths } from '../../journal/journal-paths.ts'
 import { gitRepository } from '../../konta/repository.test.kit.ts'
 import { createSourceDisk } from '../../sources/source-disk.ts'
@@ -110,6 +111,16 @@ test('a repository on a host is followed with its token, woken by webhooks, and 
   t.like(await looking.sync('main'), { code: 'KONOR_ENGINE_LOOKING' })
   t.like(await looking.ask('GET', 'sources/main'), { status: { state: 'unknown', commit: second } })
   t.is(host.ignored, 1, 'a central that only looks asks no host')
+})
+
+test('what runners have delivered into a followed source declares nothing, and changes no module', async t => {
+  const { url, commit } = gitRepository(t)
+  commit({ 'web.yaml': manifest('Offer', 'web', { engines: [{ kubernetes: 'web' }] }), 'web/a.yaml': 'a: 1' })
+  const { follow, sync } = await centralAt(t)
+  t.deepEqual(told(await follow('main', { url })), ['added offer/web'])
+  const delivered = deliveredText('/db', team('intruders'))
+  commit({ 'staging/db/a.yaml': delivered, 'web/db/a.yaml': delivered })
+  t.deepEqual(told(await sync('main')), [])
 })
 
 test('a path or branch that is not there removes nothing', async t => {

@@ -22,7 +22,7 @@ const argoOptions = closed(
 
 export const deliverSchema: Schema = closed(
   {
-    git: { ...nameSchema, description: 'a Source with target: true' },
+    git: { ...nameSchema, description: 'a Source that is a Git repository' },
     path: shaped(
       `^${FOLDER}(/${FOLDER})*$`,
       'a folder such as staging/{name}, with no part that begins with a dot',
@@ -51,6 +51,9 @@ export function deliverProblems(choice: EngineChoice, pointer: string): readonly
       "expected a folder beside this file: deliver commits none of the runner's files",
     'deliver/path':
       !deliver.path.includes('{name}') && 'expected {name} in it, so that each deployment has its own folder',
+    'deliver/argocd/destination':
+      /:\/\/.*[@?]/.test(argo?.destination ?? '') &&
+      'expected an address without user, password or query, since it is kept in plain',
     ready:
       ready !== undefined && (argo === undefined ? 'needs argocd: a commit alone is never ready' : elsewhere),
     outputs: outputs !== undefined && elsewhere,

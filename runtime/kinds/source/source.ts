@@ -32,12 +32,12 @@ const file = (of: string) => ({ ...line(`an absolute path on central of a file w
 const url = line('a Git repository, or the absolute path of a folder on central')
 const optional = {
   branch: { ...line(`a branch; default: ${BRANCH_DEFAULT}`), pattern: '^[^\\s*?:~^\\[\\\\]+$' },
-  path: line('the folder in it that is read; default: all of it'),
+  path: line('the folder in it that is read, and delivered to; default: all of it'),
   tokenFile: file('the token for https'),
   user: line('the account of the token, for hosts that ask for one'),
   webhookSecretFile: file('the secret of its webhooks'),
   interval: { ...text(`a time between two looks; default: ${INTERVAL_DEFAULT}`), pattern: DURATION_PATTERN },
-  target: { ...boolean, description: 'offers may deliver to it, below `path`; central does not read it' },
+  target: { ...boolean, description: 'it is only delivered to: central does not read it' },
 }
 
 /** No message repeats the address: it may hold a password. */
