@@ -94,7 +94,7 @@ async function readRepository(look: Look, home: string): Promise<SourceFiles | u
   }
 }
 
-/** The author of an offer decides what runners commit, and must not get a file into the catalog or a module that way. */
+/** An offer's author decides what runners commit, and must not get a file into the catalog or a module that way. */
 async function removeDelivered(root: string): Promise<void> {
   for (const file of (await listFolder(root)).candidates.map(name => join(root, name))) {
     // A link may lead to a file that is removed already.

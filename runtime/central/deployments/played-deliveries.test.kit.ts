@@ -1,7 +1,7 @@
 import type { TestEngine } from '../../engine/engine.test.kit.ts'
 import { manifest, playedPlatform } from './played-platform.test.kit.ts'
 
-/** A commit alone, a conflict, an apply that gives way to a newer order, Argo CD and a deletion, for the golden journal. */
+/** A commit alone, a conflict, an apply that gives way, Argo CD and a deletion, for the golden journal. */
 export async function tellDeliveries(engine: TestEngine): Promise<void> {
   const ends: (() => unknown)[] = []
   const t = { teardown: (end: () => unknown) => void ends.push(end) }
