@@ -32,7 +32,7 @@ resource "konorkestra_deployment" "it" {
   uses       = "postgres"
   with       = { world = "${world}", note = "${note}" }
   for_groups = [konorkestra_group.it.name]
-  ${note === 'a' ? '' : 'offer_version = 1\nlabels = { env = "test" }'}
+  ${note === 'a' ? '' : 'offer_version = 1\nupgrade = "never"\nlabels = { env = "test" }'}
 }
 output "host" { value = konorkestra_deployment.it.outputs.host }
 `
@@ -112,6 +112,37 @@ withTerraform('changes by hand show, are not overwritten unseen, and only a 404 
   await central.kill()
   t.regex(await tf.run('refresh', 1), /no central answers/)
   t.truthy(tf.stateOf('configset'))
+})
+
+withTerraform('what konor has set shows in the plan: an accent in two parts, and `upgrade`', async t => {
+  const { folder, konor, world } = await startTerraform(t)
+  const tf = folder('own')
+  tf.write(configSet('entries = { city = "Bern" }') + database(world.folder))
+  await tf.apply()
+  await konor(['config', 'set', '/web', 'city={"Zu\u0308rich":"Gene\u0300ve"}', '--wait'])
+  await konor(['deploy', 'postgres', DB, `world=${world.folder}`, 'size=small', '--upgrade=never', '--wait'])
+  t.regex(await tf.apply(), /upgrade = "never" -> null.*2 changed/)
+  await tf.isAtRest()
+  await konor(['config', 'set', '/web', 'Zu\u0308rich=1', '--wait'])
+  t.regex(await tf.run('plan', 1), /the key "Zu\\u0308rich" is not in Unicode's form NFC/)
+})
+
+withTerraform('a ConfigSet that a group layers is renamed in one apply, as the error advises', async t => {
+  const tf = (await startTerraform(t)).folder('own')
+  const layered = (path: string, lifecycle = '') =>
+    tf.write(`${configSet(lifecycle).replace('/web', path)}
+      resource "konorkestra_group" "it" {
+        name   = "web"
+        sets   = [konorkestra_configset.it.path]
+        policy = "strong"
+      }`)
+  layered('/old')
+  await tf.apply()
+  layered('/new')
+  const [advised] = /lifecycle \{.*?\}/.exec(await tf.apply(1)) ?? []
+  layered('/new', advised)
+  t.regex(await tf.apply(), /1 added, 1 changed, 1 destroyed/)
+  await tf.isAtRest()
 })
 
 withTerraform('sealed values rest through a rotation, and a write-only one is in no state', async t => {

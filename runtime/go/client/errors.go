@@ -13,6 +13,7 @@ import (
 // Codes that programs often tell apart. docs/reference/errors has all of them.
 const (
 	CodeDenied        = "KONOR_ENGINE_DENIED"
+	CodeInUse         = "KONOR_ENGINE_IN_USE"
 	CodeJobFailed     = "KONOR_API_JOB_FAILED"
 	CodeNotFound      = "KONOR_ENGINE_NOT_FOUND"
 	CodeRequestNeeded = "KONOR_REQUEST_NEEDED"

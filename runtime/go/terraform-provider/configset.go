@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 
+	"golang.org/x/text/unicode/norm"
+
 	"konorkestra/client"
 	"konorkestra/client/api"
 )
@@ -37,6 +39,7 @@ var configSetKind = kind{
 		{name: "version", shape: aNumber, role: observed, about: "The version of the path."},
 		unsettled,
 	},
+	inUse:   createFirst,
 	route:   configRoute,
 	prepare: prepareConfigSet,
 	look:    lookAtConfigSet,
@@ -112,6 +115,12 @@ func lookAtConfigSet(ctx context.Context, c *cluster, known record) (*sight, err
 	}
 	if err != nil {
 		return nil, err
+	}
+	for _, item := range head.Items {
+		if !norm.NFC.IsNormalString(item.Key) {
+			return nil, fmt.Errorf("the key %+q is not in Unicode's form NFC, and Terraform would make another key of it: "+
+				"rename or remove it with `konor config`", item.Key)
+		}
 	}
 	versions, err := sealedVersions(ctx, c, head)
 	if err != nil {

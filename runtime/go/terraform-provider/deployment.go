@@ -28,6 +28,7 @@ var deploymentKind = kind{
 		{name: "for_groups", shape: aTextList, fallback: noItems, about: "Groups whose processes get what it gives out."},
 		{name: "share", shape: aTextList, fallback: noItems, about: "Teams whose deployments may refer to it."},
 		{name: "prefix", about: "Stands before the name of each output."},
+		{name: "upgrade", about: "`first` or `never`: when upgrades of the offer come here."},
 		labels,
 		{name: "outputs", shape: anyObject, role: observed, fallback: noMembers, about: "What it gives out in plain."},
 		{name: "sealed_outputs", shape: aTextList, role: observed, fallback: noItems, about: "The names of its sealed outputs."},
@@ -39,7 +40,8 @@ var deploymentKind = kind{
 	look:  lookAtDeployment,
 	write: func(ctx context.Context, c *cluster, wanted record, _ *sight) (*api.Job, error) {
 		return c.declare(ctx, "Deployment", wanted.text("path"), wanted.object("labels"), wanted.said(map[string]string{
-			"uses": "uses", "version": "offer_version", "with": "with", "for": "for_groups", "share": "share", "prefix": "prefix",
+			"uses": "uses", "version": "offer_version", "with": "with", "for": "for_groups", "share": "share",
+			"prefix": "prefix", "upgrade": "upgrade",
 		}))
 	},
 }
@@ -66,7 +68,7 @@ func lookAtDeployment(ctx context.Context, c *cluster, known record) (*sight, er
 	}
 	found := &sight{record: record{
 		"uses": view.Uses, "with": plain(view.With), "for_groups": plain(view.For), "share": plain(view.Share),
-		"prefix": plain(view.Prefix), "labels": plain(view.Labels), "state": string(view.State),
+		"prefix": plain(view.Prefix), "upgrade": plain(view.Upgrade), "labels": plain(view.Labels), "state": string(view.State),
 		"outputs": outputs, "sealed_outputs": keysOf(sealed), "creation_failed": known["creation_failed"],
 	}}
 	if valueAt(view.Pinned) {
@@ -115,7 +117,7 @@ func standingOfOutputs(ctx context.Context, c *cluster, view *api.Deployment) (s
 
 // troubleOf says why the engine has not made what is ordered.
 func troubleOf(view *api.Deployment) string {
-	if view.WaitsFor != nil && view.State != "ready" && view.State != "committed" {
+	if view.WaitsFor != nil && view.State != api.DeploymentStateReady && view.State != api.DeploymentStateCommitted {
 		return fmt.Sprintf("it is %s, and waits for %s", view.State, *view.WaitsFor)
 	}
 	return valueAt(view.Held)

@@ -26,6 +26,7 @@ var groupKind = kind{
 		forceDestroy,
 		unsettled,
 	},
+	inUse: createFirst,
 	route: groupRoute,
 	look:  lookAtGroup,
 	write: func(ctx context.Context, c *cluster, wanted record, _ *sight) (*api.Job, error) {

@@ -21,6 +21,10 @@ const (
 	deleteMessage = "terraform destroy"
 )
 
+// createFirst is needed since Terraform destroys a resource before it updates those that referred to it.
+const createFirst = "Terraform deletes a resource before it changes those that use it. Change them in an apply of their own, " +
+	"or give this one `lifecycle { create_before_destroy = true }` and apply that before you remove it."
+
 // kind is what differs between the resources. Their life is the same: see [managed].
 type kind struct {
 	singular string
@@ -28,6 +32,8 @@ type kind struct {
 	// namedBy is the attribute "path" or "name".
 	namedBy    string
 	attributes []attribute
+	// inUse is the advice when central will not delete one that is in use. It may be empty.
+	inUse string
 	// route gives the address at which one is read and deleted.
 	route func(name string) string
 	// prepare checks a plan, and adds what follows from the configuration. It may be nil.

@@ -178,6 +178,9 @@ func (m *managed) Delete(ctx context.Context, request resource.DeleteRequest, re
 	}
 	if err != nil {
 		summary, detail := explain("The deletion of "+m.singular+" "+prior.text(m.namedBy), err)
+		if client.HasCode(err, client.CodeInUse) && m.inUse != "" {
+			detail += "\n\n" + m.inUse
+		}
 		response.Diagnostics.AddError(summary, detail+"\n\nIt stays in the state.")
 	}
 }

@@ -44,9 +44,8 @@ func (k kind) plan(config, prior record) (record, error) {
 		}
 	}
 	for _, a := range k.attributes {
-		value := planned[a.name]
-		if a.shape == anyObject && value != nil && !same(value, unknown{}) && planned.object(a.name) == nil {
-			return nil, fmt.Errorf("%s: expected an object, as in %s = { name = \"value\" }", a.name, a.name)
+		if err := a.check(planned); err != nil {
+			return nil, err
 		}
 	}
 	if k.prepare != nil {
@@ -66,6 +65,20 @@ func (k kind) plan(config, prior record) (record, error) {
 		}
 	}
 	return planned, nil
+}
+
+// check refuses what the types of Terraform let through. A variable that is null must not be rolled out as a password.
+func (a attribute) check(planned record) error {
+	value := planned[a.name]
+	if a.shape == anyObject && value != nil && !same(value, unknown{}) && planned.object(a.name) == nil {
+		return fmt.Errorf("%s: expected an object, as in %s = { name = \"value\" }", a.name, a.name)
+	}
+	for key, text := range planned.object(a.name) {
+		if a.shape == aTextMap && text == nil {
+			return fmt.Errorf("%s: expected text for %q, found null", a.name, key)
+		}
+	}
+	return nil
 }
 
 // isSameAs tells whether an apply would have nothing to do.

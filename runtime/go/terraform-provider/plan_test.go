@@ -41,8 +41,9 @@ func TestAPlanIsAtRestOnlyWhileWhatIsDeclaredRuns(t *testing.T) {
 
 func TestMistakesAreNamedInThePlan(t *testing.T) {
 	for config, want := range map[string]string{
-		`{"path": "shop"}`:                  "is no path",
-		`{"path": "/a", "entries": "text"}`: "entries: expected an object",
+		`{"path": "shop"}`:                                                     "is no path",
+		`{"path": "/a", "entries": "text"}`:                                    "entries: expected an object",
+		`{"path": "/a", "sealed_entries": {"pin": null}}`:                      `"pin", found null`,
 		`{"path": "/a", "entries": {"k": 1}, "sealed_entries_wo": {"k": "x"}}`: `"k" is in both`,
 	} {
 		if _, err := configSetKind.plan(parse(config), nil); err == nil || !strings.Contains(err.Error(), want) {

@@ -23,6 +23,7 @@ var policyKind = kind{
 		{name: "machine_digest", role: mark, about: "Of the machine as central has it."},
 		unsettled,
 	},
+	inUse: createFirst,
 	route: policyRoute,
 	look:  lookAtPolicy,
 	write: writePolicy,

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
+	"golang.org/x/text/unicode/norm"
 )
 
 // numberBits is the precision of numbers in Terraform.
@@ -16,7 +17,7 @@ const numberBits = 512
 
 // record has the attributes of a resource as plain values: nil, bool, string, json.Number, []any, map[string]any
 // and unknown. Each value has one plain form, whatever its type in Terraform, the order of its keys or the
-// spelling of its numbers, so values that mean the same are equal.
+// spelling of its numbers and accents, so values that mean the same are equal.
 type record map[string]any
 
 // unknown stands for a value that only the apply will give.
@@ -115,12 +116,13 @@ func plain(answered any) any {
 }
 
 // valueOf gives a plain value this type; or, where that is dynamic, the type that it has when written in HCL.
+// Terraform keeps all text in Unicode's form NFC, so text in another form would never equal its copy in the state.
 func valueOf(value any, wanted tftypes.Type) tftypes.Value {
 	switch value := value.(type) {
 	case unknown:
 		return tftypes.NewValue(wanted, tftypes.UnknownValue)
 	case string:
-		return tftypes.NewValue(tftypes.String, value)
+		return tftypes.NewValue(tftypes.String, norm.NFC.String(value))
 	case bool:
 		return tftypes.NewValue(tftypes.Bool, value)
 	case json.Number:
@@ -159,6 +161,7 @@ func objectValue(object map[string]any, wanted tftypes.Type) tftypes.Value {
 		element = typed.ElementType
 	}
 	for name, member := range object {
+		name = norm.NFC.String(name)
 		members[name] = valueOf(member, element)
 		types[name] = members[name].Type()
 	}
