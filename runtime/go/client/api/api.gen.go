@@ -1732,6 +1732,24 @@ func (e PostAlertsTestAnswerItemsType) Valid() bool {
 	}
 }
 
+// Defines values for PostDeployBodyUpgrade.
+const (
+	PostDeployBodyUpgradeFirst PostDeployBodyUpgrade = "first"
+	PostDeployBodyUpgradeNever PostDeployBodyUpgrade = "never"
+)
+
+// Valid indicates whether the value is a known member of the PostDeployBodyUpgrade enum.
+func (e PostDeployBodyUpgrade) Valid() bool {
+	switch e {
+	case PostDeployBodyUpgradeFirst:
+		return true
+	case PostDeployBodyUpgradeNever:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for PostHooksGitAnswerOutcome.
 const (
 	PostHooksGitAnswerOutcomeOtherBranch PostHooksGitAnswerOutcome = "other-branch"
@@ -1849,6 +1867,42 @@ func (e PostSessionContinueAnswerRole) Valid() bool {
 	case PostSessionContinueAnswerRoleAdmin:
 		return true
 	case PostSessionContinueAnswerRoleViewer:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PostTeamsNameValidateBodyDeploymentsUpgrade.
+const (
+	PostTeamsNameValidateBodyDeploymentsUpgradeFirst PostTeamsNameValidateBodyDeploymentsUpgrade = "first"
+	PostTeamsNameValidateBodyDeploymentsUpgradeNever PostTeamsNameValidateBodyDeploymentsUpgrade = "never"
+)
+
+// Valid indicates whether the value is a known member of the PostTeamsNameValidateBodyDeploymentsUpgrade enum.
+func (e PostTeamsNameValidateBodyDeploymentsUpgrade) Valid() bool {
+	switch e {
+	case PostTeamsNameValidateBodyDeploymentsUpgradeFirst:
+		return true
+	case PostTeamsNameValidateBodyDeploymentsUpgradeNever:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PostValidateDependenciesBodyDeploymentsUpgrade.
+const (
+	PostValidateDependenciesBodyDeploymentsUpgradeFirst PostValidateDependenciesBodyDeploymentsUpgrade = "first"
+	PostValidateDependenciesBodyDeploymentsUpgradeNever PostValidateDependenciesBodyDeploymentsUpgrade = "never"
+)
+
+// Valid indicates whether the value is a known member of the PostValidateDependenciesBodyDeploymentsUpgrade enum.
+func (e PostValidateDependenciesBodyDeploymentsUpgrade) Valid() bool {
+	switch e {
+	case PostValidateDependenciesBodyDeploymentsUpgradeFirst:
+		return true
+	case PostValidateDependenciesBodyDeploymentsUpgradeNever:
 		return true
 	default:
 		return false
@@ -4732,8 +4786,9 @@ type PostDeployBody struct {
 	Path string `json:"path"`
 
 	// Prefix stands before the name of each output
-	Prefix *string  `json:"prefix,omitempty"`
-	Share  []string `json:"share,omitempty"`
+	Prefix  *string                `json:"prefix,omitempty"`
+	Share   []string               `json:"share,omitempty"`
+	Upgrade *PostDeployBodyUpgrade `json:"upgrade,omitempty"`
 
 	// Uses an offer of the catalog
 	Uses string `json:"uses"`
@@ -4744,6 +4799,9 @@ type PostDeployBody struct {
 	// With what is chosen; a value may be { "$output": "PATH#NAME" }
 	With map[string]json.RawMessage `json:"with,omitempty"`
 }
+
+// PostDeployBodyUpgrade defines model for PostDeployBody.Upgrade.
+type PostDeployBodyUpgrade string
 
 // PostDeploymentsPathRollbackBody defines model for PostDeploymentsPathRollbackBody.
 type PostDeploymentsPathRollbackBody = map[string]any
@@ -5091,8 +5149,9 @@ type PostTeamsNameValidateBody struct {
 		Path string `json:"path"`
 
 		// Prefix stands before the name of each output
-		Prefix *string  `json:"prefix,omitempty"`
-		Share  []string `json:"share,omitempty"`
+		Prefix  *string                                      `json:"prefix,omitempty"`
+		Share   []string                                     `json:"share,omitempty"`
+		Upgrade *PostTeamsNameValidateBodyDeploymentsUpgrade `json:"upgrade,omitempty"`
 
 		// Uses an offer of the catalog
 		Uses string `json:"uses"`
@@ -5104,6 +5163,9 @@ type PostTeamsNameValidateBody struct {
 		With map[string]json.RawMessage `json:"with,omitempty"`
 	} `json:"deployments"`
 }
+
+// PostTeamsNameValidateBodyDeploymentsUpgrade defines model for PostTeamsNameValidateBody.Deployments.Upgrade.
+type PostTeamsNameValidateBodyDeploymentsUpgrade string
 
 // PostThawAnswer defines model for PostThawAnswer.
 type PostThawAnswer struct {
@@ -5151,8 +5213,9 @@ type PostValidateDependenciesBody struct {
 		Path string `json:"path"`
 
 		// Prefix stands before the name of each output
-		Prefix *string  `json:"prefix,omitempty"`
-		Share  []string `json:"share,omitempty"`
+		Prefix  *string                                         `json:"prefix,omitempty"`
+		Share   []string                                        `json:"share,omitempty"`
+		Upgrade *PostValidateDependenciesBodyDeploymentsUpgrade `json:"upgrade,omitempty"`
 
 		// Uses an offer of the catalog
 		Uses string `json:"uses"`
@@ -5164,6 +5227,9 @@ type PostValidateDependenciesBody struct {
 		With map[string]json.RawMessage `json:"with,omitempty"`
 	} `json:"deployments"`
 }
+
+// PostValidateDependenciesBodyDeploymentsUpgrade defines model for PostValidateDependenciesBody.Deployments.Upgrade.
+type PostValidateDependenciesBodyDeploymentsUpgrade string
 
 // Problem defines model for Problem.
 type Problem struct {
