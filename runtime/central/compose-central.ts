@@ -6,7 +6,7 @@ import { KINDS } from '../kinds/kinds.ts'
 import { AppsBoard, appsControl } from './apps/apps-board.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
 import { Dispatcher, type DispatcherOptions } from './deployments/dispatcher.ts'
-import { driftConditions } from './deployments/drift-conditions.ts'
+import { deploymentConditions } from './deployments/deployment-conditions.ts'
 import { DriftWatch } from './deployments/drift-watch.ts'
 import { openHistory } from './history/open-history.ts'
 import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
@@ -101,7 +101,7 @@ export async function composeLeader(
   const parts = { leader, links, linkAddress, gossip }
   if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
   const sources = followSources(context, options, closers)
-  const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...driftConditions(clock)]
+  const own = [otherVersions(version, clock), sourcesBehind(sources, clock), ...deploymentConditions(clock)]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
   closers.push(() => health.stop())
   const control: Control = {

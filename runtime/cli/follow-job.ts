@@ -90,7 +90,7 @@ function failureOf(job: JobView, lead = ''): KonorError {
   // The reason of a job sums up what its groups say one by one, if they say anything.
   const reason = [...failed, ...orders].every(one => one.reason === undefined) ? because(job.reason) : ''
   const path = orders[0]?.path
-  const help = `\`konor describe deployment ${path}\` and \`konor job log ${job.id}\` say more. Order again, or \`konor rollout retry ${path}\`.`
+  const help = `\`konor describe deployment ${path}\` and \`konor job log ${job.id}\` say more. \`konor rollout retry ${path}\` plans anew; the same order again mends no drift and no conflict.`
   const message = `${lead}job ${job.id} ended ${job.state}${reason}`
   return new KonorError('KONOR_CLI_JOB_FAILED', message, { errors, ...(path !== undefined && { help }) })
 }

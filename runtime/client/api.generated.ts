@@ -103,6 +103,8 @@ export interface CatalogEntry {
   /** ISO 8601, UTC */
   readonly updatedAt: string
   readonly owner?: string
+  /** what new deployments get, since the newest went back */
+  readonly fallback?: number
 }
 
 export interface Central {

@@ -19,6 +19,8 @@ export interface OfferView {
   readonly form: Readonly<Record<string, CborValue>>
   readonly engines: readonly EngineName[]
   readonly version: number
+  /** The version that new deployments get, since the upgrade to the newest went back. */
+  readonly fallback?: number
   readonly updatedAt: string
 }
 

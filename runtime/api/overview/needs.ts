@@ -156,6 +156,7 @@ function alertCases(
       kind === 'waiting-rollout' ||
       kind === 'degraded-group' ||
       kind === 'drifted-deployment' ||
+      kind === 'conflicting-deployment' ||
       (kind === 'source-behind' && told.has(subject))
     )
   }

@@ -3,7 +3,7 @@ import type { StackContext } from '../../../actors/stack/context.ts'
 import { nextLookAtMs } from '../../engine/looks.ts'
 import { silentLogger } from '../../ports/logger.ts'
 import { LOOKS_AT_ONCE_MAX } from './dispatcher.ts'
-import { driftConditions, UNLOOKED_GRACE_MS } from './drift-conditions.ts'
+import { deploymentConditions, UNLOOKED_GRACE_MS } from './deployment-conditions.ts'
 import { DriftWatch, LOOK_GAP_MS, RETRY_PAUSE_MS, RUNNER_GRACE_MS } from './drift-watch.ts'
 import { manifest, output, playedPlatform, thing } from './played-platform.test.kit.ts'
 import { LOOK_TIMEOUT_MS, PREVIEW_TIMEOUT_MS } from './previews.ts'
@@ -33,7 +33,8 @@ async function start(t: ExecutionContext) {
     pass,
     nextDay: () => Promise.resolve(clock.jumpWallBy(DAY_MS)).then(() => pass(MOMENT_MS)),
     looks: () => platform.tasks.filter(({ isLook }) => isLook),
-    alerts: () => driftConditions(clock).flatMap(one => one.look(leader.view)?.map(({ subject }) => subject)),
+    alerts: () =>
+      deploymentConditions(clock).flatMap(one => one.look(leader.view)?.map(({ subject }) => subject)),
     restart(): void {
       watch.stop()
       platform.leadAnew()

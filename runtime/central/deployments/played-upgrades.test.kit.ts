@@ -3,6 +3,7 @@ import type { UpgradeAction, UpgradeWish } from '../../control/upgrade-views.ts'
 import { FIRST, type TestEngine } from '../../engine/engine.test.kit.ts'
 import { createUpgradeReads } from '../reads/upgrade-reads.ts'
 import { upgradeWrites } from '../writes/upgrade-writes.ts'
+import { deploymentConditions } from './deployment-conditions.ts'
 import { manifest, playedPlatform } from './played-platform.test.kit.ts'
 
 export function db(path: string, chosen: object = {}, more: object = {}): string {
@@ -29,6 +30,10 @@ export async function playedUpgrades(t: TeardownContext, options: object, given?
     ...platform,
     upgradeReads: reads,
     upgrade: () => reads.upgrade('db'),
+    alerts: () =>
+      deploymentConditions(clock).flatMap(({ kind, look }) =>
+        look(leader.view)?.map(({ subject }) => `${kind} ${subject}`),
+      ),
     /** The paths that run a version. */
     on: (version: number, paths: readonly string[]) =>
       paths.filter(path => platform.stack(path)?.applied?.offer.version === version),

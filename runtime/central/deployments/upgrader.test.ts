@@ -265,7 +265,7 @@ test('a runner gets only so many orders of an upgrade at a time', async t => {
 })
 
 test('what is only committed to Git has not succeeded, and a conflict there is no failure of the version', async t => {
-  const { apply, pass, upgrade, condition } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, pass, upgrade, condition, alerts } = await playedUpgrades(t, ALL_AT_ONCE)
   const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}' } }]
   const delivered = (defaults: object) => dbOffer(defaults, { engines, upgrade: { policy: 'waves' } })
   const target = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
@@ -277,4 +277,18 @@ test('what is only committed to Git has not succeeded, and a conflict there is n
   await pass(1)
   t.like(upgrade(), { state: 'incomplete', counts: { upgraded: 1, 'left-out': 1 } })
   t.is(condition('/edited')?.state, 'conflict')
+  t.deepEqual(alerts(), ['conflicting-deployment deployment/edited'])
+})
+
+test('a version that failed raises an alert until the next one comes, and one that its owner took back does not', async t => {
+  const { apply, pass, upgrade, steerUpgrade, alerts } = await playedUpgrades(t, ALL_AT_ONCE)
+  await apply(db('/a'))
+  await apply(dbOffer({ release: 2, fail: 'apply' }))
+  t.deepEqual(alerts(), ['undone-upgrade offer/db'])
+  await apply(dbOffer({ release: 3 }))
+  await pass(1)
+  t.deepEqual(alerts(), [])
+  await steerUpgrade('undo')
+  t.is(upgrade().state, 'undone')
+  t.deepEqual(alerts(), [])
 })

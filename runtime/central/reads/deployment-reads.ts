@@ -32,6 +32,7 @@ import type { PositionedState } from '../../engine/leader.ts'
 import { failedLook, lookedAtMs, lookEveryMs, nextLookAtMs } from '../../engine/looks.ts'
 import { groupNamed } from '../../engine/lookups.ts'
 import { approvalsAt, approvalsGiven, isUnknown } from '../../engine/routes/stacks.ts'
+import { fallbackFor } from '../../engine/orders.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
@@ -226,7 +227,12 @@ function catalogOf(view: StateView, keep: (name: string) => boolean): readonly O
     if (head.deleted || !keep(name)) return []
     const { about = '', owner, for: teams = ['everyone'], form = {} } = spec
     const engines = [...new Set(spec.engines.map(one => engineOf(one).engine))]
-    const newest = { version: head.version, updatedAt: isoTime(head.atMs) }
+    const fallback = fallbackFor(view, name, head.version)
+    const newest = {
+      version: head.version,
+      ...(fallback !== undefined && { fallback }),
+      updatedAt: isoTime(head.atMs),
+    }
     return [{ name, about, ...(owner !== undefined && { owner }), for: teams, form, engines, ...newest }]
   })
 }

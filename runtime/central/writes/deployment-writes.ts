@@ -230,11 +230,13 @@ export function deploymentWarnings(
       ? `deployments that refer to ${path} are planned anew if its outputs change: konor get dependencies ${path}`
       : [],
   )
-  const mended = plainOf(documents, 'deployment').flatMap(({ name: path }) =>
-    contextAt(view, stackAddress(path))?.trouble?.is === 'drifted' && !hiddenAt(view, shownTo, path)
-      ? `${path} has drifted: an order with other values, or another version, also undoes what was changed by hand`
-      : [],
-  )
+  const mended = plainOf(documents, 'deployment').flatMap(({ name: path }) => {
+    const stack = contextAt(view, stackAddress(path))
+    if (stack?.trouble?.is !== 'drifted' || hiddenAt(view, shownTo, path)) return []
+    const inGit =
+      stack.delivery === undefined ? '' : ' in the cluster; a change of its files in Git stops the order'
+    return `${path} has drifted: an order with other values, or another version, also undoes what was changed by hand${inGit}`
+  })
   const older = plainOf(documents, 'deployment').flatMap(({ name: path, spec: given }) => {
     const { uses, version } = given as unknown as DeploymentSpec
     const newest = declaredDocument(view, 'offer', uses)?.head.version ?? 0

@@ -82,7 +82,11 @@ function orderLines(view: DeploymentView): readonly string[] {
 
 const offerColumns: readonly Column<OfferView>[] = [
   { title: 'NAME', cell: ({ name }) => name },
-  { title: 'VERSION', cell: ({ version }) => version },
+  {
+    title: 'VERSION',
+    cell: ({ version, fallback }) =>
+      fallback === undefined ? version : `${fallback} (${version} went back)`,
+  },
   { title: 'OWNER', cell: ({ owner }) => owner },
   { title: 'ENGINES', cell: ({ engines }) => engines.join(','), wide: true },
   { title: 'FOR', cell: offer => offer.for.join(','), wide: true },

@@ -92,7 +92,10 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       version: integer,
       updatedAt: time,
     },
-    { owner: text() },
+    {
+      owner: text(),
+      fallback: { ...integer, description: 'what new deployments get, since the newest went back' },
+    },
   ),
   Upgrade: upgrade,
   Deployment: object(

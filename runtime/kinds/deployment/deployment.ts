@@ -83,7 +83,10 @@ const columns: readonly Column<DeploymentView>[] = [
 
 /** `2 → 3 (at-gate)`: the one that runs, the one that is declared where that is another, and why it is behind. */
 function versionCell({ version, running = version, latest, behind }: DeploymentView): string | number {
-  const notes = [latest > version && `newest ${latest}`, behind?.is].filter(Boolean).join(', ')
+  // `waiting` also stands for those that no upgrade is about to reach, and would read as a promise here.
+  const notes = [latest > version && `newest ${latest}`, behind?.is !== 'waiting' && behind?.is]
+    .filter(Boolean)
+    .join(', ')
   const versions = running === version ? version : `${running} → ${version}`
   return notes === '' ? versions : `${versions} (${notes})`
 }

@@ -30,6 +30,10 @@ interface KindWords {
 }
 
 const KINDS: Readonly<Record<string, KindWords>> = {
+  'conflicting-deployment': {
+    title: 'a delivery met a change in Git',
+    advice: 'take that change back in Git, or konor rollout retry NAME to overwrite it through the gate.',
+  },
   'degraded-group': {
     title: 'a group is degraded',
     advice:
@@ -75,6 +79,11 @@ const KINDS: Readonly<Record<string, KindWords>> = {
   },
   'source-behind': { title: 'a source is behind' },
   test: { title: 'this is a test', advice: 'nothing.' },
+  'undone-upgrade': {
+    title: 'an upgrade did not hold',
+    advice:
+      'mend the module and apply the offer. If the cause was elsewhere: konor rollout retry offer/NAME.',
+  },
   'unlooked-deployments': {
     title: 'looks for drift fail',
     advice: 'konor describe deployment PATH says why; check the runners of NAME, and their keys.',

@@ -75,8 +75,9 @@ function NoOffers() {
   )
 }
 
-function factsOf({ version, engines, owner }: OfferView): string {
-  return `Version ${version}, made with ${engines.join(' or ')}${owner === undefined ? '' : `, offered by ${owner}`}`
+function factsOf({ version, fallback, engines, owner }: OfferView): string {
+  const ordered = fallback === undefined ? version : `${fallback} (${version} went back)`
+  return `Version ${ordered}, made with ${engines.join(' or ')}${owner === undefined ? '' : `, offered by ${owner}`}`
 }
 
 export function OfferPage({ name }: { readonly name: string }) {
