@@ -5,6 +5,7 @@ import { unlessMissing } from '../../client/remote-error.ts'
 import { conditionOf, type ConditionState } from '../condition.ts'
 import { ExitWith } from '../run-program.ts'
 import type { DeploymentView } from '../../control/deployment-views.ts'
+import type { UpgradeView } from '../../control/upgrade-views.ts'
 import type { GroupView } from '../../control/views.ts'
 import { wentBackText } from '../output/held-text.ts'
 import { createPatience } from '../patience.ts'
@@ -113,8 +114,15 @@ async function poll(
   for (;;) {
     const { verdict, view } = await ask()
     if (verdict !== 'not-yet') return verdict
-    if (isOver(view as Parameters<typeof isOver>[0]))
-      throw new KonorError('KONOR_CLI_TIMED_OUT', `${thing} is not ${condition} yet`)
+    if (isOver(view as Parameters<typeof isOver>[0])) {
+      const { needsPerson } = (view ?? {}) as Partial<UpgradeView>
+      const help = `It waits for a person, so more time does not help: \`konor rollout status ${thing}\`.`
+      throw new KonorError(
+        'KONOR_CLI_TIMED_OUT',
+        `${thing} is not ${condition} yet`,
+        needsPerson ? { help } : {},
+      )
+    }
     await sleep(POLL_MS)
   }
 }
