@@ -74,6 +74,8 @@ export interface Order {
   readonly follows?: Digest
   /** An upgrade chose its version. The turn of the deployment is told how it ends. */
   readonly isUpgrade?: true
+  /** Of an order that an upgrade placed: who asked for that. `by` stays the author of the document. */
+  readonly askedBy?: string
 }
 
 /** What a runner is to do. */

@@ -3,7 +3,7 @@ import { policyRunAddress, upgradeAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { NO_COUNTS } from '../vocabulary/counts.ts'
 import { emit, type Instruction, spawn, type Stamp, tell } from '../vocabulary/instruction.ts'
-import type { UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
+import type { Tally, UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
 
 type Context = UpgradeContext
 type Event<Type extends UpgradeEvent['type']> = On<UpgradeEvent, Type>
@@ -34,8 +34,8 @@ export const upgradeChart = defineChart<Context>({
           HOLD: { actions: ['noteHold', announce('paused')] },
           CONTINUE: { actions: ['noteContinue', announce('resumed')] },
           PASS_OVER: { actions: 'passOver' },
-          COMMIT: 'finishing',
-          ROLL_BACK: { target: 'returning', actions: 'noteFailure' },
+          COMMIT: { target: 'finishing', actions: 'stopPolicyRun' },
+          ROLL_BACK: { target: 'returning', actions: ['stopPolicyRun', 'noteFailure'] },
           UNDO: { target: 'returning', actions: ['stopPolicyRun', 'noteUndo'] },
           BEGIN: {
             target: 'rolling',
@@ -59,7 +59,7 @@ export const upgradeChart = defineChart<Context>({
         },
       },
       succeeded: {
-        description: 'Every deployment that its team does not hold back was seen ready with this version.',
+        description: 'Each that was behind was seen ready with this version, unless its team holds it back.',
         entry: announce('succeeded'),
         on: { UNDO, BEGIN },
       },
@@ -111,14 +111,17 @@ export const upgradeChart = defineChart<Context>({
       passedOver: { wave: wave?.wave ?? 0, seq: at.seq },
       tally: null,
     }),
-    noteFailure: ({ wave }, { at }: { readonly at: Stamp }) => ({
+    noteFailure: ({ wave, by }, { at }: { readonly at: Stamp }) => ({
       back: {
         reason: `more failed by wave ${wave?.wave} than its policy allows`,
+        by,
         seq: at.seq,
         isWhole: false,
       },
     }),
-    noteUndo: (_, { reason, isWhole, at }: Event<'UNDO'>) => ({ back: { reason, seq: at.seq, isWhole } }),
+    noteUndo: (_, { reason, by, isWhole, at }: Event<'UNDO'>) => ({
+      back: { reason, by, seq: at.seq, isWhole },
+    }),
   },
   instructions: {
     spawnPolicyRun,
@@ -143,6 +146,11 @@ export const upgradeChart = defineChart<Context>({
 /** Whether its owner has paused it. A wave that only takes too long goes on being ordered. */
 export function isPaused({ hold }: Context): boolean {
   return hold !== null && hold !== TIMED_OUT
+}
+
+/** Whether no deployment of the present wave runs the version, and none is left in it that could. */
+export function isUnproven({ reached, failed, isSpent }: Tally): boolean {
+  return reached === failed && !isSpent
 }
 
 /** No group has a slash in its name, so this is the address of no group's policy. */

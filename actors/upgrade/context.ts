@@ -11,6 +11,7 @@ export interface UpgradePlan {
   readonly policy: Pick<ResolvedPolicy, 'name' | 'chart' | 'options'>
   /** The waves that reach somebody new, and how many each was to add when the upgrade began. */
   readonly waves: readonly { readonly to: Reach; readonly adds: number }[]
+  /** Who started it; where it began by itself, who declared the version. */
   readonly by: string
 }
 
@@ -46,14 +47,19 @@ export interface UpgradeContext extends UpgradePlan {
   /** When its owner last went on without the orders that were open. */
   readonly passedOver: { readonly wave: number; readonly seq: number } | null
   /** `isWhole`: also what earlier upgrades to this version have moved goes back. */
-  readonly back: { readonly reason: string; readonly seq: number; readonly isWhole: boolean } | null
+  readonly back: {
+    readonly reason: string
+    readonly by: string
+    readonly seq: number
+    readonly isWhole: boolean
+  } | null
 }
 
 export type UpgradeEvent =
   | { readonly type: 'BEGIN'; readonly plan: UpgradePlan }
   | { readonly type: 'COUNTED'; readonly tally: Tally }
   | { readonly type: 'PASS_OVER' }
-  | { readonly type: 'UNDO'; readonly reason: string; readonly isWhole: boolean }
+  | { readonly type: 'UNDO'; readonly reason: string; readonly by: string; readonly isWhole: boolean }
   // What its policy intends.
   | ({ readonly type: 'OFFER' } & Offer)
   | { readonly type: 'HOLD' | 'ROLL_BACK'; readonly reason: string }

@@ -119,7 +119,7 @@ function madeOf(
 }
 
 /**
- * The open order of an upgrade, up or back. A document that is declared meanwhile gets its version, so that a Source
+ * The open order of an upgrade, up or back. A document that is declared meanwhile gets its version, so that a pipeline
  * does not call the upgrade off. A pin does, and `upgrade: never` does until the apply has begun.
  */
 function upgradeUnderWay(stack: StackContext | undefined, { version, upgrade }: DeploymentSpec) {

@@ -1,11 +1,12 @@
 import type { Order, StackContext } from '../../actors/stack/context.ts'
 import type { TurnContext } from '../../actors/turn/chart.ts'
 import type { UpgradeContext } from '../../actors/upgrade/context.ts'
-import { turnAddress } from '../../actors/vocabulary/addresses.ts'
+import { stackAddress, turnAddress } from '../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import type { UpgradeStanding } from '../control/upgrade-views.ts'
-import { type ActorRecord, contextOf, isIn, valueOf } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isIn, valueOf } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
+import { type Hold, holdOf } from './dependencies.ts'
 import { isUnknown } from './routes/stacks.ts'
 
 // Where each deployment stands in an upgrade, read from its stack and its turn. The orders that are placed and the
@@ -25,6 +26,8 @@ export interface Standing {
   readonly turn?: ActorRecord<'turn'>
   /** The order that may be placed now; `up` only when its wave has come. */
   readonly due?: 'up' | 'back'
+  /** Of one that has had its turn: its open order waits for a person. */
+  readonly needsPerson?: boolean
 }
 
 type Found = Omit<Standing, 'stack' | 'turn'>
@@ -54,14 +57,28 @@ export function standingOf(
 ): Standing {
   const stack = contextOf(record)
   const turn = view.get(turnAddress(stack.path))
-  if (turn !== undefined && upgrade !== undefined && belongsTo(contextOf(turn), contextOf(upgrade)))
-    return { stack, turn, ...afterOrder(record, turn, upgrade) }
+  if (turn !== undefined && upgrade !== undefined && belongsTo(contextOf(turn), contextOf(upgrade))) {
+    const needsPerson = waitsForPerson(view, stack)
+    return { stack, turn, needsPerson, ...afterOrder(stack, turn, upgrade, needsPerson) }
+  }
   return { stack, ...beforeOrder(record, version, turn) }
 }
 
 /** A deployment on which a version failed goes back, whatever becomes of that upgrade, unless its team was quicker. */
 export function isLeftFailed(stack: StackContext, turn: ActorRecord<'turn'> | undefined): boolean {
   return turn !== undefined && isIn(turn, 'failed') && stack.job === contextOf(turn).job
+}
+
+/** At its gate, `unknown`, or behind a deployment that it refers to and that does not come right by itself. */
+function waitsForPerson(view: StateView, first: StackContext): boolean {
+  for (let stack: StackContext | undefined = first; stack?.order;) {
+    const { path, order, task }: StackContext = stack
+    if (task === null || task.isLost) return true
+    const hold: Hold | undefined = task.isAssigned ? undefined : holdOf(view, path, order)
+    if (hold?.is !== 'changing') return hold !== undefined
+    stack = contextAt(view, stackAddress(hold.path))
+  }
+  return false
 }
 
 function belongsTo(turn: TurnContext, { offer, number, to, back }: UpgradeContext): boolean {
@@ -92,11 +109,11 @@ function beforeOrder(record: ActorRecord<'stack'>, version: number, earlier?: Ac
 const ABORTED_CHANGE = 'what its team declared last was aborted, and would be applied with it'
 
 function afterOrder(
-  record: ActorRecord<'stack'>,
+  stack: StackContext,
   turn: ActorRecord<'turn'>,
   upgrade: ActorRecord<'upgrade'>,
+  needsPerson: boolean,
 ): Found {
-  const stack = contextOf(record)
   const { to, reason, failure } = contextOf(turn)
   const { back } = contextOf(upgrade)
   const state = valueOf(turn)
@@ -114,8 +131,7 @@ function afterOrder(
   }
   if (back !== null && hasIt && state !== 'returned') return wayBack(stack, turn, upgrade)
   if (runs(stack, to.version)) return { is: 'upgraded' }
-  if (stack.order !== null && hasIt)
-    return { is: isIn(record, 'paused') || isUnknown(record) ? 'at-gate' : 'upgrading' }
+  if (stack.order !== null && hasIt) return { is: needsPerson ? 'at-gate' : 'upgrading' }
   return keptBack(stack) ?? leftOut(reason ?? 'its team has ordered another version since')
 }
 

@@ -19,7 +19,7 @@ import { type Standing, standingsOf } from './upgrade-standing.ts'
 // Deployments are put into waves by the code that chooses the nodes of a group.
 
 /** The wave of those that agreed to be first. The field is shown to the choice as a label. */
-export const VOLUNTEERS: Reach = { where: { 'spec.upgrade': 'first' } }
+const VOLUNTEERS: Reach = { where: { 'spec.upgrade': 'first' } }
 
 const UNDER_WAY: readonly UpgradeStanding[] = ['waiting', 'upgrading', 'at-gate']
 
@@ -47,20 +47,19 @@ export function planUpgrade(
   const head = declaredDocument(view, 'offer', offer)?.head
   if (head === undefined) throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no offer ${offer}`)
   const policy = upgradePolicy(view, named)
-  const waiting = standingsOf(view, offer, head.version).filter(({ is }) => is === 'waiting')
+  const all = standingsOf(view, offer, head.version)
+  const waiting = all.filter(({ is }) => is === 'waiting')
   if (waiting.length === 0) return undefined
   const { waves, salt = `offer/${offer}` } = policy.options
+  const nodesThat = (wanted: UpgradeStanding) =>
+    all.filter(({ is }) => is === wanted).map(one => eligible(view, one))
   const reaches = [VOLUNTEERS, ...(waves as readonly Reach[]), '100%']
   return {
     offer,
     to: { version: head.version, digest: head.digest },
     fallback: fallbackOf(view, offer, waiting),
     policy,
-    waves: fruitfulWaves(
-      waiting.map(one => eligible(view, one)),
-      reaches,
-      String(salt),
-    ),
+    waves: fruitfulWaves(nodesThat('waiting'), nodesThat('left-out'), reaches, String(salt)),
     by,
   }
 }
@@ -77,14 +76,32 @@ function fallbackOf(view: StateView, offer: string, waiting: readonly Standing[]
   return waiting.reduce((newest, { stack }) => Math.max(newest, originOf(stack).version), 1)
 }
 
-/** Nobody should bake, or be asked to promote, for a wave that adds no deployment. The last takes latecomers too. */
-function fruitfulWaves(all: readonly EligibleNode[], reaches: readonly Reach[], salt: string) {
+/** Whether the policy names the deployments of this wave, as those of staging: no others may take their place. */
+function isByLabels(to: Reach): boolean {
+  return typeof to === 'object' && 'where' in to && !isVolunteers(to)
+}
+
+export function isVolunteers(to: Reach): boolean {
+  return JSON.stringify(to) === JSON.stringify(VOLUNTEERS)
+}
+
+/**
+ * Nobody should bake, or be asked to promote, for a wave that adds no deployment. A wave by labels stays where its
+ * deployments are left out: a broken staging must not make production the first wave. The last takes latecomers too.
+ */
+function fruitfulWaves(
+  all: readonly EligibleNode[],
+  leftOut: readonly EligibleNode[],
+  reaches: readonly Reach[],
+  salt: string,
+) {
   const waves: UpgradePlan['waves'][number][] = []
   let members: readonly string[] = []
   for (const to of reaches) {
     const chosen = chooseNodes(all, { to, salt, members }).members
     if (chosen === null || chosen.length === all.length) break
-    if (chosen.length > members.length) waves.push({ to, adds: chosen.length - members.length })
+    const isOwed = isByLabels(to) && chooseNodes(leftOut, { to, salt, members: [] }).wanted > 0
+    if (chosen.length > members.length || isOwed) waves.push({ to, adds: chosen.length - members.length })
     members = chosen
   }
   return [...waves, { to: '100%', adds: all.length - members.length }]
@@ -141,8 +158,12 @@ function membersOf(view: StateView, upgrade: UpgradeContext, all: readonly Stand
     upgrade.policy.options['failureBudget'] ?? 0,
   )
   if (failed < counted.length || failed > budget) return { members, isSpent: false }
-  // A wave proves nothing until one deployment runs the version: the next in line steps in.
-  return { members: chosen(members.length + 1, members), isSpent: members.length === taking.length }
+  // A wave proves nothing until one deployment runs the version.
+  if (members.length === taking.length) return { members, isSpent: true }
+  // The next in line might be of production, so the owner decides.
+  if (upgrade.waves.some(({ to }) => isByLabels(to)))
+    return { members, isSpent: upgrade.passedOver?.wave === upgrade.wave.wave }
+  return { members: chosen(members.length + 1, members), isSpent: false }
 }
 
 /** It was waited for when the owner went on. It counts again when it is ordered, or when its order has ended. */

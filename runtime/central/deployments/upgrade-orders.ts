@@ -19,14 +19,16 @@ export function stepUp(
   preparation: Preparation,
   job: string,
   stack: StackContext,
-  { offer, number, to, wave: present }: UpgradeContext,
+  { offer, number, to, wave: present, by }: UpgradeContext,
 ): UpgradeStep {
   const wave = present?.wave ?? 0
   const turn = { path: stack.path, offer, upgrade: number, wave, from: originOf(stack), to }
   const order = orderOrRefusal(preparation, stack, to)
   if (typeof order === 'string') return { turn: { ...turn, job: null, reason: order } }
+  // A second job would only join the order that an earlier upgrade left open: the turn takes that one over.
+  if (stack.order?.digest === order.digest) return { turn: { ...turn, job: stack.job, reason: null } }
   const message = `upgrade of ${offer} to version ${to.version}, wave ${wave}`
-  const declare = declared(job, 'deployment.upgrade', message, stack.path, order)
+  const declare = declared(job, 'deployment.upgrade', message, stack.path, { ...order, askedBy: by })
   return { turn: { ...turn, job, reason: null }, declare }
 }
 
@@ -36,12 +38,14 @@ export function stepBack(
   job: string,
   stack: StackContext,
   turn: TurnContext,
+  { back, by }: UpgradeContext,
 ): UpgradeStep {
   const { path, offer, from, to } = turn
   const order = whyNotBack(stack, turn) ?? orderOrRefusal(preparation, stack, from)
   if (typeof order === 'string') return { path, stranded: order }
   const message = `back from version ${to.version} of ${offer} to version ${from.version}`
-  return { path, job, declare: declared(job, 'deployment.downgrade', message, path, order) }
+  const asked = { ...order, askedBy: back?.by ?? by }
+  return { path, job, declare: declared(job, 'deployment.downgrade', message, path, asked) }
 }
 
 function orderOrRefusal(preparation: Preparation, stack: StackContext, pin: OfferPin): Order | string {

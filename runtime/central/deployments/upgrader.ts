@@ -4,6 +4,7 @@ import { stackAddress, turnAddress, upgradeAddress } from '../../../actors/vocab
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { holdOf } from '../../engine/dependencies.ts'
+import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import { inputOf } from '../../engine/input-of.ts'
 import type { Preparation } from '../../engine/leader.ts'
 import type { UpgradeStep } from '../../engine/routes/upgrades.ts'
@@ -154,8 +155,9 @@ function offersIn(view: StateView): readonly string[] {
 /** A policy that cannot steer it is no trouble of the leader's: the view of the upgrade says so. */
 function duePlanOf(view: StateView, offer: string) {
   const policy = duePolicyOf(view, offer)
+  const by = declaredDocument(view, 'offer', offer)?.head.by ?? UPGRADER.principal
   try {
-    return policy === undefined ? undefined : planUpgrade(view, offer, policy, UPGRADER.principal)
+    return policy === undefined ? undefined : planUpgrade(view, offer, policy, by)
   } catch (thrown) {
     if (isKonorError(thrown, 'KONOR_ENGINE_INVALID')) return undefined
     throw thrown
@@ -208,7 +210,7 @@ function stepFor(
   if (upgrade.number !== contextOf(looked).number) return moved(path)
   const now = standingOf(view, stack, upgrade.to.version, record)
   const [due, turn] = [dueOf(view, now), contextAt(view, turnAddress(path))]
-  if (due === 'back' && turn !== undefined) return stepBack(preparation, job, now.stack, turn)
+  if (due === 'back' && turn !== undefined) return stepBack(preparation, job, now.stack, turn, upgrade)
   const goesOn = (isIn(record, 'rolling') || isIn(record, 'finishing')) && !isPaused(upgrade)
   return due === 'up' && seen.due === 'up' && goesOn
     ? stepUp(preparation, job, now.stack, upgrade)

@@ -16,7 +16,7 @@ import { freezeOf } from '../../engine/lookups.ts'
 import { upgradeActionsOf } from '../../engine/routes/upgrades.ts'
 import { upgradePolicy } from '../../engine/upgrade-policy.ts'
 import { type Standing, standingsOf } from '../../engine/upgrade-standing.ts'
-import { duePolicyOf, hasFailed, usualPolicyOf, VOLUNTEERS } from '../../engine/upgrade-waves.ts'
+import { duePolicyOf, hasFailed, isVolunteers, usualPolicyOf } from '../../engine/upgrade-waves.ts'
 import { type ActorRecord, contextAt, contextOf, isIn, valueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { isoTime } from '../../ports/iso-time.ts'
@@ -134,9 +134,7 @@ function wavesOf({ waves, number }: UpgradeContext, counted: readonly Standing[]
 }
 
 function waveText(to: Reach): string {
-  return JSON.stringify(to) === JSON.stringify(VOLUNTEERS)
-    ? 'agreed to be first'
-    : reachText(to, 'deployment')
+  return isVolunteers(to) ? 'agreed to be first' : reachText(to, 'deployment')
 }
 
 function untilOf(view: StateView, record: ActorRecord<'upgrade'>, now: TimeReference) {

@@ -1,6 +1,6 @@
 import { restingState } from '../../../actors/stack/chart.ts'
 import type { StackContext } from '../../../actors/stack/context.ts'
-import { isPaused, policyRunOf, TIMED_OUT } from '../../../actors/upgrade/chart.ts'
+import { isPaused, isUnproven, policyRunOf, TIMED_OUT } from '../../../actors/upgrade/chart.ts'
 import { upgradeAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { StandingView, UpgradeStanding } from '../../control/upgrade-views.ts'
 import { awaitsPromotion } from '../../engine/awaits-person.ts'
@@ -41,8 +41,8 @@ export function behindOf(view: StateView, record: ActorRecord<'stack'>): Standin
 }
 
 /** Whether the order back is placed, and waits for a person. */
-export function isWayBackHeld({ stack: { order, task }, due }: Standing): boolean {
-  return due === undefined && order !== null && (task === null || task.isLost)
+export function isWayBackHeld({ due, needsPerson }: Standing): boolean {
+  return due === undefined && needsPerson === true
 }
 
 const NOT_BEGUN = 'no upgrade to the newest version has begun'
@@ -85,7 +85,7 @@ export function upgradeText(
   counts: StandingCounts,
   isBackAtGate: boolean,
 ): { readonly reason: string; readonly needsPerson: boolean } {
-  const { offer, to, back, fallback } = contextOf(record)
+  const { offer, to, back, fallback, tally } = contextOf(record)
   const verb = (action: string): string => `konor rollout ${action} offer/${offer}`
   const frozen = isOpen(record) ? freezeOf(view) : null
   if (frozen !== null)
@@ -94,8 +94,11 @@ export function upgradeText(
   const fresh = `new deployments get version ${fallback}`
   const texts: Readonly<Record<string, string>> = {
     finishing: 'all waves are through, and some orders have not ended',
-    succeeded: `every deployment that its team does not hold back was seen ready with version ${to.version}`,
-    committed: `version ${to.version} is committed to Git for every deployment that its team does not hold back; nothing has seen it run there`,
+    succeeded:
+      tally?.upgraded === 0
+        ? `no deployment was left to move, and it has seen none ready with version ${to.version}`
+        : `each deployment that was behind was seen ready with version ${to.version}, unless it is being deleted or its team holds it back`,
+    committed: `version ${to.version} is committed to Git for each deployment that was behind, unless its team holds it back; nothing has seen it run there`,
     incomplete: `it is through, but some deployments were left out or failed; ${verb('retry')} takes those that are free to move`,
     returning: `${back?.reason}; it goes back${isBackAtGate ? ', and the way back waits for a person at the gate' : ''}`,
     undone: `${back?.reason}; it went back, and ${fresh}; ${verb('retry')} tries again`,
@@ -129,6 +132,10 @@ function rollingText(
       needsPerson: false,
     }
   const without = `${verb('promote')} goes on without waiting`
+  if (tally !== null && isUnproven(tally))
+    return asks(
+      `no deployment of ${which} runs the version, and none of them can be ordered; ${verb('promote')} goes on all the same`,
+    )
   // A plan that has just left its gate is not counted yet.
   const isCounted = tally !== null && tally.held <= counts['at-gate']
   if (isCounted && tally.held > 0 && tally.upgraded + tally.failed + tally.held === tally.reached)

@@ -103,8 +103,9 @@ export function prepareDestroy(
       },
     )
   refuseUsedDeployment(view, request.caller.principal, path)
+  const { askedBy: _, ...made } = touched ?? declared
   return prepareOrder(request, path, {
-    ...(touched ?? declared),
+    ...made,
     by: request.caller.principal,
     to: 'destroy',
     // With a digest of its own it takes the place of a destroy that waits, and does not join it.

@@ -109,7 +109,7 @@ export function approvalsGiven(
   { path, order }: StackContext,
   approvals: readonly string[],
 ): number {
-  const author = personOf(view, order?.by ?? '').identity
+  const author = personOf(view, order?.askedBy ?? order?.by ?? '').identity
   const namespaces = namespacesOf(view, path)
   const people = approvals.map(by => personOf(view, by))
   const valid = people.filter(

@@ -1,5 +1,5 @@
 import type { TurnContext } from '../../../actors/turn/chart.ts'
-import { policyRunOf, TIMED_OUT } from '../../../actors/upgrade/chart.ts'
+import { isUnproven, policyRunOf, TIMED_OUT } from '../../../actors/upgrade/chart.ts'
 import type { Tally, UpgradePlan } from '../../../actors/upgrade/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { turnAddress, upgradeAddress } from '../../../actors/vocabulary/addresses.ts'
@@ -82,6 +82,7 @@ export function upgradeActionsOf(view: StateView, offer: string): readonly Upgra
   const isForward = isIn(record, 'rolling') || isIn(record, 'finishing')
   const head = view.get(addressNamed('offer', offer))
   const isNewest = head === undefined || contextOf(head).head.version === to.version
+  const isHeld = tally !== null && (tally.held > 0 || isUnproven(tally))
   const possible: Readonly<Record<UpgradeAction, boolean>> = {
     start: !isForward || !isNewest,
     retry: !isForward && isNewest,
@@ -89,7 +90,7 @@ export function upgradeActionsOf(view: StateView, offer: string): readonly Upgra
     resume: takes(view, record, 'RESUME'),
     promote:
       takes(view, record, 'PROMOTE') ||
-      (isIn(record, 'rolling') && (hold === TIMED_OUT || (hold === null && (tally?.held ?? 0) > 0))),
+      (isIn(record, 'rolling') && (hold === TIMED_OUT || (hold === null && isHeld))),
     abort: isForward,
     undo: !isIn(record, 'returning'),
   }
@@ -135,9 +136,9 @@ function control(
   by: string,
 ): Instruction {
   if (action === 'abort')
-    return tell(record.address, { type: 'UNDO', reason: `${by} aborted it`, isWhole: false })
+    return tell(record.address, { type: 'UNDO', reason: `${by} aborted it`, by, isWhole: false })
   if (action === 'undo')
-    return tell(record.address, { type: 'UNDO', reason: `${by} took it back`, isWhole: true })
+    return tell(record.address, { type: 'UNDO', reason: `${by} took it back`, by, isWhole: true })
   if (action === 'promote' && !takes(view, record, 'PROMOTE'))
     return tell(record.address, { type: 'PASS_OVER' })
   // Its policy is paused already, and would go on by itself.
