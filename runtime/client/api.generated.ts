@@ -1539,7 +1539,7 @@ export interface GetHealthAnswer {
 
 export interface GetNeedsAnswer {
   readonly items: ReadonlyArray<{
-    readonly kind: "critical-alert" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
+    readonly kind: "critical-alert" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "upgrade-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
     readonly count: number
     readonly cases: ReadonlyArray<{
       /** a name, a path, an id; of an alert its subject */

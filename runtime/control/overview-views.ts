@@ -14,6 +14,7 @@ export const NEED_TONES = {
   frozen: 'waits',
   'rollout-waits': 'waits',
   'deployment-waits': 'waits',
+  'upgrade-waits': 'waits',
   'request-to-review': 'waits',
   'request-to-publish': 'waits',
   'went-back': 'bad',
@@ -26,7 +27,7 @@ export const NEED_TONES = {
 } as const
 export type NeedKind = keyof typeof NEED_TONES
 
-/** One group, deployment, request, source or alert that needs somebody. */
+/** One group, deployment, offer, request, source or alert that needs somebody. */
 export interface CaseView {
   /** Its name, path or id; of an alert, the address of what it is about. */
   readonly name: string

@@ -4,6 +4,7 @@ import { NEED_TONES, type NeedKind, type NeedsView, type NeedView } from '../../
 import type { StateReads } from '../../control/reads.ts'
 import type { RequestView } from '../../control/request-views.ts'
 import type { SourceView } from '../../control/source-views.ts'
+import type { UpgradeView } from '../../control/upgrade-views.ts'
 import type { GroupView } from '../../control/views.ts'
 import { ALL, type Case, groupCase, withDetails } from './group-cases.ts'
 
@@ -20,6 +21,8 @@ export interface Looked {
   readonly reads: StateReads
   /** The open ones, with what keeps the reader from each step. */
   readonly requests: readonly RequestView[]
+  /** Of the offers whose upgrades the reader may steer. */
+  readonly upgrades: readonly UpgradeView[]
   /** What central can tell of the present only; left out for a moment of the past. */
   readonly now?: {
     readonly isFrozen: boolean
@@ -29,12 +32,13 @@ export interface Looked {
 }
 
 /** All that stands still or went wrong until somebody acts, the gravest first; its size is bounded. */
-export async function needsOf({ reads, requests, now }: Looked): Promise<NeedsView> {
+export async function needsOf({ reads, requests, upgrades, now }: Looked): Promise<NeedsView> {
   const groups = reads.groups(ALL).items
   const { cases: deployments, uncompared } = await deploymentCases(reads)
   const own = [
     ...groups.flatMap(group => groupCase(reads, group) ?? []),
     ...deployments,
+    ...(now?.isFrozen === true ? [] : upgrades.flatMap(upgradeCases)),
     ...requests.flatMap(requestCases),
     ...(now?.sources.flatMap(sourceCases) ?? []),
     ...(now?.isFrozen === true ? [frozenCase(groups)] : []),
@@ -111,6 +115,14 @@ function deploymentCase(kind: NeedKind, { path, waitsFor, held, actions, job }: 
   const reason = waitsFor === undefined ? (held ?? '') : `waits for ${waitsFor}`
   const verbs = (['abort', 'retry', 'promote'] as const).filter(verb => actions.includes(verb))
   return { kind, cause: job === '' ? path : job, view: { name: path, reason, verbs, job } }
+}
+
+/** One that only waits at the gates of deployments, with nothing left for its owner to decide, is told by those. */
+function upgradeCases({ offer, state, needsPerson, actions, reason }: UpgradeView): Case[] {
+  const isForOwner = state === 'pending' || actions.includes('promote') || actions.includes('resume')
+  return needsPerson && isForOwner
+    ? [{ kind: 'upgrade-waits', cause: offer, view: { name: offer, reason } }]
+    : []
 }
 
 function requestCases({ id, state, title, base, author, changedAt, unless }: RequestView): Case[] {

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
+import { requestAddress, upgradeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { FOUND_KINDS, NEED_TONES } from '../../control/overview-views.ts'
 import type { StateReads } from '../../control/reads.ts'
 import type { Reader } from '../../governance/vocabulary.ts'
@@ -17,6 +17,7 @@ import {
   time,
 } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { shownRequest } from '../guard-reads.ts'
 import { ALL } from '../overview/group-cases.ts'
@@ -111,13 +112,19 @@ async function lookedAt(context: ApiContext, request: FastifyRequest, reads: Sta
     ['pending-review', 'approved'].map(state => requestsOf(reads, reader, state)),
   )
   const requests = open.flatMap(({ items }) => items.map(one => withHindrances(context, request, one)))
-  if ('at' in (request.query as object)) return { reads, requests }
+  const { principal } = callerOf(request)
+  const steers = (offer: string) =>
+    reader.seesOffer(offer) && control.hindrance(principal, upgradeAddress(offer)) === undefined
+  const upgrades = reads
+    .catalog(ALL, undefined, steers)
+    .items.map(({ name }) => reads.upgrade(name, { isOwner: true, shows: () => false }))
+  if ('at' in (request.query as object)) return { reads, requests, upgrades }
   const now = {
     isFrozen: control.frozen(),
     alerts: control.alerts(ALL, { state: 'raised' }).items.filter(({ subject }) => !reader.isKept(subject)),
     sources: control.sources(ALL).items.filter(source => maySeeSource(reader, source)),
   }
-  return { reads, requests, now }
+  return { reads, requests, upgrades, now }
 }
 
 async function requestsOf(reads: StateReads, reader: Reader, state?: string) {

@@ -1,6 +1,6 @@
 import { pageOfSubject } from '../../../control/inspector-sections.ts'
 import type { CaseView, NeedKind } from '../../../control/overview-views.ts'
-import { deploymentHref } from '../../parts/words.ts'
+import { deploymentHref, offerHref } from '../../parts/words.ts'
 
 /** How the overview speaks of a kind of need, and where it leads. */
 interface NeedWords {
@@ -43,6 +43,7 @@ export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
     many: 'deployments wait for a person',
     list: '/deployments?state=paused',
   },
+  'upgrade-waits': { one: 'waits for its owner', many: 'upgrades wait for their owner', list: '/catalog' },
   'request-to-review': {
     one: 'waits for your review',
     many: 'requests wait for your review',
@@ -86,6 +87,7 @@ export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
 export function subjectOf(kind: NeedKind, { name, reason }: CaseView): { text: string; href?: string } {
   if (kind.startsWith('request-')) return { text: `“${reason}”`, href: `/requests/${name}` }
   if (kind.startsWith('deployment-')) return { text: name, href: deploymentHref(name) }
+  if (kind === 'upgrade-waits') return { text: `The upgrade of ${name}`, href: offerHref(name) }
   if (kind === 'source-behind')
     return { text: `Source ${name}`, href: `/sources/${encodeURIComponent(name)}` }
   if (kind === 'frozen') return { text: 'The cluster' }
