@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
+import type { DeploymentView } from '../../runtime/control/deployment-views.ts'
 import type { NeedsView } from '../../runtime/control/overview-views.ts'
 import type { UpgradeView } from '../../runtime/control/upgrade-views.ts'
 import { startPlatform } from './platform.test.kit.ts'
@@ -38,12 +39,17 @@ test('a module that changes in a Source replaces in waves, and goes back', async
   }
   const upgrade = (what: string, holds: (found: UpgradeView) => boolean) =>
     until(what, () => ask<UpgradeView>('GET', 'catalog/db/rollout'), holds)
-  const promote = async (path: string) => {
-    await upgrade(`${path} is at its gate`, ({ deployments }) =>
-      deployments.some(one => one.path === path && one.reason.includes('waits for a person')),
+  // A plan comes to its gate a second time when an output that it refers to has changed meanwhile.
+  const promote = (path: string, version: number) =>
+    until(
+      `${path} runs version ${version}`,
+      async () => {
+        const found = await ask<DeploymentView>('GET', `deployments${path}`)
+        if (found.state === 'paused') await ask('POST', `deployments${path}/rollout/promote`, {})
+        return found
+      },
+      ({ running }) => running === version,
     )
-    await says(0, `rollout promote ${path} --wait`)
-  }
   const folder = join(home, 'catalog')
   const release = (number: number) => {
     writeFileSync(join(folder, 'm/main.tf'), moduleOf(number))
@@ -60,7 +66,7 @@ test('a module that changes in a Source replaces in waves, and goes back', async
   await ended(await apply('Deployment', { path: '/shop/b' }, { uses: 'db', with: { peer } }))
 
   await release(2)
-  await promote('/shop/a')
+  await promote('/shop/a', 2)
   await upgrade('the first wave is through', ({ reason }) => reason.includes('is through'))
   const { items } = await ask<NeedsView>('GET', 'needs')
   t.like(
@@ -68,16 +74,16 @@ test('a module that changes in a Source replaces in waves, and goes back', async
     { cases: [{ name: 'db' }] },
   )
   await says(0, 'rollout promote offer/db')
-  await promote('/shop/b')
+  await promote('/shop/b', 2)
   await says(0, 'wait offer/db --for=succeeded')
   t.regex(await says(0, 'config get /shop/b'), /host +"db-2[^]*peer +"db-2/)
 
   await says(0, 'rollout undo offer/db')
-  await promote('/shop/a')
+  await promote('/shop/a', 1)
   process.kill(central.pid, 'SIGKILL')
   await central.exited
   await up()
-  await promote('/shop/b')
+  await promote('/shop/b', 1)
   await says(0, 'wait offer/db --for=undone')
   await release(2)
   t.like(await ask<UpgradeView>('GET', 'catalog/db/rollout'), { state: 'undone', number: 1 })
