@@ -10,7 +10,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
-import { prepareOrder } from '../writes/deployment-writes.ts'
+import { declaredAgain, prepareOrder } from '../writes/deployment-writes.ts'
 import { newId } from '../writes/writes-context.ts'
 import { type LookResult, recordLook } from './record-look.ts'
 
@@ -109,7 +109,7 @@ export class OutputFollower {
           if (contextAt(view, stackAddress(path))?.job !== stack.job)
             throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${path} was ordered meanwhile`)
           const follows = givenNow(view, stack.declared)
-          return prepareOrder(request, path, { ...stack.declared, to: 'change', follows })
+          return prepareOrder(request, path, { ...declaredAgain(stack), to: 'change', follows })
         })
       }
     }

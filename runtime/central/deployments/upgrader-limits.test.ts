@@ -38,7 +38,10 @@ test('a further wave waits for its calendar', async t => {
 })
 
 test('the person who asked for an upgrade cannot approve it, and the author of the deployment can', async t => {
-  const { apply, member, steer, steerUpgrade, on, remove } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, member, steer, steerUpgrade, on, remove, retry, world } = await playedUpgrades(
+    t,
+    ALL_AT_ONCE,
+  )
   const [sam, dana] = [await member('sam', 'shop'), await member('dana', 'shop')]
   await apply(manifest('Team', { name: 'shop' }, { members: ['shop-lead'] }))
   await apply(dbOffer({ release: 2 }, { owner: 'shop' }))
@@ -51,6 +54,11 @@ test('the person who asked for an upgrade cannot approve it, and the author of t
   await t.throwsAsync(steer('promote', '/shop/a', dana), own)
   await steer('promote', '/shop/a', sam)
   t.deepEqual(on(3, ['/shop/a']), ['/shop/a'])
+
+  world.set('/shop/a', { release: 'by hand' })
+  await retry('/shop/a')
+  await t.throwsAsync(steer('promote', '/shop/a', sam), own, 'a repair is of its author again')
+  await steer('promote', '/shop/a', dana)
 
   await steerUpgrade('undo', sam)
   await t.throwsAsync(steer('promote', '/shop/a', sam), own)

@@ -115,14 +115,21 @@ export function prepareDestroy(
 
 /** Its author stays who declared it: a retry by somebody else does not let them approve their own change. */
 export function prepareRepair(preparation: Preparation, request: JobRequest, path: string): Prepared {
-  const { declared, isDeleting, order } = stackNamed(preparation.view, request, path)
+  const stack = stackNamed(preparation.view, request, path)
+  const { declared, isDeleting, order } = stack
   if (order !== null) {
     const message = `job ${order.jobs[0]} is under way at ${path}: there is nothing to try again`
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
   }
   if (isDeleting) return prepareDestroy(preparation, request, path)
   refuseDenied(preparation.view, [{ path, order: declared }])
-  return prepareOrder(request, path, { ...declared, to: 'repair' })
+  return prepareOrder(request, path, { ...declaredAgain(stack), to: 'repair' })
+}
+
+/** What is declared, for another order of it. Once an upgrade has been applied, that order is its team's again. */
+export function declaredAgain({ declared, applied }: StackContext): Order {
+  const { askedBy: _, ...own } = declared
+  return declared.digest === applied?.digest ? own : declared
 }
 
 /** Declares anew what was ordered before. Its plan goes through the gate like any other. */
