@@ -710,6 +710,7 @@ const (
 	GetNeedsAnswerItemsKindRolloutRefused     GetNeedsAnswerItemsKind = "rollout-refused"
 	GetNeedsAnswerItemsKindRolloutWaits       GetNeedsAnswerItemsKind = "rollout-waits"
 	GetNeedsAnswerItemsKindSourceBehind       GetNeedsAnswerItemsKind = "source-behind"
+	GetNeedsAnswerItemsKindUpgradeWaits       GetNeedsAnswerItemsKind = "upgrade-waits"
 	GetNeedsAnswerItemsKindWentBack           GetNeedsAnswerItemsKind = "went-back"
 )
 
@@ -749,6 +750,8 @@ func (e GetNeedsAnswerItemsKind) Valid() bool {
 	case GetNeedsAnswerItemsKindRolloutWaits:
 		return true
 	case GetNeedsAnswerItemsKindSourceBehind:
+		return true
+	case GetNeedsAnswerItemsKindUpgradeWaits:
 		return true
 	case GetNeedsAnswerItemsKindWentBack:
 		return true
@@ -2707,12 +2710,15 @@ type AuditPage struct {
 
 // CatalogEntry defines model for CatalogEntry.
 type CatalogEntry struct {
-	About   string                     `json:"about"`
-	Engines []CatalogEntryEngines      `json:"engines"`
-	For     []string                   `json:"for"`
-	Form    map[string]json.RawMessage `json:"form"`
-	Name    string                     `json:"name"`
-	Owner   *string                    `json:"owner,omitempty"`
+	About   string                `json:"about"`
+	Engines []CatalogEntryEngines `json:"engines"`
+
+	// Fallback what new deployments get, since the newest went back
+	Fallback *int64                     `json:"fallback,omitempty"`
+	For      []string                   `json:"for"`
+	Form     map[string]json.RawMessage `json:"form"`
+	Name     string                     `json:"name"`
+	Owner    *string                    `json:"owner,omitempty"`
 
 	// UpdatedAt ISO 8601, UTC
 	UpdatedAt time.Time `json:"updatedAt"`
@@ -4327,7 +4333,7 @@ type Offer struct {
 			// Argocd whether an Application of Argo CD is made and followed
 			Argocd *Offer_Engines_Deliver_Argocd `json:"argocd,omitempty"`
 
-			// Git a Source with target: true
+			// Git a Source that is a Git repository
 			Git string `json:"git"`
 
 			// Path a folder such as staging/{name}, with no part that begins with a dot
@@ -5622,7 +5628,7 @@ type Source struct {
 	Labels   map[string]string `json:"labels"`
 	Name     string            `json:"name"`
 
-	// Path the folder in it that is read; default: all of it
+	// Path the folder in it that is read, and delivered to; default: all of it
 	Path   *string `json:"path,omitempty"`
 	Status struct {
 		// ChangedAt when a look last found something new
@@ -5654,7 +5660,7 @@ type Source struct {
 		State SourceStatusState `json:"state"`
 	} `json:"status"`
 
-	// Target offers may deliver to it, below `path`; central does not read it
+	// Target it is only delivered to: central does not read it
 	Target *bool `json:"target,omitempty"`
 
 	// TokenFile an absolute path on central of a file with the token for https
