@@ -44,6 +44,19 @@ export function followerControl(
   }
   const refuse = async (): Promise<never> => refuseNow()
   const writes: ControlWrites = {
+    ...refusedWrites(refuse),
+    meet: async vouched =>
+      isNews(follower.view, vouched) ? refuse() : principalOfVouched(follower.view, vouched),
+  }
+  const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
+  const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
+  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse, syncSource: refuse, wakeSources: refuse }
+  const own = { ...reads, ...health, ...gossip, ...sourceReads(follower) }
+  return { ...own, ...writes, ...apps, ...ofLeader, testAlerts: refuse }
+}
+
+function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'> {
+  return {
     apply: refuse,
     dryRun: refuse,
     preview: refuse,
@@ -70,8 +83,6 @@ export function followerControl(
     revokeApiKey: refuse,
     allowPerson: refuse,
     rotateFirstKey: refuse,
-    meet: async vouched =>
-      isNews(follower.view, vouched) ? refuse() : principalOfVouched(follower.view, vouched),
     createRequest: refuse,
     editRequest: refuse,
     stepRequest: refuse,
@@ -85,9 +96,4 @@ export function followerControl(
     announce: refuse,
     barrier: refuse,
   }
-  const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
-  const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
-  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse, syncSource: refuse, wakeSources: refuse }
-  const own = { ...reads, ...health, ...gossip, ...sourceReads(follower) }
-  return { ...own, ...writes, ...apps, ...ofLeader, testAlerts: refuse }
 }
