@@ -35,6 +35,19 @@ const FILES_A_PROCESS = { computing: 12, waiting: 4 }
 /** Files with these in their paths start first, in this order: they take longest, and the others fill the gaps. */
 const FIRST = ['crash-matrix', 'together', 'end-to-end']
 
+/**
+ * A process of tests ends before optimised code has paid for itself, and all cores are busy with others. These save
+ * about a quarter of its processor time. They were measured on Node 20, and later ones do not know all of them.
+ */
+const SHORT_LIVED = process.versions.node.startsWith('20.')
+  ? [
+      '--interrupt-budget=500000',
+      '--always-sparkplug',
+      '--single-threaded-gc',
+      '--initial-old-space-size=256',
+    ]
+  : []
+
 // AVA reads the default export.
 // oxlint-disable-next-line import/no-default-export
 export default function everyday({ projectDir }) {
@@ -55,6 +68,7 @@ export default function everyday({ projectDir }) {
     sortTestFiles: (one, other) => rankOf(one) - rankOf(other) || (one < other ? -1 : 1),
     // Node reads these certificates at every start, which takes longer than the start itself. Tests stay on loopback.
     environmentVariables: { NODE_EXTRA_CA_CERTS: '' },
+    nodeArguments: SHORT_LIVED,
     require: ['./.ci/no-source-maps.mjs'],
     timeout: '3m',
     workerThreads: false,
