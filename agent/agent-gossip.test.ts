@@ -12,11 +12,12 @@ import { pollUntil } from '../simulations/kit/poll-until.ts'
 import { tempDir } from '../simulations/kit/temp-dir.ts'
 import { nodeAgentHost } from './agent-host.ts'
 import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
-import type { GossipHost } from './membership/gossip-host.ts'
 import { groupTagsOf } from './membership/seen-members.ts'
 import { TestCentral } from './testing/test-central.ts'
 
-const keyOf = (name: string): Uint8Array => new SeededRandom(name).bytes(32)
+/** Tests take turns at the usual port of gossip. With a key in common, their clusters would meet there and become one. */
+const keyOf = (t: ExecutionContext, name: string): Uint8Array =>
+  new SeededRandom(`${process.pid} ${t.title} ${name}`).bytes(32)
 const invitation = (...keys: Uint8Array[]): GossipInvitation => ({ preset: 'fast', keys, seeds: [] })
 
 /** A node of the test; it may be started again. */
@@ -26,7 +27,7 @@ class TestNode {
   readonly #name: string
   readonly #directory: string
   #agent: RunningAgent | undefined
-  #host: GossipHost | undefined
+  #host: UdpHost | undefined
 
   constructor(t: ExecutionContext, central: TestCentral, name: string) {
     this.#t = t
@@ -40,7 +41,7 @@ class TestNode {
     return this.#agent
   }
 
-  get host(): GossipHost {
+  get host(): UdpHost {
     if (this.#host === undefined) throw new Error('it takes no part in gossip')
     return this.#host
   }
@@ -85,7 +86,7 @@ async function clusterOf(t: ExecutionContext, names: readonly string[]) {
   await central.listen(createTcpTransport())
   t.teardown(() => central.close())
   central.groups = ['web']
-  central.gossip = invitation(keyOf('first'))
+  central.gossip = invitation(keyOf(t, 'first'))
   const nodes: TestNode[] = []
   for (const name of names) {
     const node = new TestNode(t, central, name)
@@ -96,6 +97,10 @@ async function clusterOf(t: ExecutionContext, names: readonly string[]) {
     central.gossip = { ...central.gossip, seeds: [nodes[0]?.address ?? ''] }
   }
   await allAlive(nodes)
+  // A first message to a member waits for a handshake, and an agent that stops at once may be gone before that ends.
+  await pollUntil('all have spoken with each other', () =>
+    nodes.every(({ host }) => host.rotation(Infinity).peers === nodes.length - 1),
+  )
   return { central, nodes }
 }
 
@@ -137,7 +142,8 @@ test('keys move on while agents run, and one that was away gets in again with it
   if (!n1 || !n2 || !away) return t.fail()
   const former = away.address
   await away.agent.stop()
-  const [first, second] = [keyOf('first'), keyOf('second')]
+  await pollUntil('both know that it left', () => [n1, n2].every(node => node.sees(former) === 'left'))
+  const [first, second] = [keyOf(t, 'first'), keyOf(t, 'second')]
   const { seeds } = central.gossip ?? { seeds: [] }
   for (const keys of [[first, second], [second, first], [second]]) {
     central.invite({ preset: 'fast', keys, seeds })
@@ -155,8 +161,8 @@ test('keys move on while agents run, and one that was away gets in again with it
 
 test('keys that nobody else has harm nothing but gossip, and right ones mend it', async t => {
   const { central, nodes } = await clusterOf(t, ['n1', 'n2'])
-  const right = central.gossip ?? invitation(keyOf('first'))
-  central.gossip = { ...right, keys: [keyOf('wrong')] }
+  const right = central.gossip ?? invitation(keyOf(t, 'first'))
+  central.gossip = { ...right, keys: [keyOf(t, 'wrong')] }
   const stranger = new TestNode(t, central, 'n3')
   await stranger.start()
   await pollUntil('it takes part', () => stranger.agent.gossipAddress !== undefined)
@@ -172,8 +178,8 @@ test('the tags of a member tell its groups to those who have their keys', async 
   const { central, nodes } = await clusterOf(t, ['n1', 'n2'])
   const [n1, n2] = nodes
   if (!n1 || !n2) return t.fail()
-  const web = { group: 'web', key: keyOf('web') }
-  const db = { group: 'db', key: keyOf('db') }
+  const web = { group: 'web', key: keyOf(t, 'web') }
+  const db = { group: 'db', key: keyOf(t, 'db') }
   const tagsSeen = (): string | undefined => n2.agent.members[0]?.groupTags
   central.groups = ['web', 'db']
   central.bundleKeys = [web, db]
@@ -201,7 +207,7 @@ test('a node that central knows no more leaves the gossip, and stays out after a
   t.deepEqual(n2.agent.members, [])
   central.expels = undefined
   await pollUntil('both are back', () => nodes.every(({ agent }) => agent.gossipAddress !== undefined))
-  central.invite({ ...invitation(keyOf('first')), seeds: [n1.address] })
+  central.invite({ ...invitation(keyOf(t, 'first')), seeds: [n1.address] })
   await allAlive(nodes)
 })
 
