@@ -97,7 +97,8 @@ function jobVerdict(state: string, wanted: string): ConditionState {
 function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: string): ConditionState {
   if (wanted !== 'ready' && wanted !== 'committed') return yes(state === wanted)
   // A delivery without Argo CD gets no further than `committed`, and one with it goes past that.
-  if (isAsOrdered(state) && held === undefined) return 'holds'
+  if (isAsOrdered(state) && held === undefined)
+    return state === 'committed' && wanted === 'ready' ? 'never' : 'holds'
   return actions.includes('retry') ? 'never' : 'not-yet'
 }
 

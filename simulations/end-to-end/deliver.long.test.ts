@@ -207,8 +207,8 @@ withCluster('the routes of gitops keep a deployment from people without a role t
   t.like(await ended(await order('small')), { state: 'succeeded' })
   t.is((await konor(['wait', `deployment${DB}`, '--for=committed'])).code, 0)
   const waited = await konor(['wait', `deployment${DB}`, '--for=ready'])
-  t.like(waited, { code: 0, out: `deployment${DB} committed\n` })
-  t.regex(waited.err, /Whether anything has applied it is not known/)
+  t.like(waited, { code: 1, out: `deployment${DB} never\n` })
+  t.regex(waited.err, /Whether anything has applied it is not known.*\. Wait with --for=committed/)
   for (const [name, teams, shown] of [
     ['viewer', ['shop'], 1],
     ['stranger', [], 0],

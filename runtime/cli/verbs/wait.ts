@@ -46,20 +46,18 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
         session.io,
         `nobody waits for ${thing} any more; it goes on by itself`,
       )
-      let reached = options.for
       const verdict = await poll(session, thing, options.for, async () => {
         const view = await unlessMissing(client.get<unknown>(route))
         const verdict = condition(view)
         why(view, verdict)
-        if (verdict === 'holds' && kind.singular === 'deployment') reached = reachedBy(view, options.for)
         return { verdict, view }
       }).finally(stopTelling)
       const names = [thing]
-      const data = { thing, condition: reached, holds: verdict === 'holds' }
+      const data = { thing, condition: options.for, holds: verdict === 'holds' }
       await session.print({
         data,
         names,
-        text: () => `${thing} ${verdict === 'holds' ? reached : 'never'}\n`,
+        text: () => `${thing} ${verdict === 'holds' ? options.for : 'never'}\n`,
       })
       if (verdict === 'never') throw new ExitWith(1)
     })
@@ -75,12 +73,6 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
   })
 }
 
-/** A wait for `ready` also ends at `committed`, and must not call that ready. */
-function reachedBy(view: unknown, wanted: string): string {
-  const isOnlyCommitted = (view as DeploymentView | undefined)?.state === 'committed'
-  return isOnlyCommitted && wanted.endsWith('ready') ? 'committed' : wanted
-}
-
 type Why = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &
   Pick<GroupView, 'wentBack'> &
   Pick<DeploymentView, 'delivery'> & { readonly held?: unknown }
@@ -93,7 +85,8 @@ function createWhy({ io, settings }: Session, thing: string) {
     const { state, reason, frozen, wentBack, waitsFor, held, delivery } = (view ?? {}) as Why
     // Of a deployment. The `held` of a group is a list.
     const ordered = typeof held === 'string' ? held : waitsFor && `waits for ${waitsFor}`
-    const unwatched = state === 'committed' ? delivery?.unwatched : undefined
+    const instead = verdict === 'never' ? ' Wait with --for=committed.' : ''
+    const unwatched = state === 'committed' ? `${delivery?.unwatched ?? ''}${instead}` : undefined
     const own = frozen ?? ordered ?? unwatched ?? (wentBack === undefined ? reason : wentBackText(wentBack))
     const isTold =
       verdict === 'holds' ? (wentBack ?? unwatched) !== undefined : own !== undefined || verdict === 'never'
