@@ -15,7 +15,7 @@ import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import { groupTagsOf } from './membership/seen-members.ts'
 import { TestCentral } from './testing/test-central.ts'
 
-/** Tests take turns at the usual port of gossip. With a key in common, their clusters would meet there and become one. */
+/** Tests take turns at the usual port of gossip. With a key in common, their clusters would merge there. */
 const keyOf = (t: ExecutionContext, name: string): Uint8Array =>
   new SeededRandom(`${process.pid} ${t.title} ${name}`).bytes(32)
 const invitation = (...keys: Uint8Array[]): GossipInvitation => ({ preset: 'fast', keys, seeds: [] })
