@@ -25,7 +25,10 @@ interface Waiting extends WaitOptions {
   readonly stop: AbortSignal
 }
 
-/** The job when it has succeeded, and so have the jobs that roll out the outputs of its deployments. */
+/**
+ * The job when it has succeeded. It also waits for the jobs that roll out the outputs of its deployments, as far as the
+ * caller may see them: of a hidden one nothing is known.
+ */
 export async function waitForJob(
   api: Waiting['api'],
   clock: Clock,

@@ -1,6 +1,8 @@
 import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
 import type { UpgradeAction, UpgradeWish } from '../../control/upgrade-views.ts'
 import { FIRST, type TestEngine } from '../../engine/engine.test.kit.ts'
+import { DecodedBlobs } from '../reads/decoded-blobs.ts'
+import { createDeploymentReads } from '../reads/deployment-reads.ts'
 import { createUpgradeReads } from '../reads/upgrade-reads.ts'
 import { upgradeWrites } from '../writes/upgrade-writes.ts'
 import { deploymentConditions } from './deployment-conditions.ts'
@@ -26,8 +28,10 @@ export async function playedUpgrades(t: TeardownContext, options: object, given?
   const policy = manifest('Policy', { name: 'waves' }, { uses: 'gradual', with: { bake: '1h', ...options } })
   await platform.apply(policy + dbOffer({ release: 1 }))
   const reads = createUpgradeReads(leader, () => ({ wallMs: 0, timeMs: 0 }))
+  const ofDeployments = createDeploymentReads(leader, new DecodedBlobs(digest => leader.getBlob(digest)))
   return {
     ...platform,
+    inCatalog: () => ofDeployments.catalog({ limit: 100 }).items.find(({ name }) => name === 'db'),
     upgradeReads: reads,
     upgrade: () => reads.upgrade('db'),
     alerts: () =>

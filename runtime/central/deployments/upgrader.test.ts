@@ -292,3 +292,15 @@ test('a version that failed raises an alert until the next one comes, and one th
   t.is(upgrade().state, 'undone')
   t.deepEqual(alerts(), [])
 })
+
+test('the catalog names the version that a new deployment gets, also after the newest went back', async t => {
+  const { apply, pass, on, inCatalog } = await playedUpgrades(t, ALL_AT_ONCE)
+  await apply(db('/a'))
+  await apply(dbOffer({ release: 2, fail: 'apply' }))
+  t.like(inCatalog(), { version: 2, fallback: 1 })
+  await apply(db('/new'))
+  t.deepEqual(on(1, ['/new']), ['/new'])
+  await apply(dbOffer({ release: 3 }))
+  await pass(1)
+  t.like(inCatalog(), { version: 3, fallback: undefined })
+})
