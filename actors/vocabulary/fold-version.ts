@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 11
+export const FOLD_VERSION = 12
 
 /**
  * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
@@ -104,6 +104,8 @@ export const SINCE = {
   driftOutlastsFailedPlan: 11,
   /** Rollbacks and tokens need rights at the paths of the revisions that they hand out. */
   formerLayersNeedRights: 11,
+
+  // Version 12: process health during a bake.
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */
