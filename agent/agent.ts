@@ -84,6 +84,8 @@ export interface RunningAgent {
   /** What local processes see, for embedding; and how each group stands, for metrics. */
   readonly groups: GroupService & Pick<GroupHost, 'groups' | 'report' | 'programs'>
   readonly link: CentralLinkStatus
+  /** Central has rejected the node's identity, so no change reaches the node until it joins again. */
+  readonly isUnknownToCentral: boolean
   /** Where other members reach this node's gossip, `IP:PORT`; undefined while it takes no part. */
   readonly gossipAddress: string | undefined
   /** What this node believes of the other members of its cluster. */
@@ -236,6 +238,10 @@ class Agent implements RunningAgent {
 
   get link(): CentralLinkStatus {
     return this.#central.status
+  }
+
+  get isUnknownToCentral(): boolean {
+    return this.#central.admission.isUnknown
   }
 
   get gossipAddress(): string | undefined {

@@ -8,6 +8,7 @@ import { LINK_VALUE_KEYS_MAX } from '../../runtime/links/message-bounds.ts'
 import type { MeasuredMessage } from '../../runtime/links/protocol.ts'
 import type { ValueKey } from '../../runtime/sealing/value-key.ts'
 import type { Backoff } from '../../runtime/ports/backoff.ts'
+import { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import { centralAddresses, inWordsOfJoining, whyUnserved } from './joining.ts'
 import { CentralSession } from './central-session.ts'
@@ -34,6 +35,7 @@ export class CentralLink {
   readonly #outages: OutageLog
   readonly #asks: ValueKeyAsks
   readonly history: FollowedHistory
+  readonly admission: Admission
   #kept: KeptLink | undefined
   #session: CentralSession | undefined
   readonly #run: string
@@ -48,6 +50,7 @@ export class CentralLink {
     this.#run = `${clock.wallMs()}-${clock.monotonicMs()}`
     this.#outages = new OutageLog(logger, clock)
     this.history = new FollowedHistory(options)
+    this.admission = new Admission(options.rejoinWith ?? [], clock)
     this.#asks = new ValueKeyAsks(clock)
     options.apps?.onChanged(() => this.#session?.sendApps())
     this.#reporter = new Reporter({
@@ -146,12 +149,14 @@ export class CentralLink {
       reporter: this.#reporter,
       asks: this.#asks,
       history: this.history,
+      admission: this.admission,
       run: this.#run,
       speakAbove: seq => this.#speakAbove(seq),
       onWelcomed: () => {
         if (this.#session !== session) return
         this.#status = 'up'
         this.#trouble = undefined
+        this.admission.welcomed()
         this.#outages.welcomed(link.remoteAddress)
         this.#fetcher.linkUp(link)
         this.#reporter.linkUp()

@@ -22,6 +22,7 @@ import {
   type SteerMessage,
   type Welcome,
 } from '../../runtime/links/protocol.ts'
+import type { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import type { FollowedHistory } from './followed-history.ts'
 import { tellRefusedName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
@@ -41,6 +42,7 @@ export interface CentralSessionOptions extends Omit<CentralLinkOptions, 'transpo
   readonly reporter: Reporter
   readonly asks: ValueKeyAsks
   readonly history: FollowedHistory
+  readonly admission: Admission
   /** As in `hello`. */
   readonly run: string
   /** Resolves when all that is reported from now on counts above that sequence. */
@@ -274,18 +276,12 @@ export class CentralSession implements LinkHandler {
   }
 
   async #refused(message: Refused): Promise<void> {
-    const { fetcher, store, membership, logger, rejoinWith = [] } = this.#options
+    const { fetcher, store, membership, logger, admission } = this.#options
     if (fetcher.onRefused(message)) return
     const { code, about, final } = message
     this.#options.history.refused(message, this.#options.address)
     const fields = { code, about, final, reason: message.message }
-    if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') {
-      membership.expelled()
-      if (rejoinWith.length > 0) {
-        logger.info({}, 'central has forgotten this ephemeral node: it joins again')
-        await store.update(state => withTokensAgain(state, rejoinWith))
-      }
-    }
+    if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') await this.#rejectedAsUnknown()
     if (code === 'KONOR_LINK_DUPLICATE') membership.displaced()
     if (about === undefined || !this.#unsettled.has(about)) {
       if (!final) return logger.error(fields, 'central refused')
@@ -294,10 +290,27 @@ export class CentralSession implements LinkHandler {
       return this.#options.link.close(refusalOf(message))
     }
     logger.error(fields, 'central refused')
-    if (mayBeGrantedLater(code)) return this.#options.link.close(refusalOf(message))
+    if (mayBeGrantedLater(code) || admission.waitsForName(message))
+      return this.#options.link.close(refusalOf(message))
     await store.update(state => withTokenSettled(state, about, 'refused', message.message))
     this.#giveUpWithoutGroups(message)
     this.#settled(about)
+  }
+
+  /** An ephemeral node joins again. If it cannot, the agent exits, so that its next start reads a new token. */
+  async #rejectedAsUnknown(): Promise<void> {
+    const { store, membership, logger, admission, onHopeless } = this.#options
+    membership.expelled()
+    admission.rejectedAsUnknown()
+    if (admission.tokens.length === 0) return
+    const refused = admission.refusedToken(store.state)
+    if (refused !== undefined) {
+      const { id, refusal = 'create a new one' } = refused
+      const message = `central has removed this node and refused token ${id}: ${refusal}`
+      return onHopeless(new KonorError('KONOR_AGENT_BAD_TOKEN', message, { details: { token: id } }))
+    }
+    logger.info({}, 'central has forgotten this ephemeral node: it joins again')
+    await store.update(state => withTokensAgain(state, admission.tokens))
   }
 
   #giveUpWithoutGroups({ code, about, message }: Refused): void {

@@ -11,6 +11,11 @@ export interface LinkDown {
   readonly wasUp: boolean
 }
 
+const REFUSALS: Readonly<Record<string, string>> = {
+  KONOR_ENGINE_UNKNOWN_IDENTITY: 'central does not know this node: it needs a new token',
+  KONOR_ENGINE_NAME_TAKEN: 'another node has this name; waiting until central removes that node',
+}
+
 interface Outage {
   readonly sinceMs: number
   /** Each outage has counts of its own: the next one is news again, and no count comes after the welcome. */
@@ -42,11 +47,7 @@ export class OutageLog {
     const code = isKonorError(reason) ? reason.code : (reason?.name ?? 'closed')
     const fields = { code, reason: reason?.message ?? 'the link was closed' }
     const what = wasUp ? 'the link to central is down' : 'cannot reach central'
-    const text =
-      code === 'KONOR_ENGINE_UNKNOWN_IDENTITY'
-        ? 'central does not know this node: it needs a new token'
-        : `${what}: serves what it has, and goes on trying`
-    outage.logger.warn(fields, text)
+    outage.logger.warn(fields, REFUSALS[code] ?? `${what}: serves what it has, and goes on trying`)
     this.#logger.debug({ err: reason, retryInMs: Math.round(retryInMs) }, 'will try central again')
   }
 

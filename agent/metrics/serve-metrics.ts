@@ -94,9 +94,12 @@ async function answer(
 
 /**
  * Ready when a program that starts now gets values of every group. Central need not be there for that: the agent serves
- * what it has, and an outage of central must not take pods out of service.
+ * what it has, and an outage of central must not take pods out of service. A node that central does not know gets no
+ * changes, so it is not ready.
  */
-function readiness({ groups, link }: RunningAgent): readonly [status: number, text: string] {
+function readiness(agent: RunningAgent): readonly [status: number, text: string] {
+  const { groups, link } = agent
+  if (agent.isUnknownToCentral) return [503, 'central does not know this node: it needs a new token\n']
   const served = [...groups.groups()].map(group => ({ group, state: groups.state(group) }))
   const lines = served.map(({ group, state }) =>
     state === undefined

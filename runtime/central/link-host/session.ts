@@ -226,7 +226,8 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
       const { body } = await redeems.pass(
         this.remoteHost,
         () => leader.submit(() => ({ input })),
-        thrown => isKonorError(thrown) && !thrown.spec.retryable,
+        // An agent that waits for its name has a valid token, and must not lock out others at its address.
+        thrown => isKonorError(thrown) && !thrown.spec.retryable && thrown.code !== 'KONOR_ENGINE_NAME_TAKEN',
       )
       const { node, ...added } = body as { readonly node: string; readonly group?: string }
       this.#greetWith({ t: 'redeemed', token, ...added, name: node })

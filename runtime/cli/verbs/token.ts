@@ -1,7 +1,9 @@
 import { labelsText, type NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isLoopback } from '../../control/rest-terms.ts'
 import type { TokenView } from '../../control/views.ts'
+import type { CliIo } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
 import { tokenColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
@@ -12,6 +14,7 @@ import { teach } from '../verb.ts'
 interface Created {
   readonly id: string
   readonly token: string
+  readonly address?: string
   readonly uses: number
   readonly expiresAt: string
 }
@@ -101,6 +104,7 @@ function declareCreate(token: Command): void {
       session.io.note(
         `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} with it until ${created.expiresAt}`,
       )
+      warnOfLoopback(session.io, created)
       // Only where a terminal has shown the token already: standard error of a script is often a log.
       const given =
         session.io.covered && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
@@ -115,6 +119,14 @@ function declareCreate(token: Command): void {
     ],
     next: 'konor agent --token-file FILE on the node, then konor get nodes.',
   })
+}
+
+function warnOfLoopback(io: CliIo, { address }: Created): void {
+  const hosts = address?.split(',').map(one => one.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''))
+  if (hosts?.every(isLoopback) !== true) return
+  io.note(
+    `warning: the token contains the address ${address}, which works only on central's machine. For other machines, start central with --link and --advertise, then create a new token`,
+  )
 }
 
 function bindsOf(

@@ -1,0 +1,52 @@
+import type { Token } from '../../actors/vocabulary/token.ts'
+import type { Refused } from '../../runtime/links/protocol.ts'
+import type { Clock } from '../../runtime/ports/clock.ts'
+import type { HeldToken, NodeState } from '../store/node-state.ts'
+
+/** Central removes a lost ephemeral node within two minutes, unless a rollout keeps it. */
+export const NAME_WAIT_MS_MAX = 10 * 60_000
+
+/** Tracks, across links, whether central knows this node and whether an ephemeral node can still join. */
+export class Admission {
+  /** The ephemeral tokens of this start. The node redeems them again after central has removed it. */
+  readonly tokens: readonly Token[]
+  readonly #clock: Clock
+  #nameTakenSinceMs: number | undefined
+  #isUnknown = false
+
+  constructor(tokens: readonly Token[], clock: Clock) {
+    this.tokens = tokens
+    this.#clock = clock
+  }
+
+  /** True from the moment central rejects the node's identity until the next welcome. */
+  get isUnknown(): boolean {
+    return this.#isUnknown
+  }
+
+  rejectedAsUnknown(): void {
+    this.#isUnknown = true
+  }
+
+  welcomed(): void {
+    this.#isUnknown = false
+    this.#nameTakenSinceMs = undefined
+  }
+
+  /**
+   * The last ephemeral token, if central has refused all of them since this start. Tokens of earlier starts do not
+   * count: their secrets are gone, so the node cannot join with them.
+   */
+  refusedToken({ tokens }: NodeState): HeldToken | undefined {
+    const held = tokens.filter(({ id }) => this.tokens.some(token => token.id === id))
+    return held.every(({ state }) => state === 'refused') ? held.at(-1) : undefined
+  }
+
+  /** Whether to retry a redemption: a pod reuses the name of its predecessor, which central will remove. */
+  waitsForName({ code, about }: Refused): boolean {
+    if (code !== 'KONOR_ENGINE_NAME_TAKEN' || !this.tokens.some(({ id }) => id === about)) return false
+    const nowMs = this.#clock.monotonicMs()
+    this.#nameTakenSinceMs ??= nowMs
+    return nowMs - this.#nameTakenSinceMs < NAME_WAIT_MS_MAX
+  }
+}

@@ -1,0 +1,63 @@
+import test, { type ExecutionContext } from 'ava'
+import { freePort } from '../../simulations/kit/free-port.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.ts'
+import { startCluster } from './cluster.test.kit.ts'
+
+const WELCOMED = /central welcomed this node/
+
+async function prepare(t: ExecutionContext) {
+  const cluster = await startCluster(t)
+  await cluster.up()
+  await cluster.konor(['apply', '-f', 'payments.yaml', '--wait'])
+  const createToken = async (...flags: readonly string[]) => {
+    const { out, err } = await cluster.konor(['token', 'create', 'payments', ...flags, '-o', 'json'])
+    return { ...(JSON.parse(out) as { readonly id: string; readonly token: string }), err }
+  }
+  return { ...cluster, createToken }
+}
+
+test('an ephemeral agent exits when its current token is refused, also after it has used an earlier one', async t => {
+  const { agent, konor, createToken } = await prepare(t)
+  const [first, second] = [await createToken('--ephemeral'), await createToken('--ephemeral')]
+  const before = await agent('n1', first.token)
+  await before.waitForOutput(WELCOMED)
+  await before.stop()
+  const current = await agent('n1', second.token)
+  await current.waitForOutput(WELCOMED)
+  await konor(['token', 'revoke', second.id])
+  await konor(['node', 'remove', 'n1'])
+  t.not((await current.exited).code, 0)
+  t.regex(current.stderr, new RegExp(`KONOR_AGENT_BAD_TOKEN.*refused token ${second.id}.*revoked`))
+  await (await agent('n1', (await createToken('--ephemeral')).token)).waitForOutput(WELCOMED)
+})
+
+test('an ephemeral agent waits for a name that is taken, and an ordinary agent exits', async t => {
+  const { agent, konor, createToken } = await prepare(t)
+  const { token } = await createToken('--ephemeral')
+  const killed = await agent('pod-0', token)
+  await killed.waitForOutput(WELCOMED)
+  await killed.kill()
+  const ordinary = await agent('other', (await createToken()).token, ['--name', 'pod-0'])
+  t.not((await ordinary.exited).code, 0)
+  const next = await agent('next', token, ['--name', 'pod-0'])
+  await next.waitForOutput(/waiting until central removes that node/)
+  await konor(['node', 'remove', 'pod-0'])
+  await next.waitForOutput(WELCOMED)
+  t.true(next.running)
+})
+
+test('an agent that central does not know is not ready', async t => {
+  const { agent, konor, createToken } = await prepare(t)
+  const { token, err } = await createToken()
+  t.regex(err, /warning: the token contains the address 127\.0\.0\.1:/)
+  const metrics = `127.0.0.1:${await freePort()}`
+  const readiness = () => fetch(`http://${metrics}/health/ready`)
+  const first = await agent('n1', token, ['--metrics', metrics])
+  await pollUntil('the agent is ready', async () => (await readiness()).ok)
+  await first.stop()
+  await konor(['node', 'remove', 'n1'])
+  await (await agent('n1', token, ['--metrics', metrics])).waitForOutput(/central does not know this node/)
+  const answer = await readiness()
+  t.is(answer.status, 503)
+  t.regex(await answer.text(), /needs a new token/)
+})
