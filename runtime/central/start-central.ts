@@ -1,3 +1,4 @@
+import { expiringTokens } from '../analytics/expiring-tokens.ts'
 import { offlineNodes } from '../analytics/offline-nodes.ts'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -147,7 +148,7 @@ async function open(
       faults,
       ...checkAskers(options, clock),
       gossip: gossipDoor(options, addresses),
-      conditions: [...conditions, offlineNodes(clock)],
+      conditions: [...conditions, offlineNodes(clock), expiringTokens(clock)],
       tracer: options.tracer,
       analytics: await centralAnalytics(options, keys, metrics, closers),
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),

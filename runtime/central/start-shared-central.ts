@@ -1,3 +1,4 @@
+import { expiringTokens } from '../analytics/expiring-tokens.ts'
 import { offlineNodes } from '../analytics/offline-nodes.ts'
 import { createHmac } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
@@ -268,7 +269,12 @@ class SharedCentral {
       ...checkAskers(this.#options, clock),
       gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
       analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
-      conditions: [...this.#log.conditions, ...this.#operations.conditions, offlineNodes(clock)],
+      conditions: [
+        ...this.#log.conditions,
+        ...this.#operations.conditions,
+        offlineNodes(clock),
+        expiringTokens(clock),
+      ],
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
       leaderForPeople: leader => this.#forPeople(leader),

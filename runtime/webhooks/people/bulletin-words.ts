@@ -44,6 +44,7 @@ const KINDS: Readonly<Record<string, KindWords>> = {
     advice: 'konor rollout retry NAME puts it right; nothing does unasked. To keep the change, order it.',
   },
   'expiring-certificate': { title: 'the certificate of central ends soon' },
+  'expiring-token': { title: 'a token for new nodes expires' },
   'failed-rollout': {
     title: 'a change was rolled back',
     advice: 'mend the value and set it again. If the cause was elsewhere: konor rollout retry NAME.',
