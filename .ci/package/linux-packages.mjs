@@ -1,33 +1,16 @@
-// Debian and RPM packages of a tree. They make the users and start nothing: an agent needs a token, a central its addresses.
-import { readdirSync } from 'node:fs'
+// Debian and RPM packages of a tree. They make the users and start only what ran before: an agent needs a token.
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { packageVersions } from './package-versions.mjs'
 import { ARCH, put, run, runBeside } from './tools.mjs'
 
 /** What the official Node is built against. */
 const GLIBC = '2.28'
 
-/** A build between releases sorts before the release that it leads to. */
-function packageVersion({ version }) {
-  return version.replace('+', '~')
-}
-
-/** The lines of shell that both kinds of package run. An upgrade restarts what runs, which loads its parts late. */
-function scriptsOf({ services, home }) {
-  const systemctl = words => `if [ -d /run/systemd/system ]; then systemctl ${words} || true; fi`
-  const units = services.map(name => `${name}.service`).join(' ')
-  const user = name =>
-    `getent passwd ${name} >/dev/null || useradd --system --user-group --home-dir /var/lib/${name} --shell /usr/sbin/nologin ${name}`
-  return {
-    installed: [...services.map(user), systemctl('daemon-reload'), systemctl(`try-restart ${units}`)].join(
-      '\n',
-    ),
-    removing: [
-      systemctl(`disable --now ${units}`),
-      // Runs as root leave compiled code there.
-      ...(home === undefined ? [] : [`rm -f ${home}/build/bundle/*.cache`]),
-    ].join('\n'),
-    removed: systemctl('daemon-reload'),
-  }
+/** The shell code that both kinds of package run: the functions of `maintainer-scripts.sh`, then calls of some. */
+function scriptOf({ services, home = '' }, ...calls) {
+  const functions = readFileSync(new URL('maintainer-scripts.sh', import.meta.url), 'utf8')
+  return [`root='' services='${services.join(' ')}' home='${home}'`, functions, ...calls].join('\n')
 }
 
 export async function writeDeb(build, tree) {
@@ -36,7 +19,7 @@ export async function writeDeb(build, tree) {
   run('cp', ['-a', tree.root, root])
   const fields = {
     Package: name,
-    Version: packageVersion(build),
+    Version: packageVersions(build.version).deb,
     Architecture: ARCH,
     Maintainer: 'The authors of Konorkestra',
     'Installed-Size': Number.parseInt(run('du', ['-sk', root]), 10),
@@ -54,12 +37,11 @@ export async function writeDeb(build, tree) {
       .map(([key, value]) => `${key}: ${value}\n`)
       .join(''),
   )
-  const { installed, removing, removed } = scriptsOf(tree)
   const script = (file, when, lines) =>
     put(join(root, 'DEBIAN', file), `#!/bin/sh\nset -e\n[ "$1" = ${when} ] || exit 0\n${lines}\n`, 0o755)
-  script('postinst', 'configure', installed)
-  script('prerm', 'remove', removing)
-  script('postrm', 'remove', removed)
+  script('postinst', 'configure', scriptOf(tree, 'after_install', 'resume_services "$2"'))
+  script('prerm', 'remove', scriptOf(tree, 'before_removal'))
+  script('postrm', 'remove', scriptOf(tree, 'after_removal'))
   const file = join(build.out, `${name}_${build.release}_${ARCH}.deb`)
   await runBeside('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', root, file])
 }
@@ -67,7 +49,8 @@ export async function writeDeb(build, tree) {
 export async function writeRpm(build, tree) {
   const { name, summary, replaces, root, home, services } = tree
   const top = join(build.work, `${name}.rpm`)
-  const { installed, removing, removed } = scriptsOf(tree)
+  // RPM removes a replaced package after `%post` of the new one, and before `%posttrans`.
+  const script = call => scriptOf(tree, call).replaceAll('%', '%%')
   const files = [
     ...readdirSync(join(root, 'usr/bin')).map(program => `/usr/bin/${program}`),
     ...services.map(service => `/usr/lib/systemd/system/${service}.service`),
@@ -77,7 +60,7 @@ export async function writeRpm(build, tree) {
   put(
     join(top, 'spec'),
     `Name: ${name}
-Version: ${packageVersion(build)}
+Version: ${packageVersions(build.version).rpm}
 Release: 1
 Summary: ${summary}
 License: MIT
@@ -89,12 +72,14 @@ ${summary}.
 %install
 cp -a '${root}/.' '%{buildroot}'
 %post
-${installed}
+${script('after_install')}
 %preun
 [ "$1" = 0 ] || exit 0
-${removing}
+${script('before_removal')}
 %postun
-${removed}
+${script('after_removal')}
+%posttrans
+${script('resume_services "${1#1}"')}
 %files
 %defattr(-,root,root,-)
 ${files.join('\n')}

@@ -87,6 +87,10 @@ export async function uninstallAgent(session: Session, purge: boolean, isDryRun:
   })
   if (existsSync(PATHS.data))
     session.io.note(`${PATHS.data} stays, with the key of the node; --purge removes it`)
+  if (lstatSync(PATHS.program, { throwIfNoEntry: false })?.isFile() === true)
+    session.io.note(
+      `${PATHS.program} stays, because programs may use it; delete it before you install a package`,
+    )
   session.io.note('next: konor node remove NAME where central is, if this node is gone for good')
 }
 
@@ -154,7 +158,7 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
   }
   if (execPath === PACKAGED_PROGRAM) return { program: [execPath], copyFrom: undefined }
   // A copy would hide the konor of a package, or take the place of npm's link: and those may have more verbs.
-  const isLink = lstatSync(PATHS.program, { throwIfNoEntry: false })?.isSymbolicLink() === true
+  const isLink = existsSync(PATHS.program) && lstatSync(PATHS.program).isSymbolicLink()
   const other = isLink ? PATHS.program : [PACKAGED_PROGRAM].find(existsSync)
   if (other !== undefined)
     throw new KonorError('KONOR_CLI_INSTALL_FAILED', `this machine has another konor, ${other}`, {
