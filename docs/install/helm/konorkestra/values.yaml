@@ -25,6 +25,9 @@ central:
   tlsSecret: ''
   # HOST:PORT that tokens carry. Empty: the Service. Set it when agents outside the cluster join.
   advertise: ''
+  # Central's data directory on its volume. Empty: /data/central. A restore creates a new one, such as /data/restored.
+  dataDir: ''
+  # An empty className needs a default StorageClass. Neither can be changed by `helm upgrade` alone: see the guide.
   storage: { size: 10Gi, className: '' }
   service: { type: ClusterIP, annotations: {} }
   # More for `konor up`, as in --keep-history=400d or --public-url=https://konor.example.
@@ -44,6 +47,7 @@ agents:
   enabled: false
   image: { repository: konorkestra-agent, tag: '' }
   # Any image with chown: the kubelet makes the two folders for root, and the agent is not root.
+  # A cluster without access to Docker Hub needs it in its own registry.
   chownImage: busybox:1.37
   # A Secret with the key token.
   tokenSecret: ''

@@ -20,6 +20,17 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- if .Values.central.tlsSecret }}https{{ else }}http{{ end -}}
 {{- end -}}
 
+{{/* The value of the last --data in a list of arguments; empty without one. */}}
+{{- define "konor.dataFlag" -}}
+{{- $dir := "" -}}
+{{- $previous := "" -}}
+{{- range . -}}
+{{- if hasPrefix "--data=" . }}{{ $dir = trimPrefix "--data=" . }}{{ else if eq $previous "--data" }}{{ $dir = . }}{{ end -}}
+{{- $previous = . -}}
+{{- end -}}
+{{- $dir -}}
+{{- end -}}
+
 {{- define "konor.anyHost" -}}
 {{- if .Values.ipv6 }}[::]{{ else }}0.0.0.0{{ end -}}
 {{- end -}}

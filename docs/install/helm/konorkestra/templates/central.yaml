@@ -12,9 +12,26 @@
 {{- if and (not $central.nats.url) (or $central.clusterKeySecret $central.nats.credsSecret $central.nats.caSecret) }}
 {{- fail "central.clusterKeySecret and the Secrets of central.nats need central.nats.url: one central alone keeps its key on its volume" }}
 {{- end }}
+{{- $extraEnv := dict }}
+{{- range $central.extraEnv }}
+{{- $_ := set $extraEnv .name true }}
+{{- end }}
+{{- $givenDir := include "konor.dataFlag" $central.extraArgs }}
+{{- if and $central.dataDir (or $givenDir (hasKey $extraEnv "KONOR_DATA")) }}
+{{- fail "central.dataDir conflicts with --data in central.extraArgs or KONOR_DATA in central.extraEnv: keep only central.dataDir" }}
+{{- end }}
+{{- /* The default is below the root of the volume, because the kubelet sets the mode of the root. */}}
+{{- $dataDir := $central.dataDir | default $givenDir | default "/data/central" }}
+{{- $dirInUse := dig "metadata" "annotations" "konorkestra/data-dir" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- if and $dirInUse (ne $dirInUse $dataDir) (not $central.dataDir) }}
+{{- fail (printf "central runs on %s, and this upgrade would switch it to other data: set central.dataDir=%s" $dirInUse $dirInUse) }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
+  {{- with $central.dataDir }}
+  annotations: { konorkestra/data-dir: {{ quote . }} }
+  {{- end }}
   name: {{ $name }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "konor.labels" (list . "central") | nindent 4 }}
@@ -73,11 +90,14 @@ spec:
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            # Below the root of the volume, whose mode is the kubelet's.
-            - { name: KONOR_DATA, value: /data/central }
-            # For `kubectl exec … -- konor`, which finds the first key in the data directory.
+            # `kubectl exec … -- konor` needs these, too: it finds the first key in the data directory.
+            {{- if not (hasKey $extraEnv "KONOR_DATA") }}
+            - { name: KONOR_DATA, value: {{ quote $dataDir }} }
+            {{- end }}
+            {{- if not (hasKey $extraEnv "KONOR_URL") }}
             - { name: KONOR_URL, value: "{{ $scheme }}://localhost:7600" }
-            {{- if $central.tlsSecret }}
+            {{- end }}
+            {{- if and $central.tlsSecret (not (hasKey $extraEnv "NODE_EXTRA_CA_CERTS")) }}
             - { name: NODE_EXTRA_CA_CERTS, value: /etc/konor/tls/ca.crt }
             {{- end }}
             {{- range $central.extraEnv }}

@@ -1,0 +1,85 @@
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { gzipSync } from 'node:zlib'
+import test, { type ExecutionContext } from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.ts'
+import { startCluster } from './cluster.test.kit.ts'
+import { runKonor } from './run-konor.test.kit.ts'
+
+const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
+const KEYS = ['cluster.key', 'admin.key', 'values.keys']
+
+/** A stopped central with one group, and a shell in which `konor` is the built program. */
+async function prepare(t: ExecutionContext) {
+  const { home, up, konor, journalOf } = await startCluster(t)
+  const central = await up()
+  await konor(['apply', '-f', 'payments.yaml', '--wait'])
+  await central.stop()
+  const data = await journalOf()
+  const temporary = join(home, 'tmp')
+  mkdirSync(temporary)
+  const env = { PATH: process.env['PATH'], HOME: home, TMPDIR: temporary, KONOR_DATA: data }
+  const shell = (line: string) => {
+    const script = `set -o pipefail; konor() { "${process.execPath}" "${MAIN}" "$@"; }; ${line}`
+    return spawnSync('bash', ['-c', script], { cwd: home, env, encoding: 'utf8' })
+  }
+  return { home, data, temporary, shell }
+}
+
+test('a backup stream restores the journal and all keys, from a pipe or from a saved file', async t => {
+  const { home, data, temporary, shell } = await prepare(t)
+  const { status, stderr } = shell(`set -e
+    konor backup - | tee saved | konor restore - --data piped
+    konor journal verify saved
+    konor restore saved --data from-file
+    konor backup two; cat two two.keys | konor restore - --data joined`)
+  t.is(status, 0, stderr)
+  const keysIn = (folder: string) => KEYS.filter(name => existsSync(join(folder, name)))
+  for (const target of ['piped', 'from-file'].map(name => join(home, name))) {
+    t.deepEqual(keysIn(target), keysIn(data))
+    for (const name of keysIn(data)) {
+      t.deepEqual(readFileSync(join(target, name)), readFileSync(join(data, name)))
+      t.is(statSync(join(target, name)).mode & 0o777, 0o600)
+    }
+    t.true(shell(`konor journal export --data ${target}`).stdout.includes('/teams/payments'))
+    t.false(readFileSync(join(target, 'journal/journal.db')).includes('"sha256":"'))
+  }
+  t.deepEqual(keysIn(join(home, 'joined')), keysIn(data).slice(0, 2))
+  t.deepEqual([readdirSync(temporary), existsSync(join(home, '-'))], [[], false])
+})
+
+test('a damaged backup stream restores nothing, and an interrupted backup fails', async t => {
+  const { home, data, temporary, shell } = await prepare(t)
+  t.is(shell('konor backup - > saved').status, 0)
+  const saved = readFileSync(join(home, 'saved'))
+  const keysAt = saved.lastIndexOf('{')
+  const altered = Buffer.from(saved).fill('x', keysAt + 3, keysAt + 4)
+  for (const [input, cause] of [
+    [Buffer.alloc(0), /the input is empty/],
+    [gzipSync(saved), /not a backup/],
+    [saved.subarray(0, 5_000), /truncated/],
+    [saved.subarray(0, keysAt), /ends before its keys/],
+    [saved.subarray(0, -20), /keys after the journal are truncated/],
+    [altered, /fails its checksum/],
+  ] as const) {
+    writeFileSync(join(home, 'input'), input)
+    const { status, stderr } = shell('konor restore - --data target < input')
+    t.not(status, 0)
+    t.regex(stderr, cause)
+    t.false(existsSync(join(home, 'target')))
+  }
+  rmSync(join(data, 'last-backup'))
+  const closed = shell('konor backup - | true')
+  t.not(closed.status, 0)
+  t.regex(closed.stderr, /the backup is incomplete/)
+  t.deepEqual([readdirSync(temporary), existsSync(join(data, 'last-backup'))], [[], false])
+})
+
+test('a backup of a data directory without a journal names the command for NATS', async t => {
+  const home = tempDir(t)
+  const { out, err } = await runKonor(home, ['backup', '-', '--data', home])
+  t.is(out, '')
+  t.regex(err, /KONOR_JOURNAL_MISSING[^]*konor journal copy/)
+})
