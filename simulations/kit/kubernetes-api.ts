@@ -13,6 +13,9 @@ import { tempDir } from './temp-dir.ts'
 const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm']
 const START_TIMEOUT_MS = 150_000
 
+export type Flags = Readonly<Record<string, string | number>>
+type Start = (program: string, flags: Flags) => ChildProgram
+
 export interface KubernetesApi {
   readonly kubeconfig: string
   /** A body with `PATCH` is a merge patch, by the manager `by-hand`. Undefined for 404; throws for other refusals. */
@@ -34,17 +37,42 @@ export async function startKubernetes(
   t: TeardownContext,
   definitions: readonly object[],
 ): Promise<KubernetesApi> {
-  const folder = tempDir(t)
+  const start: Start = (name, flags) => new ChildProgram(t, findProgram(name) ?? name, flagsOf(flags))
+  const { server, url, token, kubeconfig } = await startApiServer(tempDir(t), start, {
+    address: '127.0.0.1',
+    flags: { 'endpoint-reconciler-type': 'none', 'service-cluster-ip-range': '10.0.0.0/24' },
+  })
+  const call = callerOf(url, token)
+  const isUp = () => call('GET', '/api/v1/namespaces/default').catch(() => undefined)
+  await pollUntil('the API server answers', isUp, {
+    timeoutMs: START_TIMEOUT_MS,
+    onTimeout: () => server.stderr,
+  })
+  for (const one of definitions)
+    await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', one)
+  start('kube-controller-manager', {
+    kubeconfig,
+    'secure-port': 0,
+    'leader-elect': 'false',
+    controllers: 'garbagecollector',
+  })
+  return { kubeconfig, call }
+}
+
+export function flagsOf(flags: Flags): readonly string[] {
+  return Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
+}
+
+/** Starts etcd and an API server at `address`, with their files in `folder`. Does not wait until they are ready. */
+export async function startApiServer(
+  folder: string,
+  start: Start,
+  { address, flags }: { readonly address: string; readonly flags: Flags },
+) {
   const file = (name: string, content: string | Buffer): string => {
     writeFileSync(join(folder, name), content, { mode: 0o600 })
     return join(folder, name)
   }
-  const start = (name: string, flags: Readonly<Record<string, string | number>>) =>
-    new ChildProgram(
-      t,
-      findProgram(name) ?? name,
-      Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
-    )
   const [store, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`]
   const [port, token] = [await freePort(), randomUUID()]
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 })
@@ -60,17 +88,16 @@ export async function startKubernetes(
   const server = start('kube-apiserver', {
     'etcd-servers': store,
     'secure-port': port,
-    'bind-address': '127.0.0.1',
-    'advertise-address': '127.0.0.1',
-    'endpoint-reconciler-type': 'none',
+    'bind-address': address,
+    'advertise-address': address,
     'cert-dir': join(folder, 'certs'),
     'service-account-issuer': 'konor-test',
     'service-account-key-file': key,
     'service-account-signing-key-file': key,
-    'service-cluster-ip-range': '10.0.0.0/24',
+    ...flags,
     'token-auth-file': file('tokens.csv', `${token},admin,admin,system:masters\n`),
   })
-  const cluster = { server: `https://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true }
+  const cluster = { server: `https://${address}:${port}`, 'insecure-skip-tls-verify': true }
   const config = {
     clusters: [{ name: 'test', cluster }],
     users: [{ name: 'test', user: { token } }],
@@ -78,21 +105,7 @@ export async function startKubernetes(
     'current-context': 'test',
   }
   const kubeconfig = file('kubeconfig', JSON.stringify({ apiVersion: 'v1', kind: 'Config', ...config }))
-  const call = callerOf(cluster.server, token)
-  const isUp = () => call('GET', '/api/v1/namespaces/default').catch(() => undefined)
-  await pollUntil('the API server answers', isUp, {
-    timeoutMs: START_TIMEOUT_MS,
-    onTimeout: () => server.stderr,
-  })
-  for (const one of definitions)
-    await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', one)
-  start('kube-controller-manager', {
-    kubeconfig,
-    'secure-port': 0,
-    'leader-elect': 'false',
-    controllers: 'garbagecollector',
-  })
-  return { kubeconfig, call }
+  return { server, url: cluster.server, token, kubeconfig }
 }
 
 function callerOf(server: string, token: string): KubernetesApi['call'] {
