@@ -9,7 +9,7 @@ import type { Condition, Finding } from './watch-conditions.ts'
 const DAY_MS = 86_400_000
 /** Both must hold, so that a short-lived token raises no alert when it is new. */
 const EXPIRES_SOON = { withinMs: 30 * DAY_MS, withinShare: 0.2 }
-/** An ordinary token for several nodes with this lifetime is usually part of a machine image or an autoscaling group. */
+/** An ordinary token for several nodes with this lifetime usually belongs to an autoscaling group. */
 const LONG_LIFE_MS = 30 * DAY_MS
 
 /** Raises an alert for each token that future nodes depend on, from shortly before its expiry until it is replaced. */

@@ -130,6 +130,21 @@ withCluster(
   },
 )
 
+withCluster('konor in the pod uses the data directory of central, however that is set', async t => {
+  const ways = [
+    'central.dataDir=/data/other',
+    'central.extraArgs={--data=/data/other}',
+    'central.extraArgs={--data,/data/other}',
+    'central.extraEnv[0].name=KONOR_DATA,central.extraEnv[0].value=/data/other',
+  ]
+  for (const [index, values] of ways.entries()) {
+    await install(t, 'restricted', `data-${index}`, values)
+    const { containers } = await admitted('restricted', `statefulsets/data-${index}`)
+    const variables = containers[0]?.env?.filter(({ name }) => name === 'KONOR_DATA')
+    t.deepEqual(variables, [{ name: 'KONOR_DATA', value: '/data/other' }], values)
+  }
+})
+
 withCluster('values that cannot work are refused with what is missing', async t => {
   for (const [values, message] of [
     ['central.replicas=3', /needs central\.nats\.url/],
@@ -137,6 +152,8 @@ withCluster('values that cannot work are refused with what is missing', async t 
     ['agents.enabled=true', /needs agents\.tokenSecret/],
     ['central.replica=3', /replica/],
     ['agents.dataDir=/var', /dataDir/],
+    ['central.dataDir=/srv/restored', /dataDir/],
+    ['central.dataDir=/data/a,central.extraArgs={--data=/data/b}', /keep only central\.dataDir/],
   ] as const)
     await t.throwsAsync(install(t, 'restricted', 'wrong', values), { message })
 })

@@ -71,10 +71,7 @@ function declareRestore(program: Command): void {
     .description(
       'Verifies the backup, then restores it as a new timeline. A central on it only looks: it answers reads, and takes no node and no write until it is told to take over.',
     )
-    .argument(
-      '[file]',
-      'a backup, or - for standard input; with --take-over alone, the data directory is there already',
-    )
+    .argument('[file]', 'a backup, or - for standard input; omit it with --take-over to use existing data')
     .option('--data <dir>', 'the data directory to make: empty or absent')
     .option('--take-over', 'let the next start on this data take the nodes')
     .action(
@@ -120,7 +117,7 @@ async function backUpToFile(session: Session, dataDir: string, file: string): Pr
   session.io.note(`of the central in ${dataDir}`)
   if (keys.write() > 0)
     session.io.note(
-      `its keys are in ${keysOfBackup(file)}: whoever has them is this central; sealed values need values.keys, too`,
+      `its keys are in ${keysOfBackup(file)}: store that file as a secret; sealed values need values.keys, too`,
     )
 }
 
