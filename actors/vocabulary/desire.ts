@@ -29,4 +29,13 @@ export interface Candidate extends Generation {
   /** How long processes may take for each phase before silence counts as rejection. */
   readonly prepareTimeoutMs: number
   readonly applyTimeoutMs: number
+  /** Set when the policy waits for processes to stay up on the candidate. */
+  readonly bake?: BakeRules
+}
+
+export interface BakeRules {
+  /** How long each process must run the candidate without interruption. */
+  readonly bakeMs: number
+  /** How often one process may crash before its node fails. */
+  readonly maxRestarts: number
 }

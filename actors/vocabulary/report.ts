@@ -44,6 +44,10 @@ export interface ProgramReport {
   readonly sinceMs: number
   /** Why it refused, or the last lines that it wrote before it ended. */
   readonly said?: string
+  /** Set while the process has not yet run the candidate for a whole bake without interruption. */
+  readonly baking?: boolean
+  /** How often the process restarted on the candidate. Left out when it did not. */
+  readonly restarts?: number
 }
 
 /**

@@ -1,4 +1,14 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import { sameGeneration } from '../store/group-record.ts'
+import {
+  type Bake,
+  bakeDueAtMs,
+  beginBake,
+  isBaking,
+  isStoredAlike,
+  withBakeTime,
+  withRules,
+} from './bake.ts'
 import {
   type BundleProgress,
   candidateOf,
@@ -35,13 +45,14 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   const draft: Draft = { state, now, actions: [] }
   takeInput(draft, input)
   watchPrograms(draft, state.programs)
+  watchBake(draft, state.bake)
   reconcile(draft)
   dropUnneededBundles(draft)
   noteOverdue(draft)
   noteStaleness(draft)
   if (draft.state === state) return { state, actions: draft.actions }
-  const isTurn = hasTurned(state, draft.state)
-  if (isTurn || draft.state.programs !== state.programs)
+  const isTurn = hasTurned(state, draft.state) || isBaking(state.bake) !== isBaking(draft.state.bake)
+  if (isTurn || draft.state.programs !== state.programs || draft.state.bake !== state.bake)
     draft.actions.push({ do: 'report', isDetail: !isTurn })
   if (servesAnother(state, draft.state)) draft.actions.push({ do: 'announce' })
   return { state: draft.state, actions: draft.actions }
@@ -54,7 +65,15 @@ export function wakeAtMs(state: GroupState): number | undefined {
   const retries = [...state.bundles.values()].map(bundle =>
     bundle.at === 'waiting' && bundle.retryAtMs !== OVERDUE_MS ? bundle.retryAtMs : Infinity,
   )
-  const soonest = Math.min(...deadlines, ...retries, programsDueAtMs(state.programs), state.namesDueMs)
+  // A write postpones every decision. Its end is the next input, so no timer is needed meanwhile.
+  const baking = state.bake === null || state.writing !== null ? Infinity : bakeDueAtMs(state.bake)
+  const soonest = Math.min(
+    ...deadlines,
+    ...retries,
+    programsDueAtMs(state.programs),
+    state.namesDueMs,
+    baking,
+  )
   return soonest === Infinity ? undefined : soonest
 }
 
@@ -149,4 +168,33 @@ export function watchPrograms(draft: Draft, before: Programs): void {
 function expectedPrograms({ desire, programs }: GroupState): readonly string[] {
   if (desire !== null) return desire.processes ?? []
   return [...programs.missed.values()].filter(({ instance }) => instance === '').map(({ process }) => process)
+}
+
+/** Begins, advances or ends the bake, and schedules a write when it changed. */
+function watchBake(draft: Draft, before: Bake | null): void {
+  const { state, now } = draft
+  const wanted = wantedBake(draft)
+  const bake = wanted && withBakeTime(wanted, now)
+  if (bake !== state.bake) change(draft, { bake })
+  // While acknowledgements are pending, the record of their outcome stores the bake.
+  if (bake === null || state.record.active?.outcome !== 'applied') return
+  if (before === null || !isStoredAlike(before, bake)) change(draft, { namesDueMs: now.monotonicMs })
+}
+
+/** The bake runs while central wants the active generation as a candidate with a bake, and the node has not failed. */
+function wantedBake({ state, now }: Draft): Bake | null {
+  const { desire, record, bake, programs, falling } = state
+  const { active } = record
+  if (active === null || active.outcome === 'rejected' || falling !== null) return null
+  const running = bake?.activation === active.activation ? bake : null
+  if (desire === null) return running
+  const { candidate } = desire
+  if (candidate?.bake === undefined || !sameGeneration(candidate, active)) return null
+  const rules = { ...candidate.bake, applyTimeoutMs: candidate.applyTimeoutMs }
+  if (running !== null) return withRules(running, rules)
+  const connected = [...programs.here.values()].map(({ process, answered }) => ({
+    process,
+    hasAcknowledged: answered === active.activation,
+  }))
+  return beginBake(active.activation, rules, connected, now)
 }

@@ -14,6 +14,7 @@ import {
   sameGeneration,
 } from '../store/group-record.ts'
 import type { Absence, Round } from './round.ts'
+import { type Bake, storedBake } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
 import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
 import type { Registration } from './group-service.ts'
@@ -75,6 +76,8 @@ export interface GroupState {
   /** The round that waits for acknowledgements of the active generation, also of one that was refused. */
   readonly applying: Round | null
   readonly guard: BootLoopGuard | null
+  /** Set while the active generation is a candidate whose policy has a bake. */
+  readonly bake: Bake | null
   /** The node is on its way back to an older generation by itself. */
   readonly falling: Falling | null
 }
@@ -127,6 +130,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     inherited: new Map(record.pinned?.owed.map(({ process, instances }) => [process, instances])),
     applying: null,
     guard: null,
+    bake: null,
     falling: null,
   }
 }
@@ -230,7 +234,8 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
   const { state } = draft
   const wanted = { committed: committedOf(state), candidate: candidateOf(state), proof: state.proof }
   const programs = programsToRemember(state.programs)
-  const next = record.member ? { ...record, ...wanted, ...honouredRetry(state), programs } : record
+  const bake = state.bake && storedBake(state.bake, draft.now)
+  const next = record.member ? { ...record, ...wanted, ...honouredRetry(state), programs, bake } : record
   change(draft, { writing: { record: next, cause }, namesDueMs: Infinity })
   draft.actions.push({ do: 'persist', record: next, cause })
 }

@@ -4,9 +4,10 @@ import { type HeldGeneration, refusalOf, sameGeneration } from '../store/group-r
 import type { GroupReport, ProgramReport, Progress } from '../../actors/vocabulary/report.ts'
 import { clipText } from '../../runtime/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
+import { withBakeStatus } from './bake.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
-import { listPrograms, type Programs, refusingProgram } from './programs.ts'
+import { listPrograms, refusingProgram } from './programs.ts'
 
 /** What processes are told of the active generation; undefined while there is none that can be read. */
 export function servedState(state: GroupState): ServedState | undefined {
@@ -58,7 +59,7 @@ function stateOf(state: GroupState, generation: HeldGeneration, activation: numb
 
 /** What central is told of the group. */
 export function reportOfGroup(state: GroupState): GroupReport {
-  const programs = programsToTell(state.programs)
+  const programs = programsToTell(state)
   return { ...revisionReportOf(state), processes: countProcesses(state), programs }
 }
 
@@ -122,8 +123,8 @@ const SAID_LENGTH_MAX = 16_384
  * What central is told of programs: those in trouble first. Of more than a report holds, one of each program comes
  * before others that are well like it.
  */
-function programsToTell(programs: Programs): readonly ProgramReport[] {
-  const listed = listPrograms(programs)
+function programsToTell({ programs, bake }: GroupState): readonly ProgramReport[] {
+  const listed = withBakeStatus(listPrograms(programs), bake)
   const reported =
     listed.length <= LINK_PROGRAMS_MAX ? listed : eachNameFirst(listed).slice(0, LINK_PROGRAMS_MAX)
   const speaking = reported.filter(({ said }) => said !== undefined).length

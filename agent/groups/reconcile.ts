@@ -11,6 +11,7 @@ import {
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { backoffMs } from '../../runtime/ports/backoff.ts'
+import { bakeFailure } from './bake.ts'
 import { loopingProcess } from './boot-loop-guard.ts'
 import {
   type BundleProgress,
@@ -32,6 +33,7 @@ const STEPS = [
   settleApplying,
   settlePreparing,
   guardAgainstLoops,
+  judgeBake,
   fallBack,
   forgive,
   refuse,
@@ -111,15 +113,31 @@ function guardAgainstLoops(draft: Draft): void {
   const isHere = (process: string): boolean => hasInstance(programs.here, process)
   const process = loopingProcess(guard, draft.now.monotonicMs, isHere)
   if (process === undefined) return
-  const from = record.active.revision
-  const unreadable = new Set<never>()
   const words = lastWords(programs, process) ?? 'ended again and again after the change'
-  const verdict = bounded(`crash-loop: ${process}: ${words}`)
-  change(draft, {
-    guard: null,
-    applying: null,
-    falling: { from, reason: 'crash-loop', quarantine: record.active, verdict, unreadable },
-  })
+  quarantine(draft, record.active, 'crash-loop', `${process}: ${words}`)
+}
+
+function judgeBake(draft: Draft): void {
+  const { bake, record, programs } = draft.state
+  const failure = bake === null ? undefined : bakeFailure(bake, draft.now)
+  if (failure === undefined || record.active === null) return
+  const { process } = failure
+  if (failure.is === 'unacknowledged') {
+    // Until the activation is applied, its round enforces the same deadline.
+    if (record.active.outcome !== 'applied') return
+    return quarantine(draft, record.active, failure.is, `${process} started and did not acknowledge in time`)
+  }
+  const times = failure.crashes === 1 ? 'once' : `${failure.crashes} times`
+  const output = lastWords(programs, process)
+  const details = output === undefined ? '' : `: ${output}`
+  quarantine(draft, record.active, failure.is, `${process} crashed ${times} during the bake${details}`)
+}
+
+/** Rejects the active generation, and falls back to the one before it. */
+function quarantine(draft: Draft, active: ActiveGeneration, reason: string, details: string): void {
+  const verdict = bounded(`${reason}: ${details}`)
+  const falling = { from: active.revision, reason, quarantine: active, verdict, unreadable: new Set<never>() }
+  change(draft, { guard: null, bake: null, applying: null, falling })
 }
 
 /** Back to the newest generation that was applied here and can be read; a local decision, told as such. */

@@ -25,6 +25,7 @@ import { obtainFailed, obtainLocally } from './reconcile.ts'
 import { desireOfPeer } from './group-proofs.ts'
 import { rememberedPrograms, withActivation } from './programs.ts'
 import { eachRound, takeProcessInput, wordsOf } from './take-process-input.ts'
+import { restoredBake } from './bake.ts'
 import { guardFrom } from './boot-loop-guard.ts'
 import { candidateState, servedState } from './group-views.ts'
 
@@ -58,12 +59,13 @@ export function takeInput(draft: Draft, input: GroupInput): void {
 
 /** A restart serves what was applied here last; anything newer is an open question until central speaks. */
 function takeBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
-  const { active, member, programs } = draft.state.record
+  const { active, member, programs, bake } = draft.state.record
   if (member) change(draft, { programs: rememberedPrograms(programs, draft.now) })
   if (!member || active === null) return
   if (input.restarted) change(draft, { away: withAbsence([], null, draft.now.monotonicMs) })
   const wasApplied = active.outcome === 'applied' || isAllThereIs(draft.state.record, active)
   if (!input.recovered && wasApplied) {
+    if (bake?.activation === active.activation) change(draft, { bake: restoredBake(bake, draft.now) })
     obtainLocally(draft, active)
     return
   }

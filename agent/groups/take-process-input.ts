@@ -10,10 +10,12 @@ import {
   withCount,
   withReturned,
 } from './round.ts'
+import { type Bake, withAcknowledgement, withConnect, withDisconnect, withStop } from './bake.ts'
 import { withDeath, withReturn, withSurvivor } from './boot-loop-guard.ts'
 import { change, type Draft, type InputOf, instanceKey } from './group-state.ts'
 import type { Registration } from './group-service.ts'
 import {
+  hasInstance,
   isRunByAnother,
   lastWords,
   withAnswer,
@@ -57,6 +59,11 @@ function takeRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
   const registrations = new Map(state.registrations).set(key, registration)
   const programs = withArrived(state.programs, registration, draft.now)
   change(draft, { guard, applying, away, registrations, programs })
+  const arrival = {
+    isReconnect: heldActivation === state.bake?.activation,
+    isAwaited: state.programs.missed.has(process),
+  }
+  changeBake(draft, bake => withConnect(bake, registration, arrival, draft.now))
   if (state.preparing === null) return
   const { candidate, round } = state.preparing
   const next = registration.prepare ? joined(round, key, process, true) : excused(round, process)
@@ -90,6 +97,7 @@ function noteAnswer(draft: Draft, one: Registration, activation: number, result:
   const refusal = result.ok ? undefined : result.reason
   change(draft, { programs: withAnswer(programs, one, record.active, refusal, draft.now) })
   if (guard !== null && result.ok) change(draft, { guard: withSurvivor(guard, one.process, here.cameMs) })
+  changeBake(draft, bake => withAcknowledgement(bake, one.process, draft.now))
 }
 
 /** It ends in good order, and with it what an earlier life of the agent had pinned of it. */
@@ -101,6 +109,8 @@ function takeBye(draft: Draft, registration: Registration): void {
   withdraw(draft, registration, left)
   change(draft, { programs: withFarewell(programs, registration, draft.now) })
   change(draft, { inherited: withCount(draft.state.inherited, registration.process, -1) })
+  if (here !== undefined && isLastInstance(draft, registration))
+    changeBake(draft, bake => withStop(bake, registration, draft.now))
 }
 
 function takeDisconnected(draft: Draft, registration: Registration): void {
@@ -116,6 +126,18 @@ function takeDisconnected(draft: Draft, registration: Registration): void {
   // Where another one lives with the values, this one did not die of them.
   const isSpared = record.active !== null && isRunByAnother(programs, registration, record.active.activation)
   if (guard !== null && !isSpared) change(draft, { guard: withDeath(guard, process, instance, nowMs) })
+  if (isLastInstance(draft, registration))
+    changeBake(draft, bake => withDisconnect(bake, registration, draft.now))
+}
+
+/** Whether the instance that just left had no sibling. */
+function isLastInstance({ state }: Draft, { process }: Registration): boolean {
+  return !hasInstance(state.programs.here, process)
+}
+
+function changeBake(draft: Draft, update: (bake: Bake) => Bake): void {
+  const { bake } = draft.state
+  if (bake !== null) change(draft, { bake: update(bake) })
 }
 
 function withdraw(draft: Draft, registration: Registration, end: typeof brokeOff): void {

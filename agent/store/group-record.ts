@@ -1,3 +1,4 @@
+import type { BakeRules } from '../../actors/vocabulary/desire.ts'
 import type { ProgramReport } from '../../actors/vocabulary/report.ts'
 import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
 
@@ -39,6 +40,20 @@ export interface CommittedProof extends HeldGeneration {
  */
 export interface PinnedDebts extends Pick<Generation, 'revision' | 'digest'> {
   readonly owed: readonly { readonly process: string; readonly instances: number }[]
+}
+
+/** The bake of the active candidate. See `groups/bake.ts`. */
+export interface StoredBake {
+  readonly activation: number
+  readonly rules: BakeRules & { readonly applyTimeoutMs: number }
+  readonly processes: readonly {
+    readonly process: string
+    readonly isService: boolean
+    readonly restarts: number
+    readonly crashes: number
+    /** Null while the process is not up. */
+    readonly upSinceWallMs: number | null
+  }[]
 }
 
 /** Processes whose debts outlive a restart; of more, those that registered first. It bounds the record. */
@@ -83,6 +98,7 @@ export interface GroupRecord {
   readonly pinned: PinnedDebts | null
   /** One of each program that was here last and did not say farewell, or that is missed. */
   readonly programs: readonly ProgramReport[]
+  readonly bake: StoredBake | null
   /** The highest retry counter that was honoured, and the timeline that counted it. */
   readonly retry: number
   readonly retryTimeline: number
@@ -106,6 +122,7 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     refused: [],
     pinned: null,
     programs: [],
+    bake: null,
     retry: 0,
     retryTimeline: 0,
     fallback: null,

@@ -4,7 +4,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../actors/vocabulary/names.ts'
-import type { Candidate, Desire } from '../../actors/vocabulary/desire.ts'
+import type { BakeRules, Candidate, Desire } from '../../actors/vocabulary/desire.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import type { GroupReport, ProgramReport, Progress } from '../../actors/vocabulary/report.ts'
 import type { Claim, HistoryMark } from '../../actors/vocabulary/history.ts'
@@ -191,7 +191,12 @@ function decodeCandidate(fields: MessageFields): Candidate {
     activate: fields.boolean('activate'),
     prepareTimeoutMs: fields.integer('prepareTimeoutMs'),
     applyTimeoutMs: fields.integer('applyTimeoutMs'),
+    ...(fields.has('bake') ? { bake: fields.map('bake', decodeBakeRules) } : {}),
   }
+}
+
+function decodeBakeRules(fields: MessageFields): BakeRules {
+  return { bakeMs: fields.integer('bakeMs'), maxRestarts: fields.integer('maxRestarts') }
 }
 
 const PHASES = ['staging', 'staged', 'activated', 'applied', 'rejected'] as const
@@ -225,6 +230,8 @@ function decodeProgram(fields: MessageFields): ProgramReport {
     state: fields.oneOf('state', PROGRAM_STATES),
     sinceMs: fields.integer('sinceMs'),
     ...(fields.has('said') ? { said: fields.text('said', LINK_REASON_LENGTH_MAX) } : {}),
+    ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
+    ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
   }
 }
 

@@ -1,0 +1,188 @@
+import test from 'ava'
+import { owedBy } from '../../actors/vocabulary/counts.ts'
+import { ONE_OFF_MS } from './bake.ts'
+import { wakeAtMs } from './group-core.ts'
+import type { Registration } from './group-service.ts'
+import { GONE_AFTER_MS } from './programs.ts'
+import { RECONNECT_MS, RESTART_MS } from './round.ts'
+import { APPLY_TIMEOUT_MS, candidate, generation, GroupDriver, process } from './testing/group-driver.ts'
+
+const BAKE_MS = 600_000
+const [one, two] = [generation(1), generation(2)]
+const shop = (instance: number) => process('shop', String(instance))
+const wanted = (bakeMs = BAKE_MS, maxRestarts = 1) => ({
+  committed: one,
+  candidate: { ...candidate(two, true), bake: { bakeMs, maxRestarts } },
+})
+
+/** A node whose processes have just applied revision 2 as a candidate. */
+function baking(running: readonly Registration[] = [shop(1)], maxRestarts = 1): GroupDriver {
+  const driver = new GroupDriver()
+  driver.desire({ committed: one })
+  for (const registration of running) start(driver, registration)
+  driver.desire(wanted(BAKE_MS, maxRestarts))
+  for (const registration of running) driver.acknowledge(registration)
+  return driver
+}
+
+function start(driver: GroupDriver, registration: Registration): void {
+  driver.register(registration)
+  driver.acknowledge(registration)
+}
+
+const crash = (driver: GroupDriver, registration: Registration) =>
+  driver.send({ type: 'DISCONNECTED', registration })
+const stop = (driver: GroupDriver, registration: Registration) => driver.send({ type: 'BYE', registration })
+
+/** By the last report that the core asked to send, so a missing report fails the test too. */
+function isBaked(driver: GroupDriver): boolean {
+  const report = driver.reports.at(-1)
+  return report?.progress?.phase === 'applied' && owedBy(report) === undefined
+}
+
+test('a node reports its bake as complete when the process has been up for all of it', t => {
+  const driver = baking()
+  t.is(wakeAtMs(driver.state), driver.nowMs + BAKE_MS)
+  driver.pass(BAKE_MS - 1)
+  t.false(isBaked(driver))
+  const { turns } = driver
+  driver.pass(1)
+  t.true(isBaked(driver))
+  t.is(driver.turns, turns + 1, 'the report is sent at once')
+})
+
+test('a clean restart starts the bake again when the process is back, and never fails the node', t => {
+  const driver = baking()
+  for (let instance = 1; instance <= 4; instance++) {
+    driver.pass(BAKE_MS - 1)
+    stop(driver, shop(instance))
+    driver.pass(BAKE_MS)
+    t.like(driver.report.programs, [{ process: 'shop', state: 'gone', baking: true }])
+    start(driver, shop(instance + 1))
+  }
+  driver.pass(BAKE_MS - 1)
+  t.like(driver.report.programs, [{ state: 'running', baking: true, restarts: 4 }])
+  driver.pass(1)
+  t.true(isBaked(driver))
+})
+
+test('a restart after a complete bake starts the bake again', t => {
+  const driver = baking()
+  driver.pass(BAKE_MS)
+  crash(driver, shop(1))
+  t.false(isBaked(driver))
+})
+
+for (const maxRestarts of [0, 1, 3])
+  test(`crash number ${maxRestarts + 1} fails the node with maxRestarts ${maxRestarts}, hours apart`, t => {
+    const driver = baking([shop(1)], maxRestarts)
+    for (let instance = 1; instance <= maxRestarts + 1; instance++) {
+      t.is(driver.report.progress?.phase, 'applied')
+      driver.pass(7_200_000)
+      crash(driver, shop(instance))
+      driver.pass(GONE_AFTER_MS)
+      start(driver, shop(instance + 1))
+    }
+    t.like(driver.report, { active: 1, progress: { revision: 2, phase: 'rejected' }, fallback: { from: 2 } })
+    t.regex(driver.report.progress?.reason ?? '', /^crash-loop: shop crashed .* during the bake/)
+  })
+
+test('a process that restarts and never acknowledges fails the node', t => {
+  const driver = baking()
+  stop(driver, shop(1))
+  driver.register(shop(2))
+  driver.pass(APPLY_TIMEOUT_MS)
+  t.like(driver.report, { active: 1, progress: { phase: 'rejected' } })
+  t.regex(driver.report.progress?.reason ?? '', /shop started and did not acknowledge/)
+})
+
+test('a pool may replace its workers while a sibling lives', t => {
+  const driver = baking([shop(1), shop(2)], 0)
+  for (let instance = 1; instance <= 6; instance++) {
+    driver.pass(BAKE_MS / 6)
+    ;(instance % 2 === 0 ? stop : crash)(driver, shop(instance))
+    start(driver, shop(instance + 2))
+  }
+  t.true(isBaked(driver))
+})
+
+test('an instance that only reconnects has not restarted', t => {
+  const driver = baking([shop(1)], 0)
+  driver.pass(BAKE_MS - 100)
+  crash(driver, shop(1))
+  driver.pass(100)
+  driver.register(shop(1))
+  t.true(isBaked(driver))
+})
+
+test('one-off commands do not restart the bake, however long or frequent they are', t => {
+  const driver = baking()
+  for (const [index, runMs] of [10, 10, 10, 10 * ONE_OFF_MS].entries()) {
+    const job = process('backup', String(index))
+    start(driver, job)
+    driver.pass(runMs)
+    stop(driver, job)
+  }
+  driver.pass(BAKE_MS - 10 * ONE_OFF_MS - 30)
+  t.true(isBaked(driver))
+  t.like(driver.report.programs, { length: 1 })
+})
+
+test('a process that starts during the bake and is restarted by a supervisor counts as a service', t => {
+  const driver = baking([])
+  start(driver, shop(1))
+  driver.pass(BAKE_MS / 2)
+  stop(driver, shop(1))
+  driver.pass(RESTART_MS - 1)
+  t.false(isBaked(driver))
+  start(driver, shop(2))
+  stop(driver, shop(2))
+  driver.pass(2 * BAKE_MS)
+  t.like(driver.report.programs, [{ state: 'gone', baking: true, restarts: 1 }])
+})
+
+test('an agent restart keeps the uptime of a process that kept running', t => {
+  const driver = baking()
+  const heldActivation = driver.served?.activation
+  driver.pass(BAKE_MS - 1_000)
+  driver.crash()
+  driver.pass(1_000)
+  t.false(isBaked(driver), 'the process has not reconnected yet')
+  driver.send({ type: 'REGISTERED', registration: shop(1), heldActivation })
+  t.true(isBaked(driver))
+})
+
+test('an agent restart forgives no crash, and counts none that it did not see', t => {
+  const driver = baking()
+  crash(driver, shop(1))
+  start(driver, shop(2))
+  driver.crash()
+  driver.pass(RECONNECT_MS)
+  start(driver, shop(3))
+  t.like(driver.report, { progress: { phase: 'applied' }, programs: [{ baking: true, restarts: 2 }] })
+  crash(driver, shop(3))
+  start(driver, shop(4))
+  t.is(driver.report.progress?.phase, 'rejected')
+})
+
+test('the next policy of a rollout may ask for a longer bake', t => {
+  const driver = baking()
+  driver.pass(BAKE_MS)
+  driver.desire(wanted(2 * BAKE_MS))
+  t.false(isBaked(driver))
+  driver.pass(BAKE_MS)
+  t.true(isBaked(driver))
+})
+
+test('after the commit a stopped process is not missed, and slow crashes reject nothing', t => {
+  const driver = baking([shop(1), process('mail')])
+  stop(driver, process('mail'))
+  driver.desire({ committed: two })
+  for (let instance = 1; instance <= 3; instance++) {
+    driver.pass(60_000)
+    crash(driver, shop(instance))
+    start(driver, shop(instance + 1))
+  }
+  t.true(isBaked(driver))
+  t.like(driver.report.programs, { length: 1 })
+})

@@ -1,0 +1,261 @@
+// Tracks how long each process has run a candidate without interruption, and how often it crashed.
+// A policy waits for this evidence, so a crash loop cannot pass a bake by being up at the right moment.
+
+import type { ProgramReport } from '../../actors/vocabulary/report.ts'
+import type { StoredBake } from '../store/group-record.ts'
+import type { Now } from './group-input.ts'
+import { GONE_AFTER_MS } from './programs.ts'
+import { RECONNECT_MS, RESTART_MS } from './round.ts'
+
+/** A process that starts during the bake and exits cleanly within this time is a one-off command. */
+export const ONE_OFF_MS = 5_000
+/** Process names that one bake tracks. It bounds the stored record. */
+const TRACKED_MAX = 64
+
+/** The bake of one activation. All times are monotonic milliseconds unless they are named `wall`. */
+export interface Bake {
+  readonly activation: number
+  readonly rules: StoredBake['rules']
+  readonly processes: ReadonlyMap<string, TrackedProcess>
+}
+
+/** A process by name. It is up while at least one of its instances is connected, so a pool may replace workers. */
+interface TrackedProcess {
+  /** The bake waits for a service to return. Any other process may be a one-off command. */
+  readonly isService: boolean
+  readonly restarts: number
+  readonly crashes: number
+  readonly run: Run
+}
+
+type Run =
+  /** Connected, and has not acknowledged the candidate yet. */
+  | { readonly is: 'starting'; readonly dueMs: number }
+  | { readonly is: 'baking' | 'baked'; readonly upSinceMs: number }
+  /** The connection is lost. The same run continues if the instance reconnects before `dueMs`. */
+  | {
+      readonly is: 'disconnected'
+      readonly instance: string
+      readonly upSinceMs: number | null
+      readonly dueMs: number
+      /** False after an agent restart: the agent did not see how the process ended. */
+      readonly isCrash: boolean
+    }
+  /** Not running. A process that is no service is dropped at `dueMs`. */
+  | { readonly is: 'down'; readonly instance: string; readonly wallMs: number; readonly dueMs: number }
+
+interface Instance {
+  readonly process: string
+  readonly instance: string
+}
+
+/** @param connected the processes that run when the bake begins, and whether each has acknowledged the candidate. */
+export function beginBake(
+  activation: number,
+  rules: Bake['rules'],
+  connected: readonly { readonly process: string; readonly hasAcknowledged: boolean }[],
+  now: Now,
+): Bake {
+  let bake: Bake = { activation, rules, processes: new Map() }
+  for (const { process } of connected) bake = withProcess(bake, process, service(starting(bake, now)))
+  for (const { process, hasAcknowledged } of connected)
+    if (hasAcknowledged) bake = withAcknowledgement(bake, process, now)
+  return bake
+}
+
+/** The next policy of the rollout may have other rules. Uptime and crashes carry over. */
+export function withRules(bake: Bake, rules: Bake['rules']): Bake {
+  const { bakeMs, maxRestarts, applyTimeoutMs } = bake.rules
+  if (bakeMs === rules.bakeMs && maxRestarts === rules.maxRestarts && applyTimeoutMs === rules.applyTimeoutMs)
+    return bake
+  const reopened = [...bake.processes].map(([process, known]): [string, TrackedProcess] => [
+    process,
+    known.run.is === 'baked' ? { ...known, run: { ...known.run, is: 'baking' } } : known,
+  ])
+  return { ...bake, rules, processes: new Map(reopened) }
+}
+
+/**
+ * An instance connected.
+ *
+ * @param isReconnect the instance already holds this activation.
+ * @param isAwaited the process is expected on this node, or has crashed here before.
+ */
+export function withConnect(
+  bake: Bake,
+  { process, instance }: Instance,
+  { isReconnect, isAwaited }: { readonly isReconnect: boolean; readonly isAwaited: boolean },
+  now: Now,
+): Bake {
+  const known = bake.processes.get(process)
+  if (known === undefined) return isAwaited ? withProcess(bake, process, service(starting(bake, now))) : bake
+  const { run } = known
+  if (run.is !== 'disconnected' && run.is !== 'down') return bake
+  if (run.is === 'disconnected' && (isReconnect || run.instance === instance)) {
+    const { upSinceMs } = run
+    return withProcess(bake, process, {
+      ...known,
+      run: upSinceMs === null ? starting(bake, now) : { is: 'baking', upSinceMs },
+    })
+  }
+  const { restarts, crashes } = run.is === 'disconnected' ? ended(known, run, now) : known
+  return withProcess(bake, process, { ...service(starting(bake, now)), restarts: restarts + 1, crashes })
+}
+
+/** An instance answered for the candidate. The first answer of a run starts its uptime. A rejection fails the node. */
+export function withAcknowledgement(bake: Bake, process: string, now: Now): Bake {
+  const known = bake.processes.get(process)
+  if (known !== undefined && known.run.is !== 'starting') return bake
+  const run = { is: 'baking', upSinceMs: now.monotonicMs } as const
+  return withProcess(bake, process, { ...UNKNOWN, ...known, run })
+}
+
+/** The last instance of a process sent `bye`. */
+export function withStop(bake: Bake, { process, instance }: Instance, now: Now): Bake {
+  const known = bake.processes.get(process)
+  if (known === undefined) return bake
+  const upMs = now.monotonicMs - (upSince(known.run) ?? now.monotonicMs)
+  if (!known.isService && upMs < ONE_OFF_MS) return withProcess(bake, process, undefined)
+  // A supervisor restarts a service within `RESTART_MS`. That tells it from a long one-off command.
+  const dueMs = known.isService ? Infinity : now.monotonicMs + RESTART_MS
+  return withProcess(bake, process, { ...known, run: { is: 'down', instance, wallMs: now.wallMs, dueMs } })
+}
+
+/** The last instance of a process lost its connection without `bye`. */
+export function withDisconnect(bake: Bake, { process, instance }: Instance, now: Now): Bake {
+  const known = bake.processes.get(process)
+  const upSinceMs = known === undefined ? null : upSince(known.run)
+  const dueMs = now.monotonicMs + GONE_AFTER_MS
+  const run = { is: 'disconnected', instance, upSinceMs, dueMs, isCrash: true } as const
+  return withProcess(bake, process, { ...UNKNOWN, ...known, run })
+}
+
+/** Applies what time alone changes. Returns the same object when nothing is due. */
+export function withBakeTime(bake: Bake, now: Now): Bake {
+  let next = bake
+  for (const [process, known] of bake.processes) {
+    const { run } = known
+    if (dueMsOf(bake, run) > now.monotonicMs) continue
+    if (run.is === 'baking') next = withProcess(next, process, { ...known, run: { ...run, is: 'baked' } })
+    if (run.is === 'down') next = withProcess(next, process, undefined)
+    if (run.is === 'disconnected') {
+      const isOneOff = !run.isCrash && !known.isService
+      next = withProcess(next, process, isOneOff ? undefined : ended(known, run, now))
+    }
+  }
+  return next
+}
+
+/** The next time at which `withBakeTime` or `bakeFailure` gives another result. */
+export function bakeDueAtMs(bake: Bake): number {
+  return Math.min(Infinity, ...[...bake.processes.values()].map(({ run }) => dueMsOf(bake, run)))
+}
+
+/** Whether some process has not yet been up for the whole bake. */
+export function isBaking(bake: Bake | null): boolean {
+  return bake !== null && [...bake.processes.values()].some(({ run }) => run.is !== 'baked')
+}
+
+export type BakeFailure =
+  | { readonly process: string; readonly is: 'crash-loop'; readonly crashes: number }
+  | { readonly process: string; readonly is: 'unacknowledged' }
+
+/** The first process that fails the node: it crashed too often, or it restarted and hangs. */
+export function bakeFailure({ processes, rules }: Bake, now: Now): BakeFailure | undefined {
+  for (const [process, { crashes, run }] of processes) {
+    if (crashes > rules.maxRestarts) return { process, is: 'crash-loop', crashes }
+    if (run.is === 'starting' && run.dueMs <= now.monotonicMs) return { process, is: 'unacknowledged' }
+  }
+  return undefined
+}
+
+/** Adds the bake to the process list of a report. A tracked process is listed even after a clean stop. */
+export function withBakeStatus(
+  listed: readonly ProgramReport[],
+  bake: Bake | null,
+): readonly ProgramReport[] {
+  if (bake === null) return listed
+  const names = new Set(listed.map(({ process }) => process))
+  const stopped = [...bake.processes].flatMap(([process, { isService, run }]): ProgramReport[] => {
+    if (names.has(process) || run.is !== 'down') return []
+    const state = isService ? 'gone' : 'running'
+    return [{ process, instance: run.instance, revision: null, state, sinceMs: Math.trunc(run.wallMs) }]
+  })
+  return [...stopped, ...listed].map(one => {
+    const known = bake.processes.get(one.process)
+    if (known === undefined) return one
+    const { restarts, run } = known
+    return { ...one, ...(run.is !== 'baked' && { baking: true }), ...(restarts > 0 && { restarts }) }
+  })
+}
+
+/** The bake as the agent stores it, so that an agent restart neither resets uptime nor forgives crashes. */
+export function storedBake({ activation, rules, processes }: Bake, now: Now): StoredBake {
+  const stored = [...processes].map(([process, { run, ...counters }]) => {
+    const upSinceMs = upSince(run)
+    const upSinceWallMs = upSinceMs === null ? null : Math.ceil(now.wallMs - (now.monotonicMs - upSinceMs))
+    return { process, ...counters, upSinceWallMs }
+  })
+  return { activation, rules, processes: stored }
+}
+
+/** Each process counts as disconnected until it reconnects and shows that it kept running. */
+export function restoredBake({ activation, rules, processes }: StoredBake, now: Now): Bake {
+  const restored = processes.map(({ process, upSinceWallMs, ...counters }) => {
+    const upSinceMs =
+      upSinceWallMs === null ? null : now.monotonicMs - Math.max(0, now.wallMs - upSinceWallMs)
+    const dueMs = now.monotonicMs + RECONNECT_MS
+    const run = { is: 'disconnected', instance: UNKNOWN_INSTANCE, upSinceMs, dueMs, isCrash: false } as const
+    return [process, { ...counters, run }] as const
+  })
+  return { activation, rules, processes: new Map(restored) }
+}
+
+/** Whether two bakes store the same services, uptimes and counters. */
+export function isStoredAlike(one: Bake, other: Bake): boolean {
+  const facts = ({ rules, processes }: Bake): string =>
+    JSON.stringify([
+      rules,
+      [...processes].flatMap(([process, { isService, restarts, crashes, run }]) =>
+        isService ? [[process, restarts, crashes, upSince(run)]] : [],
+      ),
+    ])
+  return one === other || facts(one) === facts(other)
+}
+
+const UNKNOWN = { isService: false, restarts: 0, crashes: 0 } as const
+const UNKNOWN_INSTANCE = 'unknown'
+
+function service(run: Run): TrackedProcess {
+  return { ...UNKNOWN, isService: true, run }
+}
+
+function starting({ rules }: Bake, now: Now): Run {
+  return { is: 'starting', dueMs: now.monotonicMs + rules.applyTimeoutMs }
+}
+
+/** The disconnected instance did not reconnect, so its run is over. */
+function ended(
+  { restarts, crashes }: TrackedProcess,
+  { instance, isCrash }: Extract<Run, { readonly is: 'disconnected' }>,
+  now: Now,
+): TrackedProcess {
+  const run = { is: 'down', instance, wallMs: now.wallMs, dueMs: Infinity } as const
+  return { ...service(run), restarts, crashes: crashes + Number(isCrash) }
+}
+
+function upSince(run: Run): number | null {
+  return 'upSinceMs' in run ? run.upSinceMs : null
+}
+
+function dueMsOf({ rules }: Bake, run: Run): number {
+  if ('dueMs' in run) return run.dueMs
+  return run.is === 'baking' ? run.upSinceMs + rules.bakeMs : Infinity
+}
+
+function withProcess(bake: Bake, process: string, tracked: TrackedProcess | undefined): Bake {
+  const processes = new Map(bake.processes)
+  if (tracked === undefined) processes.delete(process)
+  else if (processes.has(process) || processes.size < TRACKED_MAX) processes.set(process, tracked)
+  return { ...bake, processes }
+}
