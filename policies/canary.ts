@@ -1,3 +1,4 @@
+import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
 import {
   budget,
@@ -17,6 +18,8 @@ import {
   goesBackInconclusive,
   PAUSE,
   progressTimeout,
+  rebaking,
+  rejectedAfterTimeout,
   tooManyFailed,
   verdict,
 } from './kit/usual-moves.ts'
@@ -28,8 +31,8 @@ import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
  */
 export const canary: PolicyDefinition = {
   name: 'canary',
-  version: 3,
-  agreedAs: { version: 2, defaults: { onTimeout: 'rollback' } },
+  version: 4,
+  agreedAs: { version: 2, defaults: { onTimeout: 'rollback' }, without: ['maxRestarts'] },
   summary: 'goes to a few nodes, checks what they measure, and hands over to another policy when all is well',
   options: {
     type: 'object',
@@ -40,7 +43,8 @@ export const canary: PolicyDefinition = {
         description: `who gets it first: ${REACH_FORMS}`,
       },
       control: { ...reach, description: 'as many that keep what they have, to compare with' },
-      bake: { ...duration, description: 'how long they are watched' },
+      bake: { ...duration, description: 'how long each process must stay up on the candidate' },
+      maxRestarts,
       ...checkOptions,
       failureBudget: { ...budget, description: 'nodes, or a share of those that have it, that may fail' },
       progressTimeout: { ...timeout, description: 'how long they may take to apply it' },
@@ -54,6 +58,7 @@ export const canary: PolicyDefinition = {
     cohort: '5%',
     control: '5%',
     bake: '15m',
+    maxRestarts: MAX_RESTARTS_DEFAULT,
     ...CHECK_DEFAULTS,
     failureBudget: 0,
     progressTimeout: '15m',
@@ -91,19 +96,24 @@ export const canary: PolicyDefinition = {
           PAUSE,
           ABORT,
         },
-        after: { bake: 'judging' },
+        after: { bake: 'rebaking' },
         states: {
           watching: { after: { checkEvery: 'checking' } },
           checking: { entry: 'check' },
         },
       },
+      rebaking: rebaking('judging', 'passed'),
       judging: {
         description: 'the canaries are judged',
         entry: 'check',
         always: [
           tooManyFailed,
-          { guard: verdict('passed'), target: 'passed' },
           checkFailed,
+          {
+            guard: { type: 'and', params: { guards: [verdict('passed'), 'offered-baked'] } },
+            target: 'passed',
+          },
+          { guard: verdict('passed'), target: 'rebaking' },
           { guard: verdict('inconclusive'), target: 'undecided' },
           { guard: verdict('unknown'), target: 'undecided' },
         ],
@@ -115,6 +125,7 @@ export const canary: PolicyDefinition = {
         on: { FACTS: { actions: 'observe' }, PROMOTE: 'passed', PAUSE, ABORT },
       },
       paused: {
+        always: rejectedAfterTimeout,
         on: { FACTS: { actions: 'observe' }, RESUME: { target: 'applying', actions: 'resume' }, ABORT },
       },
       passed: { type: 'final', entry: 'proceed' },

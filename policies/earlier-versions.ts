@@ -4,42 +4,81 @@ import { eventual } from './eventual.ts'
 import { gradual } from './gradual.ts'
 import {
   ABORT,
+  checkFailed,
   earlierProgressTimeout,
   goesBackInconclusive,
   PAUSE,
-  progressTimeout,
+  type progressTimeout,
+  timeoutWithoutHangs,
   tooManyFailed,
+  verdict,
 } from './kit/usual-moves.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
-/** When time was up these went back, or paused, whether or not a node had refused. */
-function beforeRefusalsCounted(policy: PolicyDefinition, version: number): PolicyDefinition {
-  const states = Object.entries(policy.machine.states ?? {}).map(
-    ([name, state]): readonly [string, StateConfig] =>
-      state.after?.['progressTimeout'] === undefined
-        ? [name, state]
-        : [name, { ...state, after: { ...state.after, progressTimeout: earlierProgressTimeout } }],
+type States = Readonly<Record<string, StateConfig>>
+
+/** A version with other states. `changed` replaces fields of a state, and null removes the state. */
+function withStates(
+  policy: PolicyDefinition,
+  version: number,
+  changed: Readonly<Record<string, StateConfig | null>>,
+): PolicyDefinition {
+  const kept = Object.entries(policy.machine.states ?? {}).filter(([name]) => changed[name] !== null)
+  const states: States = Object.fromEntries(
+    kept.map(([name, state]) => [name, { ...state, ...changed[name] }]),
   )
+  return { ...policy, version, machine: { ...policy.machine, states } }
+}
+
+/** A version in which every timeout has these transitions, and a paused rollout ignores rejections. */
+function withTimeout(
+  policy: PolicyDefinition,
+  version: number,
+  timeout: typeof progressTimeout,
+): PolicyDefinition {
+  const states = Object.entries(policy.machine.states ?? {}).map(([name, state]): [string, StateConfig] => {
+    const { always: _, ...paused } = state
+    if (name === 'paused') return [name, paused]
+    const after = Object.entries(state.after ?? {}).map(
+      ([delay, transitions]) => [delay, delay.endsWith('Timeout') ? timeout : transitions] as const,
+    )
+    return [name, after.length === 0 ? state : { ...state, after: Object.fromEntries(after) }]
+  })
   return { ...policy, version, machine: { ...policy.machine, states: Object.fromEntries(states) } }
 }
 
-const canary2 = beforeRefusalsCounted(canary, 2)
-const { states = {} } = canary2.machine
+const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
+const undecided = [
+  { guard: verdict('inconclusive'), target: 'undecided' },
+  { guard: verdict('unknown'), target: 'undecided' },
+]
 
+/** The bake ended by time, whatever the processes did. */
+const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
+  baking: { after: { bake: 'judging' } },
+  rebaking: null,
+  judging: {
+    always: [tooManyFailed, { guard: verdict('passed'), target: 'passed' }, checkFailed, ...undecided],
+  },
+})
+
+/** The bake ended by time, and the wave only had to be up at that moment. */
+const gradual3 = withStates(withTimeout(gradual, 3, timeoutWithoutHangs), 3, {
+  baking: { after: { bake: 'passed' } },
+  watching: { after: { bake: 'judging' } },
+  rebaking: null,
+  baked: null,
+  passed: { always: [{ guard: lastWave, target: 'recovering' }, { target: 'scheduling' }] },
+  due: { always: [...undecided, { target: 'recovering' }] },
+  recovering: { description: 'a node of this wave has to come back before the next one begins' },
+})
+
+const canary2 = withTimeout(canary3, 2, earlierProgressTimeout)
 /**
  * Nobody counted failures any more once the checks could not tell. All else it shares with the version after it:
  * before you change that, write out here what this one had.
  */
-const canary1: PolicyDefinition = {
-  ...canary2,
-  version: 1,
-  machine: {
-    ...canary2.machine,
-    states: { ...states, undecided: { ...states['undecided'], always: goesBackInconclusive } },
-  },
-}
-
-const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
+const canary1 = withStates(canary2, 1, { undecided: { always: goesBackInconclusive } })
 
 /** Waves without checks and without a calendar. */
 const gradual2: PolicyDefinition = {
@@ -59,7 +98,7 @@ const gradual2: PolicyDefinition = {
         description: 'the nodes of this wave are taking it',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'baking' }],
         on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
-        after: { progressTimeout },
+        after: { progressTimeout: timeoutWithoutHangs },
       },
       baking: {
         description: 'this wave lives with it for a while',
@@ -76,7 +115,7 @@ const gradual2: PolicyDefinition = {
         description: 'a node of this wave has to come back before the next one begins',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'promoting' }],
         on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
-        after: { progressTimeout },
+        after: { progressTimeout: timeoutWithoutHangs },
       },
       promoting: {
         always: [
@@ -103,7 +142,10 @@ const gradual2: PolicyDefinition = {
 export const earlierPolicies: readonly PolicyDefinition[] = [
   canary1,
   canary2,
-  beforeRefusalsCounted(eventual, 1),
-  beforeRefusalsCounted(gradual2, 1),
+  canary3,
+  withTimeout(eventual, 1, earlierProgressTimeout),
+  withTimeout(eventual, 2, timeoutWithoutHangs),
+  withTimeout(gradual2, 1, earlierProgressTimeout),
   gradual2,
+  gradual3,
 ]

@@ -1,5 +1,5 @@
 import { ON_TIMEOUT, onTimeout, processTimeouts, timeout } from './kit/option-schemas.ts'
-import { progressTimeout } from './kit/usual-moves.ts'
+import { progressTimeout, rejectedAfterTimeout } from './kit/usual-moves.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 /**
@@ -8,7 +8,7 @@ import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
  */
 export const eventual: PolicyDefinition = {
   name: 'eventual',
-  version: 2,
+  version: 3,
   agreedAs: { version: 1, defaults: { onTimeout: 'rollback' } },
   summary: 'commits when a quorum of the live nodes has applied the candidate',
   options: {
@@ -62,6 +62,7 @@ export const eventual: PolicyDefinition = {
         after: { progressTimeout },
       },
       paused: {
+        always: rejectedAfterTimeout,
         on: {
           FACTS: { actions: 'observe' },
           RESUME: { target: 'applying', actions: 'resume' },

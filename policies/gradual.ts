@@ -1,5 +1,6 @@
 import type { CborValue } from '../actors/vocabulary/canonical/cbor-value.ts'
 import type { Reach } from '../actors/vocabulary/cohort.ts'
+import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
 import {
@@ -19,6 +20,8 @@ import {
   goesBackInconclusive,
   PAUSE,
   progressTimeout,
+  rebaking,
+  rejectedAfterTimeout,
   tooManyFailed,
   verdict,
 } from './kit/usual-moves.ts'
@@ -29,8 +32,8 @@ const given = (name: string) => ({ type: 'option-given', params: { name } })
 const optionIs = (name: string, is: string) => ({ type: 'option-is', params: { name, is } })
 /** As `silenceTimeout`: nobody listens for silence, and `progressTimeout` holds. */
 const NO_SILENCE = '0s'
-/** Of the options that came with version 3. */
-const LATER_DEFAULTS = { ...CHECK_DEFAULTS, silenceTimeout: NO_SILENCE }
+/** Of the options that came with version 3 or later. */
+const LATER_DEFAULTS = { ...CHECK_DEFAULTS, silenceTimeout: NO_SILENCE, maxRestarts: MAX_RESTARTS_DEFAULT }
 const observes = { actions: 'observe' } as const
 const usual = { FACTS: observes, PAUSE, ABORT }
 
@@ -49,14 +52,14 @@ function comparisons(checks: CborValue): readonly OptionProblem[] {
 }
 
 /**
- * Goes to more and more nodes, one wave after the other: each must apply the candidate, and then live with it for a
- * while, before the next begins. More failures than the budget allows, or a check that fails, take it back everywhere.
+ * Goes to more and more nodes, one wave after the other: each wave must apply the candidate and stay up for the bake
+ * before the next begins. More failures than the budget allows, or a failed check, roll the candidate back everywhere.
  */
 export const gradual: PolicyDefinition = {
   name: 'gradual',
-  version: 3,
+  version: 4,
   agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(LATER_DEFAULTS) },
-  summary: 'goes out in waves, and commits when the last one has lived with the candidate for a while',
+  summary: 'goes out in waves, and commits when the last wave has stayed up for its bake',
   options: {
     type: 'object',
     additionalProperties: false,
@@ -68,7 +71,8 @@ export const gradual: PolicyDefinition = {
         items: reach,
         description: `how far each wave goes: ${REACH_FORMS}`,
       },
-      bake: { ...duration, description: 'how long a wave lives with it before the next begins' },
+      bake: { ...duration, description: 'how long each process must stay up before the next wave begins' },
+      maxRestarts,
       ...checkOptions,
       failureBudget: { ...budget, description: 'nodes, or a share of those that have it, that may fail' },
       progressTimeout: { ...timeout, description: 'how long a wave may take to apply it' },
@@ -146,22 +150,24 @@ export const gradual: PolicyDefinition = {
         always: [{ guard: given('checks'), target: 'watching' }, { target: 'baking' }],
       },
       baking: {
-        description: 'this wave lives with it for a while',
+        description: 'this wave is baking',
         always: tooManyFailed,
         on: { ...usual, PROMOTE },
-        after: { bake: 'passed' },
+        after: { bake: 'rebaking' },
       },
       watching: {
-        description: 'this wave lives with it for a while, and is checked',
+        description: 'this wave is baking, and its checks are running',
         initial: 'resting',
         always: [tooManyFailed, checkFailed],
         on: { ...usual, CHECKED: { target: '.resting', ...observes }, PROMOTE },
-        after: { bake: 'judging' },
+        after: { bake: 'rebaking' },
         states: {
           resting: { after: { checkEvery: 'checking' } },
           checking: { entry: 'check-wave' },
         },
       },
+      rebaking: rebaking('baked', PROMOTE),
+      baked: { always: [{ guard: given('checks'), target: 'judging' }, { target: 'passed' }] },
       judging: {
         description: 'this wave is judged by its checks',
         entry: 'check-wave',
@@ -175,7 +181,7 @@ export const gradual: PolicyDefinition = {
         on: { ...usual, CHECKED: observes, PROMOTE },
       },
       // After the last wave no node gets anything new and nobody is called: the commit waits for no calendar.
-      passed: { always: [{ guard: lastWave, target: 'recovering' }, { target: 'scheduling' }] },
+      passed: { always: [{ guard: lastWave, target: 'due' }, { target: 'scheduling' }] },
       doubtful: { always: [goesBackInconclusive, { target: 'scheduling' }] },
       scheduling: {
         always: [
@@ -205,7 +211,9 @@ export const gradual: PolicyDefinition = {
         always: [
           { guard: verdict('inconclusive'), target: 'undecided' },
           { guard: verdict('unknown'), target: 'undecided' },
-          { target: 'recovering' },
+          // A process may have restarted during the checks, or while the calendar was closed.
+          { guard: 'offered-baked', target: 'promoting' },
+          { target: 'rebaking' },
         ],
       },
       undecided: {
@@ -214,7 +222,7 @@ export const gradual: PolicyDefinition = {
         on: { ...usual, PROMOTE },
       },
       recovering: {
-        description: 'a node of this wave has to come back before the next one begins',
+        description: 'the last wave was promoted, and commits when its nodes have applied the candidate',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'promoting' }],
         on: usual,
         after: { progressTimeout },
@@ -235,6 +243,7 @@ export const gradual: PolicyDefinition = {
       },
       paused: {
         entry: 'forget',
+        always: rejectedAfterTimeout,
         on: { FACTS: observes, RESUME: { target: 'offered', actions: 'resume' }, ABORT },
       },
       settled: { type: 'final', entry: 'finish' },

@@ -3,6 +3,7 @@ import { digestOf } from '../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../actors/vocabulary/group-plan.ts'
 import { builtInPolicies } from './built-in.ts'
+import { bakeDefaultsOf } from './kit/bake-options.ts'
 import { type PolicyMachine, ownChartName } from './kit/policy-chart.ts'
 import { chartNameOf, type PolicyDefinition } from './vocabulary/policy-definition.ts'
 
@@ -35,7 +36,10 @@ export function resolvePolicy(
   const builtIn = builtInPolicies.get(declared.uses)
   if (builtIn === undefined && machine === undefined) return undefined
   const chart = machine === undefined ? chartNameOf(builtIn ?? missing(name)) : ownChartName(machine)
-  const options = machine === undefined ? { ...builtIn?.defaults, ...declared.with } : declared.with
+  const options = {
+    ...(machine === undefined ? builtIn?.defaults : bakeDefaultsOf(machine)),
+    ...declared.with,
+  }
   const next = options['then']
   const then = next === undefined ? undefined : following(declared, next, named, [...before, name])
   const agreed =

@@ -1,8 +1,8 @@
 import { groupAddress, nodeAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
-import { programsThere, type CountedNode } from '../vocabulary/counts.ts'
+import { owedBy, programsThere, type CountedNode } from '../vocabulary/counts.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, tell } from '../vocabulary/instruction.ts'
+import { emit, type Stamp, tell } from '../vocabulary/instruction.ts'
 import type { GroupReport, ProgramReport } from '../vocabulary/report.ts'
 
 export interface SubscriptionContext extends CountedNode {
@@ -17,6 +17,8 @@ export interface SubscriptionContext extends CountedNode {
   readonly processes: number
   /** What is known of each program there; left out in what agents of before said. */
   readonly known?: readonly ProgramReport[] | undefined
+  /** Absent processes that an admin stopped waiting for. They are left out of `known` until they run again. */
+  readonly forgotten?: readonly Pick<ProgramReport, 'process' | 'instance'>[] | undefined
   /** Wall clock of the last change. */
   readonly sinceMs: number
 }
@@ -25,6 +27,7 @@ export type SubscriptionEvent =
   | { readonly type: 'REPORT'; readonly report: GroupReport }
   | { readonly type: 'LIVENESS'; readonly offline: boolean }
   | { readonly type: 'REDEEMED' }
+  | { readonly type: 'FORGET'; readonly process: string }
   | { readonly type: 'ABSENT' }
   | { readonly type: 'DRAIN' }
   | { readonly type: 'UNDRAIN' }
@@ -54,7 +57,7 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
   }),
   config: {
     initial: 'following',
-    on: { REDEEMED: { actions: 'noteToken' } },
+    on: { REDEEMED: { actions: 'noteToken' }, FORGET: { actions: 'forget' } },
     states: {
       following: {
         entry: ['announceJoined', 'tellGroupJoined'],
@@ -72,6 +75,7 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
             { target: '.waiting', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
           ],
           LIVENESS: { actions: ['noteLiveness', 'tellChange', 'noteTold'] },
+          FORGET: { actions: ['forget', 'tellChange', 'noteTold'] },
           ABSENT: { guard: 'isOffline', target: 'absent', actions: ['announceAbsent', 'tellGroupLeft'] },
           DRAIN: { target: 'draining', actions: 'tellGroupLeft' },
           REMOVE: { target: 'removed', actions: ['announceLeft', 'tellGroupLeft'] },
@@ -113,7 +117,7 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
     isBack: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => !offline,
   },
   updates: {
-    note: (_, { report: heard, at }: Report) => ({
+    note: ({ forgotten }, { report: heard, at }: Report) => ({
       active: heard.active,
       digest: heard.digest,
       activation: heard.activation,
@@ -121,13 +125,15 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
       fallback: heard.fallback,
       processes: heard.processes,
       sinceMs: at.wallMs,
-      ...((at.fold ?? 0) < SINCE.programsDecide
-        ? {}
-        : {
-            known: heard.programs,
-            programs: programsThere(heard, (at.fold ?? 0) >= SINCE.crashedProgramCounts),
-          }),
+      ...((at.fold ?? 0) < SINCE.programsDecide ? {} : processesOf(heard, forgotten, at)),
     }),
+    forget: (context, { process, at }: On<SubscriptionEvent, 'FORGET'>) => {
+      const { known = [], forgotten = [] } = context
+      const named = known.filter(one => one.process === process && isAbsent(one))
+      const added = named.map(({ instance }) => ({ process, instance }))
+      const next = processesOf({ ...context, programs: known }, added, at)
+      return { ...next, forgotten: [...forgotten, ...added] }
+    },
     noteLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
     noteToken: () => ({ via: undefined }),
     noteTold: context => ({ told: standingOf(context) }),
@@ -161,6 +167,28 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
   },
 })
 
+/** Whether a process is one that a rollout waits for in vain: it is not running, or cannot receive changes. */
+export function isAbsent({ state }: ProgramReport): boolean {
+  return state === 'gone' || state === 'stale'
+}
+
+/** What a report means for the rollouts, without the forgotten processes. */
+function processesOf(
+  report: Pick<GroupReport, 'progress' | 'processes' | 'programs'>,
+  forgotten: SubscriptionContext['forgotten'] = [],
+  { fold = 0 }: Stamp,
+): Partial<SubscriptionContext> {
+  const isForgotten = (one: ProgramReport): boolean =>
+    isAbsent(one) &&
+    forgotten.some(({ process, instance }) => process === one.process && instance === one.instance)
+  const known = forgotten.length === 0 ? report.programs : report.programs?.filter(one => !isForgotten(one))
+  const counted = { ...report, ...(known && { programs: known }) }
+  const programs = programsThere(counted, fold >= SINCE.crashedProgramCounts)
+  if (fold < SINCE.processHealth) return { known, programs }
+  const still = report.programs?.filter(isForgotten).map(({ process, instance }) => ({ process, instance }))
+  return { known, programs, owes: owedBy(counted), forgotten: still?.length ? still : undefined }
+}
+
 function report(phase: string) {
   return {
     guard: { type: 'isPhase', params: { phase } },
@@ -169,8 +197,8 @@ function report(phase: string) {
   }
 }
 
-function standingOf({ offline, active, digest, progress, programs }: CountedNode): CountedNode {
-  return { offline, active, digest, progress, ...(programs === undefined ? {} : { programs }) }
+function standingOf({ offline, active, digest, progress, programs, owes }: CountedNode): CountedNode {
+  return { offline, active, digest, progress, ...(programs && { programs }), ...(owes && { owes }) }
 }
 
 function isSame(a: CountedNode, b: CountedNode): boolean {
@@ -179,13 +207,14 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.active === b.active &&
     a.digest === b.digest &&
     a.programs === b.programs &&
+    a.owes === b.owes &&
     a.progress?.revision === b.progress?.revision &&
     a.progress?.phase === b.progress?.phase
   )
 }
 
 /** A standing as event data. */
-function plain({ offline, active, digest, progress, programs }: CountedNode) {
+function plain({ offline, active, digest, progress, programs, owes }: CountedNode) {
   const said = { offline, active, digest, progress: progress === null ? null : { ...progress } }
-  return programs === undefined ? said : { ...said, programs }
+  return { ...said, ...(programs && { programs }), ...(owes && { owes }) }
 }

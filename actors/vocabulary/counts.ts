@@ -23,6 +23,10 @@ export interface Counts {
   readonly missing?: number
   /** Nodes where a program is known that reads the group. */
   readonly known?: number
+  /** Live nodes with a process that has not yet run the revision for a whole bake. */
+  readonly baking?: number
+  /** Live nodes with a connected process that has not acknowledged the revision. */
+  readonly unacknowledged?: number
 }
 
 export const NO_COUNTS: Counts = {
@@ -49,6 +53,25 @@ export interface CountedNode {
   readonly progress: Progress | null
   /** Whether the programs that read the group there run; left out until the agent has told. */
   readonly programs?: ProgramsThere | undefined
+  /** What the processes there still owe for the revision of `progress`. Left out when they owe nothing. */
+  readonly owes?: Owed | undefined
+}
+
+export type Owed = 'acknowledgement' | 'uptime'
+
+export function owedBy({
+  progress,
+  processes,
+  programs,
+}: Pick<GroupReport, 'progress' | 'processes' | 'programs'>): Owed | undefined {
+  if (progress === null || progress.phase === 'rejected' || progress.phase === 'staged') return undefined
+  if (progress.phase === 'applied')
+    return programs?.some(({ baking }) => baking === true) ? 'uptime' : undefined
+  // Older agents only count their processes.
+  const isBehind = programs?.some(
+    ({ state, revision }) => state === 'running' && revision !== progress.revision,
+  )
+  return processes > 0 && isBehind !== false ? 'acknowledgement' : undefined
 }
 
 /** `missing`: one that was there, or is expected, is gone, or cannot hear of changes. `none`: no program is known. */
@@ -127,8 +150,10 @@ function add(
   const phase = phaseFor(of, wanted)
   if (phase === 'pending') return
   counts[phase] += by
-  if (of.offline) counts[`${phase}Offline`] += by
-  else if (isMissing(of)) counts.missing = (counts.missing ?? 0) + by
+  if (of.offline) return void (counts[`${phase}Offline`] += by)
+  if (isMissing(of)) counts.missing = (counts.missing ?? 0) + by
+  if (of.owes === 'uptime') counts.baking = (counts.baking ?? 0) + by
+  if (of.owes === 'acknowledgement') counts.unacknowledged = (counts.unacknowledged ?? 0) + by
 }
 
 /** Nodes that hold the revision or rejected it. */

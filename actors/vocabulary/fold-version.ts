@@ -106,6 +106,8 @@ export const SINCE = {
   formerLayersNeedRights: 11,
 
   // Version 12: process health during a bake.
+  /** Rollouts count processes that hang or have not been up for the bake, and policies know why they paused. */
+  processHealth: 12,
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

@@ -2,6 +2,7 @@ import { ROOT_TARGET } from '../../actors/vocabulary/chart-parts.ts'
 import type { StateConfig } from '../../actors/vocabulary/chart.ts'
 import { isDuration } from '../../actors/vocabulary/duration.ts'
 import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../vocabulary/meanings.ts'
+import { BAKE_TIMEOUT_PARTS, bakeRulesOf, MAX_RESTARTS_DEFAULT, MAX_RESTARTS_MAX } from './bake-options.ts'
 import { type Fields, idsIn, isFields, type Path, plainMachine, writtenPath } from './plain-machine.ts'
 
 /** What is wrong with a machine that an author wrote, and where: steps from its root. */
@@ -157,6 +158,14 @@ class MachineReader {
 
   #guard(guard: unknown, at: Path, depth: number): void {
     const name = this.#reference(guard, at, 'guard', Object.keys(GUARD_MEANINGS))
+    if (
+      name === 'offered-baked' &&
+      bakeRulesOf({ maxRestarts: MAX_RESTARTS_DEFAULT, ...this.#options }) === undefined
+    )
+      this.#add(
+        at,
+        `offered-baked needs a duration as option \`bake\`, and 0 to ${MAX_RESTARTS_MAX} as \`maxRestarts\``,
+      )
     if (name !== 'and' && name !== 'or' && name !== 'not') return
     if (depth === GUARD_DEPTH_MAX)
       return this.#add(at, `expected at most ${GUARD_DEPTH_MAX} of and, or, not within one another`)
@@ -211,7 +220,9 @@ class MachineReader {
 
   #delay(name: string, at: Path): void {
     const option = Object.hasOwn(this.#options, name) ? this.#options[name] : undefined
-    if (isDuration(name) || name === 'calendar' || isDuration(String(option))) return
+    const isBakeTimeout =
+      name === 'bakeTimeout' && BAKE_TIMEOUT_PARTS.every(part => isDuration(String(this.#options[part])))
+    if (isBakeTimeout || isDuration(name) || name === 'calendar' || isDuration(String(option))) return
     const message = `expected a duration, as 10m or 1h30m, or an option of \`with\` that holds one, found ${name}`
     this.problems.push({ at, message, said: name, known: Object.keys(this.#options) })
   }

@@ -81,6 +81,6 @@ export const then = {
 export const onTimeout = {
   enum: ['rollback-if-refused', 'rollback', 'pause'],
   description:
-    'what happens then: unless said otherwise it goes back only where somebody refused it, and else waits for a person',
+    'what happens at the timeout. By default the rollout rolls back if a process rejected the candidate or hangs, and pauses otherwise',
 } as const
 export const ON_TIMEOUT = 'rollback-if-refused'

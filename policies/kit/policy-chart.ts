@@ -1,9 +1,12 @@
 import { type AnyChart, defineChart, type StateConfig } from '../../actors/vocabulary/chart.ts'
 import type { PolicyContext, PolicyEvent } from '../vocabulary/context.ts'
 import { durationMs } from '../../actors/vocabulary/duration.ts'
+import { SINCE } from '../../actors/vocabulary/fold-version.ts'
+import type { Stamp } from '../../actors/vocabulary/instruction.ts'
 import { policyGuards, stepsOf } from '../vocabulary/guards.ts'
 import { policyIntents } from '../vocabulary/intents.ts'
 import { chartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
+import { BAKE_TIMEOUT_PARTS } from './bake-options.ts'
 import { withObserving } from './check-machine.ts'
 
 /** Policy runs that ended and stay readable. */
@@ -36,6 +39,9 @@ function chartOfMachine(
       check: () => ({ verdict: null }),
       'check-wave': () => ({ verdict: null }),
       'ask-calendar': () => ({ calendar: null }),
+      pause: (_, { at }: { readonly at: Stamp }, { reason }: { readonly reason: string }) =>
+        (at.fold ?? 0) < SINCE.processHealth ? {} : { pauseReason: reason },
+      resume: ({ pauseReason }) => (pauseReason === undefined ? {} : { pauseReason: undefined }),
     },
     instructions: policyIntents,
     delays: Object.fromEntries(
@@ -81,6 +87,8 @@ function isPlain(delay: string): boolean {
 /** An `after` says how long, or names the option that does; `calendar` waits until it is worth asking again. */
 function delayMs(delay: string, { options, calendar }: PolicyContext, byDefault: unknown): number {
   if (delay === 'calendar') return calendar?.waitMs ?? 0
+  if (delay === 'bakeTimeout' && options[delay] === undefined)
+    return BAKE_TIMEOUT_PARTS.reduce((sumMs, part) => sumMs + durationMs(String(options[part])), 0)
   const option = isPlain(delay) ? undefined : (options[delay] ?? byDefault)
   return durationMs(String(option ?? delay))
 }

@@ -83,7 +83,9 @@ interface TypedState<
   readonly always?: Transitions<Target>
   readonly on?: { readonly [Event in EventName]?: Transitions<Target> }
   /** By a duration, a number of milliseconds, or the name of an option that holds a duration. */
-  readonly after?: { readonly [Delay in Duration | number | Option | 'calendar']?: Transitions<Target> }
+  readonly after?: {
+    readonly [Delay in Duration | number | Option | 'calendar' | 'bakeTimeout']?: Transitions<Target>
+  }
   readonly tags?: string | readonly string[]
   readonly meta?: unknown
 }

@@ -26,6 +26,8 @@ export interface PolicyContext {
   readonly offeredPrograms?: Counts
   /** How far the nodes had come at the last `listen`, as `stepsOf` counts; left out before the first. */
   readonly heard?: number | undefined
+  /** The reason of the last `pause`, until `resume`. */
+  readonly pauseReason?: string | undefined
   readonly verdict?: ChecksVerdict | null | undefined
   /** What each check found, as people read it. */
   readonly findings?: readonly string[] | undefined

@@ -9,6 +9,8 @@ export const policyGuards = {
   'every-node-staged': ({ counts }: PolicyContext) => held(counts) - counts.rejected === counts.nodes,
   /** At least one node rejected the candidate. */
   'any-rejected': ({ counts }: PolicyContext) => counts.rejected > 0,
+  /** A connected process has the candidate and has not acknowledged it. */
+  'any-unacknowledged': ({ counts }: PolicyContext) => (counts.unacknowledged ?? 0) > 0,
   /** Every node that is not offline has applied it. */
   'every-live-node-applied': ({ counts }: PolicyContext) =>
     appliedOf(counts) >= counts.nodes - counts.offline,
@@ -26,6 +28,9 @@ export const policyGuards = {
   'no-nodes': ({ counts }: PolicyContext) => counts.nodes === 0,
   /** All nodes that were offered it have applied it, but for those that failed. */
   'offered-applied': (context: PolicyContext) => context.counts.nodes === 0 || isOfferApplied(context),
+  /** As `offered-applied`, and the agents report that each process has been up on it for the whole `bake`. */
+  'offered-baked': (context: PolicyContext) =>
+    context.counts.nodes === 0 || (isOfferApplied(context) && isOfferBaked(context)),
   /** More nodes than option `failureBudget` allows rejected it. */
   'too-many-failed': (context: PolicyContext) => {
     const offered = offeredOf(context)
@@ -49,6 +54,9 @@ export const policyGuards = {
   /** The calendar was looked at, and a rollout may begin now. */
   'calendar-open': ({ calendar }: PolicyContext) => calendar?.open === true,
   'calendar-closed': ({ calendar }: PolicyContext) => calendar?.open === false,
+  /** The rollout is paused for this reason. */
+  'paused-for': ({ pauseReason }: PolicyContext, _: unknown, { reason }: { readonly reason: string }) =>
+    pauseReason === reason,
   /** Option `name` has the value `is`. */
   'option-is': (
     { options }: PolicyContext,
@@ -141,6 +149,11 @@ function isOfferApplied(context: PolicyContext): boolean {
   return budget === undefined || failedOf(offered) <= budgetOf(offered, budget)
 }
 
+/** All nodes count, because an earlier policy may have offered the candidate to others. */
+function isOfferBaked({ counts }: PolicyContext): boolean {
+  return (counts.baking ?? 0) === 0
+}
+
 /** Nodes that count against the failure budget: those that said no. Before fold version 6 those away did, too. */
 function failuresOf({ programs }: PolicyContext, offered: Counts): number {
   return programs === undefined ? failedOf(offered) : offered.rejected
@@ -188,6 +201,7 @@ export function needOf(guard: string, context: PolicyContext): Need | undefined 
         able: ableOf(deciding),
       }
     }
+    case 'offered-baked':
     case 'offered-applied': {
       const offered = offeredOf(context)
       if (offered === undefined) return undefined

@@ -11,6 +11,7 @@ export interface Meaning {
 export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>> = {
   'every-node-staged': { means: 'every node of the group, offline ones too, holds it, and none rejected it' },
   'any-rejected': { means: 'at least one node rejected it' },
+  'any-unacknowledged': { means: 'a connected process has the candidate and has not acknowledged it' },
   'every-live-node-applied': { means: 'every node that is not offline has applied it' },
   'every-live-node-answered': { means: 'every node that is not offline has applied or rejected it' },
   'quorum-applied': { means: 'the quorum of options `quorum` and `floor` has applied it' },
@@ -19,8 +20,12 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
   'offered-applied': {
     means: 'all that were offered it have applied it, but for those that failed; or the group has no nodes',
   },
+  'offered-baked': {
+    means:
+      'as `offered-applied`, and every process on the candidate has been up for the whole of option `bake`. With this guard, a node fails when a process crashes more than `maxRestarts` times',
+  },
   'too-many-failed': {
-    means: 'more nodes than option `failureBudget` allows rejected it, or were offered it and are gone',
+    means: 'more nodes than option `failureBudget` allows have rejected the candidate or failed their bake',
   },
   'last-wave': {
     means: 'there were as many offers as an option lists',
@@ -37,6 +42,7 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
   },
   'calendar-open': { means: 'a rollout may begin now, says the calendar that was asked for' },
   'calendar-closed': { means: 'it may not' },
+  'paused-for': { means: 'the last `pause` had this reason', params: { reason: 'the reason' } },
   'option-is': { means: 'an option has this value', params: { name: 'name of the option', is: 'the value' } },
   'option-given': {
     means: 'an option is there, and is no empty list',

@@ -90,6 +90,7 @@ function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'
     requestDiff: refuse,
     drainNode: refuse,
     undrainNode: refuse,
+    forgetProcess: refuse,
     removeNode: refuse,
     freeze: refuse,
     thaw: refuse,

@@ -528,6 +528,10 @@ export interface GroupNode {
     readonly since: string
     /** why it refused, or what it wrote before it ended */
     readonly said?: string
+    /** true while it has not yet run the candidate for a whole bake */
+    readonly baking?: boolean
+    /** how often it restarted on the candidate */
+    readonly restarts?: number
   }>
   readonly programs: "running" | "missing" | "none"
   /** ISO 8601, UTC */
@@ -745,6 +749,10 @@ export interface Node {
     readonly since: string
     /** why it refused, or what it wrote before it ended */
     readonly said?: string
+    /** true while it has not yet run the candidate for a whole bake */
+    readonly baking?: boolean
+    /** how often it restarted on the candidate */
+    readonly restarts?: number
   }>
   /** it is forgotten when it ends */
   readonly ephemeral?: boolean
@@ -2183,6 +2191,11 @@ export interface NodePage {
   readonly next: string | null
 }
 
+export interface PostNodesNameForgetBody {
+  /** the name of the process */
+  readonly process: string
+}
+
 export interface AppPage {
   readonly items: ReadonlyArray<App>
   /** cursor of the next page */
@@ -3595,6 +3608,15 @@ export interface PostNodesNameUndrainParameters {
   readonly name: string
 }
 
+export interface PostNodesNameForgetParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body: PostNodesNameForgetBody
+}
+
 export interface GetAppsParameters {
   /** wait until this replica has folded this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -4488,6 +4510,8 @@ export interface Operations {
   postNodesNameDrain(parameters: PostNodesNameDrainParameters, options?: WriteOptions): Promise<Node>
   /** `POST /api/v1/nodes/{name}/undrain`: End a drain: the node gets what its groups committed meanwhile, and counts again */
   postNodesNameUndrain(parameters: PostNodesNameUndrainParameters, options?: WriteOptions): Promise<Node>
+  /** `POST /api/v1/nodes/{name}/forget`: Stop waiting for an absent process, until it runs on this node again */
+  postNodesNameForget(parameters: PostNodesNameForgetParameters, options?: WriteOptions): Promise<Node>
   /** `GET /api/v1/apps`: Applications from Git on all servers */
   getApps(parameters?: GetAppsParameters, options?: CallOptions): Promise<AppPage>
   /** `GET /api/v1/apps/{node}/{name}`: One application on one server */
@@ -4773,6 +4797,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   deleteNodesName: {"method":"DELETE","path":"/api/v1/nodes/{name}"},
   postNodesNameDrain: {"method":"POST","path":"/api/v1/nodes/{name}/drain"},
   postNodesNameUndrain: {"method":"POST","path":"/api/v1/nodes/{name}/undrain"},
+  postNodesNameForget: {"method":"POST","path":"/api/v1/nodes/{name}/forget"},
   getApps: {"method":"GET","path":"/api/v1/apps","takesIndex":true},
   getAppsNodeName: {"method":"GET","path":"/api/v1/apps/{node}/{name}","takesIndex":true},
   postAppsNodeNameRollback: {"method":"POST","path":"/api/v1/apps/{node}/{name}/rollback"},

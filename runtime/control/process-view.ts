@@ -12,4 +12,8 @@ export interface ProcessView {
   readonly since: string
   /** Why it refused, or what it wrote before it ended. */
   readonly said?: string
+  /** True while it has not yet run the candidate for a whole bake. */
+  readonly baking?: boolean
+  /** How often it restarted on the candidate. */
+  readonly restarts?: number
 }

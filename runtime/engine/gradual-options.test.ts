@@ -97,7 +97,7 @@ test('a person may go on while the window is closed; the commit does not wait fo
   t.is(story.offered().length, 1)
   await promote()
   await story.passWave(2)
-  t.is(view()?.waitsFor, 'this wave lives with it for a while')
+  t.is(view()?.waitsFor, 'this wave is baking')
   await bake()
   t.is(story.committed, 2)
 })

@@ -5,7 +5,8 @@ import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
-import { ref } from '../../manifest/json-schema.ts'
+import { LINK_TEXT_LENGTH_MAX } from '../../links/message-bounds.ts'
+import { closed, ref, text } from '../../manifest/json-schema.ts'
 
 interface ByName {
   readonly Params: { readonly name: string }
@@ -13,6 +14,9 @@ interface ByName {
 
 const tag = 'nodes'
 const params = nameParam
+const forgetBody = closed({
+  process: { ...text('the name of the process'), minLength: 1, maxLength: LINK_TEXT_LENGTH_MAX },
+})
 
 export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
@@ -70,6 +74,20 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
       }),
     },
     async request => control.undrainNode(request.params.name, callerOf(request)),
+  )
+
+  app.post<ByName & { Body: { process: string } }>(
+    '/api/v1/nodes/:name/forget',
+    {
+      schema: routeSchema({
+        tag,
+        summary: 'Stop waiting for an absent process, until it runs on this node again',
+        params,
+        body: forgetBody,
+        answers: { 200: ref('Node') },
+      }),
+    },
+    async request => control.forgetProcess(request.params.name, request.body.process, callerOf(request)),
   )
 
   app.delete<ByName>(

@@ -1,5 +1,5 @@
 import { deploymentOutcome, enginePreview } from '../../kinds/deployment/components.ts'
-import { nodeLabels, processFields, via, processSaid } from '../../kinds/group/components.ts'
+import { nodeLabels, processFields, via, optionalProcessFields } from '../../kinds/group/components.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import { APP_STATES } from '../../links/protocol.ts'
 import {
@@ -139,7 +139,7 @@ const node = object(
         { via },
       ),
     ),
-    processes: array(object({ group: text(), ...processFields }, processSaid)),
+    processes: array(object({ group: text(), ...processFields }, optionalProcessFields)),
   },
   {
     ephemeral: { ...boolean, description: 'it is forgotten when it ends' },

@@ -337,8 +337,9 @@ function keyOf({
 }: Pick<GroupWish, 'committed' | 'candidate' | 'retry' | 'processes'>): string {
   const base = `${retry} ${committed?.revision}:${committed?.digest} ${processes.join()}`
   if (candidate === null) return base
-  const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs } = candidate
-  return `${base} ${revision}:${digest} ${activate} ${prepareTimeoutMs} ${applyTimeoutMs}`
+  const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs, bake } = candidate
+  const limits = `${prepareTimeoutMs} ${applyTimeoutMs} ${bake?.bakeMs} ${bake?.maxRestarts}`
+  return `${base} ${revision}:${digest} ${activate} ${limits}`
 }
 
 /** W3C trace context of a desire: the job's trace, and a span of its own that is the same on every replica. */

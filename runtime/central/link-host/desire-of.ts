@@ -15,6 +15,7 @@ import type { Cohort } from '../../../actors/vocabulary/cohort.ts'
 import type { Candidate, Desire } from '../../../actors/vocabulary/desire.ts'
 import type { Generation } from '../../../actors/vocabulary/revision.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
+import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import { POLICIES_IN_A_ROW_MAX } from '../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { candidateFor, type SentCandidate } from '../../engine/candidate-for.ts'
@@ -154,7 +155,9 @@ function rolloutOf(view: StateView, { name, candidate }: GroupContext): RolloutC
 function candidateOf({ candidate }: GroupContext, rollout: RolloutContext): Candidate | null {
   if (candidate === null) return null
   const options = rollout.policy?.options ?? {}
+  const bake = bakeRulesOf(options)
   return {
+    ...(bake && { bake }),
     ...generationOf(candidate),
     activate: rollout.activate && !rollout.paused,
     prepareTimeoutMs: durationOf(options['prepareTimeout'], PREPARE_TIMEOUT_DEFAULT),

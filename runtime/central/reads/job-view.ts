@@ -14,7 +14,6 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { areOrdersHeld, ordersOfJob, ordersText } from './deployment-reads.ts'
 import { stateText } from './look-up.ts'
-import { missingPrograms } from './node-view.ts'
 import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
 
@@ -253,7 +252,7 @@ function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | 
     return { group: name, isPaused: true, reason: reason ?? undefined }
   const run = view.get(policyRunAddress(name, candidate.revision))
   if (run === undefined || !awaitsPerson(run)) return undefined
-  return { group: name, isPaused: false, reason: waitsFor(run, 0, () => missingPrograms(view, name)) }
+  return { group: name, isPaused: false, reason: waitsFor(view, run, 0) }
 }
 
 /** Why a job waits; with several groups each says for itself. */

@@ -12,7 +12,6 @@ import { type ActorRecord, contextAt, contextOf, isDone } from '../../kernel/act
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { frozenGroup, waitsFor } from './waits-for.ts'
 import { isoTime } from '../../ports/iso-time.ts'
-import { missingPrograms } from './node-view.ts'
 import { stateText } from './look-up.ts'
 
 /** A moment in journal time and on the wall: what turns a journaled deadline into a time of day. */
@@ -41,9 +40,7 @@ export function rolloutView(
   const run = view.get(policyRunAddress(group.name, revision))
   const waiting =
     (group.candidate === null ? undefined : frozenGroup(view, group)) ??
-    (run === undefined || isDone(run)
-      ? undefined
-      : waitsFor(run, absent, () => missingPrograms(view, group.name)))
+    (run === undefined || isDone(run) ? undefined : waitsFor(view, run, absent))
   // While the cluster is frozen, the end of the rollout cannot be estimated.
   const dueMs =
     freezeOf(view) !== null ? undefined : firstDueMs([record, ...(run === undefined ? [] : [run])])

@@ -5,40 +5,52 @@ import { activeStates, guardsOf } from '../../engine/awaits-person.ts'
 import { type ActorRecord, contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
-import { CLUSTER, groupAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, groupAddress, jobAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { offeredOffline } from '../../../actors/vocabulary/counts.ts'
 import { freezeOf } from '../../engine/lookups.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { isoTime } from '../../ports/iso-time.ts'
+import { rolloutBlockers } from './rollout-blockers.ts'
 
 /**
  * What a rollout waits for, as a sentence: told from the guards of the state that its policy is in, or else by what the
  * chart says of that state, so that it is true of every policy. Undefined when there is nothing to say.
  *
  * @param absent nodes of the group that no counter has.
- * @param missing names the programs that are not there.
  */
 export function waitsFor(
+  view: StateView,
   run: ActorRecord<'policy-run'>,
   absent: number,
-  missing: () => string | undefined,
 ): string | undefined {
   const context = contextOf(run)
   const states = activeStates(run)
-  const need = states
-    .flatMap(guardsOf)
-    .map(guard => needOf(guard, context))
-    .find(one => one !== undefined)
-  if (need === undefined) return described(states, context)
+  const guards = states.flatMap(guardsOf)
+  const need = guards.map(guard => needOf(guard, context)).find(one => one !== undefined)
+  const isBakeOver = guards.includes('offered-baked') || context.pauseReason === 'progress-timeout'
+  const blockers = blockersOf(view, context, isBakeOver)
+  if (need === undefined || (need.done >= need.nodes && isBakeOver)) {
+    const parts = [described(states, context), blockers].filter(part => part !== undefined)
+    return parts.length === 0 ? undefined : parts.join(': ')
+  }
   if (need.done >= need.nodes) return undefined
   if (context.offered?.nodes === 0)
     return context.counts.nodes === 0
       ? 'the group has no nodes: it goes on when one joins'
       : `no node had the labels of this wave when it began: give up (konor rollout abort ${context.group})`
-  if ((context.counts.missing ?? 0) > 0) {
-    const programs = missing()
-    if (programs !== undefined) return `${shortOf(need)}; ${programs}: it goes on when that runs`
-  }
+  if (blockers !== undefined) return `${shortOf(need)}: ${blockers}`
   return need.able < need.nodes ? outOfReach(need, context, absent) : shortOf(need)
+}
+
+/** The counters show whether the nodes have to be searched at all. */
+function blockersOf(
+  view: StateView,
+  { group, revision, counts }: PolicyContext,
+  isBakeOver: boolean,
+): string | undefined {
+  if (offeredOffline(counts) + (counts.missing ?? 0) + (counts.baking ?? 0) === 0) return undefined
+  const rollout = contextAt(view, rolloutAddress(group, revision))
+  return rollout && rolloutBlockers(view, rollout, isBakeOver)
 }
 
 function described(states: readonly StateConfig[], context: PolicyContext): string | undefined {

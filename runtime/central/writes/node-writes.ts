@@ -8,7 +8,7 @@ import { submitPlain, type WritesContext } from './writes-context.ts'
 
 type NodeWrites = Pick<
   ControlWrites,
-  'drainNode' | 'undrainNode' | 'removeNode' | 'freeze' | 'thaw' | 'announce' | 'barrier'
+  'drainNode' | 'undrainNode' | 'forgetProcess' | 'removeNode' | 'freeze' | 'thaw' | 'announce' | 'barrier'
 >
 
 const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
@@ -27,6 +27,10 @@ export function nodeWrites(context: WritesContext): NodeWrites {
       // One that is in service needs nothing; one that has left, or never was, the fold refuses by name.
       const isServing = lifecycle !== undefined && lifecycle !== 'draining' && lifecycle !== 'left'
       if (!isServing) await submitPlain(context, caller, 'undrain-node', { node: name })
+      return context.reads.node(name)
+    },
+    async forgetProcess(name, process, caller) {
+      await submitPlain(context, caller, 'forget-process', { node: name, process })
       return context.reads.node(name)
     },
     async removeNode(name, caller) {

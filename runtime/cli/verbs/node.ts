@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander'
 import type { NodeView } from '../../control/views.ts'
 import type { HealthRange, NodeHealthView } from '../../control/analytics-views.ts'
+import { jsonBody } from '../client/client.ts'
 import { nodeColumns } from '../output/columns.ts'
 import { renderNodeHealth } from '../output/health-text.ts'
 import { oneOf } from '../output/print.ts'
@@ -8,9 +9,12 @@ import { openSession } from '../session.ts'
 import { teach } from '../verb.ts'
 
 export function declareNode(program: Command): void {
-  const node = program.command('node').summary('look at, drain, undrain or remove a node')
+  const node = program
+    .command('node')
+    .summary('inspect, drain, undrain or remove a node, or forget a process on it')
   node.description('Shows how a node does, takes it out of service, or brings it back.')
   declareHealth(node)
+  declareForget(node)
   const drain = node
     .command('drain')
     .summary('no further rollout reaches the node')
@@ -60,6 +64,25 @@ export function declareNode(program: Command): void {
     next: 'konor get nodes.',
   })
   teach(node, { examples: [['konor node drain n7', 'before maintenance']], next: 'konor get nodes.' })
+}
+
+function declareForget(node: Command): void {
+  const forget = node
+    .command('forget')
+    .summary('stop waiting for a process that will not return to a node')
+    .argument('<name>', 'of the node')
+    .argument('<process>', 'as `konor describe node NAME` lists it')
+    .action(async (name: string, process: string, _options: object, command: Command) => {
+      const session = await openSession(command)
+      const path = `/api/v1/nodes/${encodeURIComponent(name)}/forget`
+      const data = await session.client().write<NodeView>('POST', path, { body: jsonBody({ process }) })
+      const text = (): string => `rollouts no longer wait for ${process} on ${name}\n`
+      await session.print({ data, names: [`node/${name}`], text })
+    })
+  teach(forget, {
+    examples: [['konor node forget n7 billing', 'billing was moved to another node']],
+    next: 'konor rollout resume GROUP, if the rollout has paused.',
+  })
 }
 
 interface HealthOptions {

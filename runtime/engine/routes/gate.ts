@@ -70,6 +70,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'delete-group': checkGroupOf,
   'drain-node': checkNode,
   'undrain-node': checkNode,
+  'forget-process': checkNode,
   'remove-node': checkNode,
   'steer-app': checkNode,
   'steer-stack': (view, person, { path, action }: { readonly path: string; readonly action: string }) =>

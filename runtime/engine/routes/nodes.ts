@@ -8,7 +8,8 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { NodeContext } from '../../../actors/node/chart.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import { isAbsent } from '../../../actors/subscription/chart.ts'
+import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../lookups.ts'
@@ -81,6 +82,34 @@ export const livenessRoute: Route = (_, input) => {
 
 export const drainNodeRoute: Route = nodeRoute('node.drain', 'DRAIN')
 export const undrainNodeRoute: Route = nodeRoute('node.undrain', 'UNDRAIN')
+
+/** Stops waiting for a process that is absent from a node, in every group of that node. */
+export const forgetProcessRoute: Route = (view, input) => {
+  const { node, process } = input.body as { readonly node: string; readonly process: string }
+  const audit: Audit = { action: 'node.forget-process', resource: nodeAddress(node), detail: { process } }
+  const record = view.get(nodeAddress(node))
+  if (record === undefined || isDone(record)) return notFound('node', node, audit)
+  const listed = groupsOf(view, node, contextOf(record))
+    .sort()
+    .map(group => subscriptionAddress(group, node))
+    .map(address => {
+      const { known = [], forgotten = [] } = contextAt(view, address) ?? {}
+      const isForgotten = forgotten.some(one => one.process === process)
+      return { address, isForgotten, instances: known.filter(one => one.process === process) }
+    })
+  const absent = listed.filter(({ instances }) => instances.some(isAbsent))
+  if (absent.length > 0 || listed.some(({ isForgotten }) => isForgotten))
+    return {
+      audit,
+      reply: null,
+      instructions: absent.map(({ address }) => tell(address, { type: 'FORGET', process })),
+    }
+  const [present] = listed.flatMap(({ instances }) => instances)
+  if (present === undefined) return notFound(`process on ${node}`, process, audit)
+  const why = present.state === 'refused' ? 'rejected its configuration' : 'is running'
+  const message = `${process} on ${node} ${why}: only an absent process can be forgotten`
+  return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { node, process, state: present.state }, audit)
+}
 
 /** Takes a node away. Its key of gossip is the cluster's, so with `rotate` a rotation is owed that shuts it out. */
 export const removeNodeRoute: Route = (view, input, at, position) => {

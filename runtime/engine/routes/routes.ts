@@ -34,6 +34,7 @@ import {
   livenessRoute,
   removeNodeRoute,
   reportRoute,
+  forgetProcessRoute,
   undrainNodeRoute,
 } from './nodes.ts'
 import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
@@ -97,6 +98,7 @@ export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
     thaw: thawRoute,
     timer: timerRoute,
     'undrain-node': undrainNodeRoute,
+    'forget-process': forgetProcessRoute,
     'upgrade-step': upgradeStepRoute,
   } satisfies Record<string, Route>).map(([name, route]) => [name, authorised(route)]),
 )
@@ -144,6 +146,7 @@ const NEEDED: Readonly<Record<string, Scope>> = {
   'revoke-token': 'admin',
   'drain-node': 'admin',
   'undrain-node': 'admin',
+  'forget-process': 'admin',
   'remove-node': 'admin',
   'rotate-first-key': 'admin',
   'rotate-keyring': 'admin',

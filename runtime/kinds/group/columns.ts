@@ -12,12 +12,12 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'CANDIDATE', cell: group => group.candidate?.revision },
   { title: 'NODES', cell: group => group.counts.nodes },
   { title: 'LIVE', cell: group => group.counts.live },
-  { title: 'APPLIED', cell: group => group.counts.applied },
+  { title: 'APPLIED', cell: group => countOf(group, 'applied') },
   { title: 'HELD', cell: group => group.held.map(({ path }) => path).join(','), wide: true },
   { title: 'SETS', cell: group => group.sets.join(','), wide: true },
   { title: 'COMMITTED', cell: group => group.committed?.at },
   // Last, since scripts read the others by their place.
-  { title: 'HAS', cell: group => group.counts.has },
+  { title: 'HAS', cell: group => countOf(group, 'has') },
   { title: 'SELECTS', cell: ({ selector }) => selector && labelsText(selector) },
 ]
 
@@ -42,6 +42,7 @@ export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'SINCE', cell: one => one.since },
   { title: 'SAID', cell: one => one.said },
   { title: 'INSTANCE', cell: one => one.instance, wide: true },
+  { title: 'RESTARTS', cell: one => one.restarts },
 ]
 
 export const revisionColumns: readonly Column<RevisionView>[] = [
@@ -62,6 +63,11 @@ export const heldColumns: readonly Column<GroupView['held'][number]>[] = [
   { title: 'PINNED', cell: held => held.pinned },
   { title: 'HEAD', cell: held => held.head },
 ]
+
+/** Counts the candidate while there is one, and otherwise the committed revision. */
+function countOf({ counts, candidate, rollout }: GroupView, name: 'applied' | 'has'): number | undefined {
+  return candidate === undefined || rollout === undefined ? counts[name] : rollout.counts[name]
+}
 
 function programsText(processes: readonly ProcessView[] = []): string {
   const names = [...new Set(processes.map(({ process }) => process))].join(',')

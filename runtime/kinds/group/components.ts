@@ -127,7 +127,11 @@ export const processFields = {
   state: oneOf('running', 'gone', 'refused', 'stale'),
   since: time,
 }
-export const processSaid = { said: text('why it refused, or what it wrote before it ended') }
+export const optionalProcessFields = {
+  said: text('why it refused, or what it wrote before it ended'),
+  baking: { ...boolean, description: 'true while it has not yet run the candidate for a whole bake' },
+  restarts: { ...integer, description: 'how often it restarted on the candidate' },
+}
 
 const groupNode = object(
   {
@@ -138,7 +142,7 @@ const groupNode = object(
     digest: nullable(digest),
     activation: integer,
     stale: boolean,
-    processes: array(object(processFields, processSaid)),
+    processes: array(object(processFields, optionalProcessFields)),
     programs: oneOf('running', 'missing', 'none'),
     since: time,
   },

@@ -27,10 +27,16 @@ export function spreadOf({ counts, rollout }: Pick<GroupView, 'counts' | 'rollou
 /** The first program there that is not well, as people say it: `billing is gone`; undefined where all are. */
 export function troubleOf(processes: readonly ProcessView[] = []): string | undefined {
   const one = processes.find(({ state }) => state !== 'running')
-  if (one === undefined) return undefined
+  if (one === undefined) return restartsOf(processes)
   const { process, instance, state, said } = one
   const what = state === 'gone' && instance === '' ? 'does not run' : IN_TROUBLE[state]
   return [`${process} ${what}`, ...(said === undefined ? [] : [said])].join(': ')
+}
+
+/** The first process that restarted on the candidate and has not been up for a whole bake since. */
+function restartsOf(processes: readonly ProcessView[]): string | undefined {
+  const one = processes.find(({ baking, restarts }) => baking === true && restarts !== undefined)
+  return one && `${one.process} restarted ${one.restarts === 1 ? 'once' : `${one.restarts} times`}`
 }
 
 const IN_TROUBLE = {

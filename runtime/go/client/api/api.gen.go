@@ -3809,9 +3809,15 @@ type GroupNode struct {
 	// Offered false while a rollout has not reached it
 	Offered   *bool `json:"offered,omitempty"`
 	Processes []struct {
+		// Baking true while it has not yet run the candidate for a whole bake
+		Baking *bool `json:"baking,omitempty"`
+
 		// Instance empty for a program that is expected and does not run
 		Instance string `json:"instance"`
 		Process  string `json:"process"`
+
+		// Restarts how often it restarted on the candidate
+		Restarts *int64 `json:"restarts,omitempty"`
 		Revision *int64 `json:"revision"`
 
 		// Said why it refused, or what it wrote before it ended
@@ -4166,11 +4172,16 @@ type Node struct {
 	Name      string            `json:"name"`
 	Platform  map[string]string `json:"platform"`
 	Processes []struct {
-		Group string `json:"group"`
+		// Baking true while it has not yet run the candidate for a whole bake
+		Baking *bool  `json:"baking,omitempty"`
+		Group  string `json:"group"`
 
 		// Instance empty for a program that is expected and does not run
 		Instance string `json:"instance"`
 		Process  string `json:"process"`
+
+		// Restarts how often it restarted on the candidate
+		Restarts *int64 `json:"restarts,omitempty"`
 		Revision *int64 `json:"revision"`
 
 		// Said why it refused, or what it wrote before it ended
@@ -4923,6 +4934,12 @@ type PostKeysRotationAnswer struct {
 	Person   *string  `json:"person,omitempty"`
 	ReadOnly bool     `json:"readOnly"`
 	Teams    []string `json:"teams"`
+}
+
+// PostNodesNameForgetBody defines model for PostNodesNameForgetBody.
+type PostNodesNameForgetBody struct {
+	// Process the name of the process
+	Process string `json:"process"`
 }
 
 // PostRehearsalsBody defines model for PostRehearsalsBody.
@@ -7704,6 +7721,21 @@ type PostNodesNameDrainParams struct {
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
+// PostNodesNameForgetParams defines parameters for PostNodesNameForget.
+type PostNodesNameForgetParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
 // GetNodesNameHealthParams defines parameters for GetNodesNameHealth.
 type GetNodesNameHealthParams struct {
 	// Index wait until this replica has folded this TIMELINE-SEQ
@@ -8803,6 +8835,9 @@ type PostJobsIDCancelJSONRequestBody = PostJobsIDCancelBody
 
 // PostKeysJSONRequestBody defines body for PostKeys for application/json ContentType.
 type PostKeysJSONRequestBody = PostKeysBody
+
+// PostNodesNameForgetJSONRequestBody defines body for PostNodesNameForget for application/json ContentType.
+type PostNodesNameForgetJSONRequestBody = PostNodesNameForgetBody
 
 // PostPlanJSONRequestBody defines body for PostPlan for application/json ContentType.
 type PostPlanJSONRequestBody PostPlanJSONBody
@@ -10703,6 +10738,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /api/v1/nodes/{name}/drain (the `PostNodesNameDrain` operationId).
 	PostNodesNameDrain(ctx context.Context, name string, params *PostNodesNameDrainParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostNodesNameForgetWithBody Stop waiting for an absent process, until it runs on this node again
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+	PostNodesNameForgetWithBody(ctx context.Context, name string, params *PostNodesNameForgetParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostNodesNameForget Stop waiting for an absent process, until it runs on this node again
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+	PostNodesNameForget(ctx context.Context, name string, params *PostNodesNameForgetParams, body PostNodesNameForgetJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetNodesNameHealth How a node does, and did
 	//
@@ -13252,6 +13301,40 @@ func (c *Client) GetNodesName(ctx context.Context, name string, params *GetNodes
 // Corresponds with POST /api/v1/nodes/{name}/drain (the `PostNodesNameDrain` operationId).
 func (c *Client) PostNodesNameDrain(ctx context.Context, name string, params *PostNodesNameDrainParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPostNodesNameDrainRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostNodesNameForgetWithBody Stop waiting for an absent process, until it runs on this node again
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+func (c *Client) PostNodesNameForgetWithBody(ctx context.Context, name string, params *PostNodesNameForgetParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostNodesNameForgetRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostNodesNameForget Stop waiting for an absent process, until it runs on this node again
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+func (c *Client) PostNodesNameForget(ctx context.Context, name string, params *PostNodesNameForgetParams, body PostNodesNameForgetJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostNodesNameForgetRequest(c.Server, name, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -25678,6 +25761,118 @@ func NewPostNodesNameDrainRequest(server string, name string, params *PostNodesN
 	return req, nil
 }
 
+// NewPostNodesNameForgetRequest calls the generic PostNodesNameForget builder with application/json body
+func NewPostNodesNameForgetRequest(server string, name string, params *PostNodesNameForgetParams, body PostNodesNameForgetJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostNodesNameForgetRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostNodesNameForgetRequestWithBody constructs an http.Request for the PostNodesNameForget method, with any body, and a specified content type
+func NewPostNodesNameForgetRequestWithBody(server string, name string, params *PostNodesNameForgetParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/nodes/" + pathParam0 + "/forget"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewGetNodesNameHealthRequest constructs an http.Request for the GetNodesNameHealth method
 func NewGetNodesNameHealthRequest(server string, name string, params *GetNodesNameHealthParams) (*http.Request, error) {
 	var err error
@@ -33239,6 +33434,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/nodes/{name}/drain (the `PostNodesNameDrain` operationId).
 	PostNodesNameDrainWithResponse(ctx context.Context, name string, params *PostNodesNameDrainParams, reqEditors ...RequestEditorFn) (*PostNodesNameDrainResponse, error)
 
+	// PostNodesNameForgetWithBodyWithResponse Stop waiting for an absent process, until it runs on this node again
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+	PostNodesNameForgetWithBodyWithResponse(ctx context.Context, name string, params *PostNodesNameForgetParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostNodesNameForgetResponse, error)
+
+	// PostNodesNameForgetWithResponse Stop waiting for an absent process, until it runs on this node again
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+	PostNodesNameForgetWithResponse(ctx context.Context, name string, params *PostNodesNameForgetParams, body PostNodesNameForgetJSONRequestBody, reqEditors ...RequestEditorFn) (*PostNodesNameForgetResponse, error)
+
 	// GetNodesNameHealthWithResponse How a node does, and did
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -38559,6 +38768,46 @@ func (r PostNodesNameDrainResponse) StatusCode() int {
 	return 0
 }
 
+// PostNodesNameForgetResponse200Headers the declared response headers of an HTTP 200 response for PostNodesNameForget
+type PostNodesNameForgetResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostNodesNameForgetResponseDefaultHeaders the declared response headers of an HTTP default response for PostNodesNameForget
+type PostNodesNameForgetResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostNodesNameForgetResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Node
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostNodesNameForgetResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostNodesNameForgetResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostNodesNameForgetResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostNodesNameForgetResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
 // GetNodesNameHealthResponse200Headers the declared response headers of an HTTP 200 response for GetNodesNameHealth
 type GetNodesNameHealthResponse200Headers struct {
 	KonorIndex *string
@@ -43148,6 +43397,32 @@ func (c *ClientWithResponses) PostNodesNameDrainWithResponse(ctx context.Context
 		return nil, err
 	}
 	return ParsePostNodesNameDrainResponse(rsp)
+}
+
+// PostNodesNameForgetWithBodyWithResponse Stop waiting for an absent process, until it runs on this node again
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+func (c *ClientWithResponses) PostNodesNameForgetWithBodyWithResponse(ctx context.Context, name string, params *PostNodesNameForgetParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostNodesNameForgetResponse, error) {
+	rsp, err := c.PostNodesNameForgetWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostNodesNameForgetResponse(rsp)
+}
+
+// PostNodesNameForgetWithResponse Stop waiting for an absent process, until it runs on this node again
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/nodes/{name}/forget (the `PostNodesNameForget` operationId).
+func (c *ClientWithResponses) PostNodesNameForgetWithResponse(ctx context.Context, name string, params *PostNodesNameForgetParams, body PostNodesNameForgetJSONRequestBody, reqEditors ...RequestEditorFn) (*PostNodesNameForgetResponse, error) {
+	rsp, err := c.PostNodesNameForget(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostNodesNameForgetResponse(rsp)
 }
 
 // GetNodesNameHealthWithResponse How a node does, and did
@@ -52643,6 +52918,69 @@ func ParsePostNodesNameDrainResponse(rsp *http.Response) (*PostNodesNameDrainRes
 		response.Headers200 = &headers
 	case true:
 		var headers PostNodesNameDrainResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostNodesNameForgetResponse parses an HTTP response from a PostNodesNameForgetWithResponse call
+func ParsePostNodesNameForgetResponse(rsp *http.Response) (*PostNodesNameForgetResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostNodesNameForgetResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Node
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostNodesNameForgetResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostNodesNameForgetResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
