@@ -10,6 +10,8 @@ export interface CastNode {
   readonly programs?: ProgramsThere
   /** Its program may end and come back. */
   readonly isFragile?: boolean
+  /** Its process may hang, restart or crash in a loop. Such a node never goes offline, which keeps the search small. */
+  readonly isUnstable?: boolean
 }
 
 /** The groups that a policy is played with. */
@@ -26,7 +28,7 @@ const SELECTORS_MAX = 8
 /**
  * Groups in which each thing that a policy can ask of a node is true of some and false of others. For each `where`
  * that it names there is a group with one such node, one with two, and one with none; each `perLabel` gets two values.
- * Beside those, small groups: no node, one node, no programs, some programs, and programs that end.
+ * Beside those, small groups: no node, one node, no programs, some programs, programs that end, and programs that hang or restart.
  *
  * @param asked the machine and the options.
  */
@@ -57,6 +59,7 @@ export function castsFor(asked: unknown, size: number): Casts {
     pair.map(one => ({ ...one, programs: 'none' as const })),
     pair.map((one, place) => (place === 0 ? one : { ...one, programs: 'none' as const })),
     pair.map(one => ({ ...one, isFragile: true })),
+    pair.map(one => ({ ...one, isUnstable: true })),
   ]
   return { all: distinct(all), keepsLabels: spread.length > 0 }
 }

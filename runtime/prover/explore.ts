@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Owed } from '../../actors/vocabulary/counts.ts'
 import type { ActorEvent } from '../../actors/vocabulary/instruction.ts'
 import type { ChecksVerdict } from '../../policies/vocabulary/context.ts'
 import type { Scene } from '../control/verdict-views.ts'
@@ -187,7 +188,10 @@ function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly PlayMove[]
   })
   if (told.offline) return [trouble('comes back', now => stage.liveness(now, node, false))]
   const offer = offerTo(play, one)
-  const troubles = [trouble('goes offline', now => stage.liveness(now, node, true))]
+  const troubles =
+    one.isUnstable === true
+      ? processMoves(stage, one, offer === 'run')
+      : [trouble('goes offline', now => stage.liveness(now, node, true))]
   if (told.programs === 'missing')
     troubles.push(trouble('has its program again', now => stage.program(now, node, 'running')))
   else if (one.isFragile === true)
@@ -198,6 +202,30 @@ function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly PlayMove[]
   if (offer === 'run') return [move(runs, now => stage.report(now, node, 'applied')), refuses, ...troubles]
   if (phase === 'staged') return troubles
   return [move('stages it', now => stage.report(now, node, 'staged')), refuses, ...troubles]
+}
+
+/** A supervisor restarts the process any number of times, at any pace. The agent fails the node at its crash limit. */
+function processMoves(stage: Stage, { node, told }: PlayNode, mayRun: boolean): PlayMove[] {
+  const owing = (words: string, owes: Owed | undefined): PlayMove => ({
+    words: `${node} ${words}`,
+    by: 'node',
+    isTrouble: owes !== undefined,
+    make: now => stage.owes(now, node, owes),
+  })
+  const phase = told.progress?.phase
+  if (told.owes === 'uptime') {
+    const fails = (now: Play): Play => stage.report(now, node, 'rejected')
+    const crashes = {
+      words: `${node} exceeds maxRestarts`,
+      by: 'node',
+      isTrouble: true,
+      make: fails,
+    } as const
+    return [owing('has been up for the whole bake', undefined), crashes]
+  }
+  if (phase === 'applied') return [owing('restarts its process', 'uptime')]
+  const mayHang = mayRun && (phase === undefined || phase === 'staged')
+  return mayHang ? [owing('has a process that hangs', 'acknowledgement')] : []
 }
 
 function answers(stage: Stage, question: 'check' | 'calendar'): readonly PlayMove[] {
@@ -241,21 +269,31 @@ export interface KeyOptions {
  */
 export function keyOf(play: Play, { wavesMax, keepsLabels }: KeyOptions): string {
   const { cohort, counts, stage, activate, paused, committed } = rolloutOf(play)
-  const { wave = 0, offered, verdict, calendar, heard, counts: known } = policyOf(play)
+  const { wave = 0, offered, verdict, calendar, heard, pauseReason, counts: known } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
-    .map(({ node, labels, told, ran, isFragile }) => {
+    .map(({ node, labels, told, ran, isFragile, isUnstable }) => {
       const isChosen = isForAll || cohort?.members?.includes(node) === true
       const kind = isForAll || (isChosen && !keepsLabels) ? '' : JSON.stringify(labels)
-      return [told.progress?.phase, told.offline, told.programs, isFragile, isChosen, ran, kind].join()
+      return [
+        told.progress?.phase,
+        told.offline,
+        told.programs,
+        told.owes,
+        isFragile,
+        isUnstable,
+        isChosen,
+        ran,
+        kind,
+      ].join()
     })
     .sort()
   return JSON.stringify([
     play.run.value,
     play.rollout.value,
     nodes,
-    [stage, activate, paused, committed, play.ending, isForAll || cohort?.to],
-    [Math.min(wave, wavesMax), wave === 1, offered, verdict, calendar?.open, heard],
+    [stage, activate, paused, committed, play.ending, play.isPromoted, isForAll || cohort?.to],
+    [Math.min(wave, wavesMax), wave === 1, offered, verdict, calendar?.open, heard, pauseReason],
     // A machine that takes `FACTS` without `observe` decides on old counters.
     isDeepStrictEqual(known, counts) || known,
     Object.entries(play.deadlines)

@@ -114,6 +114,8 @@ const WHENS: readonly (readonly [string, When])[] = [
         (now, node) => stage.liveness(now, node, false),
       ),
   ],
+  [`${WHO} restarts? (?:its|their) process`, (stage, play, [who = '']) => bake(stage, play, who, 'uptime')],
+  [`${WHO} stays? up for the bake`, (stage, play, [who = '']) => bake(stage, play, who, undefined)],
   [
     '([0-9][0-9a-z.]*) pass(?:es)?',
     (stage, play, [time = '']) => {
@@ -294,4 +296,9 @@ function stateOf({ run }: Play): string {
     value = inner
   }
   return [...names, String(value)].join('.')
+}
+
+function bake(stage: Stage, play: Play, who: string, owes: 'uptime' | undefined): Iterable<Play> {
+  const can = ({ told }: PlayNode): boolean => told.progress?.phase === 'applied' && told.owes !== owes
+  return each(play, who, hasIt, can, (now, node) => stage.owes(now, node, owes))
 }

@@ -4,7 +4,7 @@ import { policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addres
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Counts, CountedNode } from '../../actors/vocabulary/counts.ts'
+import type { Counts, CountedNode, Owed } from '../../actors/vocabulary/counts.ts'
 import { FOLD_VERSION } from '../../actors/vocabulary/fold-version.ts'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../actors/vocabulary/instruction.ts'
@@ -46,6 +46,10 @@ export interface Play {
   readonly ending: Ending | null
   /** How far those had come that were offered it, when the policy committed in the last step. */
   readonly committedOn: Counts | null
+  /** A person has promoted the present wave, which ends its bake on purpose. */
+  readonly isPromoted: boolean
+  /** A node that was still baking when the last step began a wave, committed or handed over. */
+  readonly cutShort: { readonly node: string; readonly isByDeadline: boolean } | undefined
   /** Deadlines that began, or began anew, in the last step. */
   readonly begun: readonly string[]
 }
@@ -58,6 +62,8 @@ const ROLLOUT = rolloutAddress(GROUP, REVISION)
 const RUN = policyRunAddress(GROUP, REVISION)
 /** Messages that one step may cause: a policy and its rollout need a few, and a runaway never ends. */
 const MESSAGES_MAX = 1_000
+/** Intents that take the candidate to more nodes. */
+const ADVANCES: ReadonlySet<string> = new Set(['OFFER', 'STAGE', 'COMMIT', 'PROCEED'])
 const SCENE_NODES_MAX = 12
 const RUNNING_BEFORE: CountedNode = { offline: false, active: 1, digest: null, progress: null }
 
@@ -107,6 +113,19 @@ export class Stage {
       ...told,
       progress: { revision: REVISION, phase },
       active: phase === 'applied' ? REVISION : told.active,
+      owes: undefined,
+    }))
+  }
+
+  /** What the processes of a node owe: they hang, they restarted, or (undefined) they have been up for the bake. */
+  owes(play: Play, node: string, owes: Owed | undefined): Play {
+    return this.#change(play, node, told => ({
+      ...told,
+      ...(owes !== undefined && {
+        progress: { revision: REVISION, phase: owes === 'uptime' ? 'applied' : 'activated' },
+        active: REVISION,
+      }),
+      owes,
     }))
   }
 
@@ -124,6 +143,8 @@ export class Stage {
     const draft = this.#draftOf(play)
     if (event.type === 'CHECKED' || event.type === 'CALENDAR')
       draft.asked.delete(event.type === 'CHECKED' ? 'check' : 'calendar')
+    // Only a node that can restart makes a promoted wave differ from another.
+    draft.isPromoted ||= event.type === 'PROMOTE' && play.nodes.some(({ isUnstable }) => isUnstable === true)
     draft.tell(RUN, event)
     return draft.finish()
   }
@@ -241,6 +262,8 @@ class Draft {
   readonly #begun: string[] = []
   readonly #ended = new Set<string>()
   came: string | undefined
+  isPromoted: boolean
+  #cutShort: string | undefined
   #ending: Ending | null
 
   constructor(
@@ -259,6 +282,7 @@ class Draft {
     this.nowMs = before?.nowMs ?? 0
     this.asked = new Set(before?.asked)
     this.#ending = before?.ending ?? null
+    this.isPromoted = before?.isPromoted ?? false
   }
 
   finish(): Play {
@@ -272,6 +296,11 @@ class Draft {
       asked: [...this.asked],
       ending: this.#ending,
       committedOn: this.#committedOn,
+      isPromoted: this.isPromoted,
+      cutShort:
+        this.#cutShort === undefined
+          ? undefined
+          : { node: this.#cutShort, isByDeadline: this.came !== undefined },
       begun: this.#begun,
     }
   }
@@ -346,6 +375,9 @@ class Draft {
   }
 
   #note({ type }: ActorEvent): void {
+    if (ADVANCES.has(type) && !this.isPromoted)
+      this.#cutShort ??= this.nodes.find(({ told }) => told.owes === 'uptime' && !told.offline)?.node
+    if (type === 'OFFER') this.isPromoted = false
     if (type === 'COMMIT') {
       this.#ending ??= 'committed'
       const { counts, cohort } = this.#rollout.context as RolloutContext

@@ -241,3 +241,67 @@ for (const [mistake, promise, story, config] of BROKEN)
     const told = promises.find(({ name }) => name === promise)?.counterExample
     t.regex(told?.join('; ') ?? JSON.stringify(promises), story)
   })
+
+/** One node bakes, then all nodes bake. `afterBake` are the transitions when the time of the first bake is over. */
+function twoWaves(afterBake: NonNullable<StateConfig['always']>, last: string): StateConfig {
+  const commit = { target: 'settled', actions: 'commit' }
+  const waiting = (guard: string, next: object) => ({
+    always: [rejected, { guard, ...next }],
+    on: { ABORT },
+    after: timeout,
+  })
+  const offer = (to: number | string) => [{ type: 'offer', params: { to } }, 'activate']
+  return {
+    initial: 'beginning',
+    states: {
+      beginning: { always: [{ guard: 'no-nodes', ...commit }, { target: 'one' }] },
+      one: { entry: offer(1), ...waiting('offered-applied', { target: 'baking' }) },
+      baking: { always: rejected, on: { ABORT }, after: { bake: afterBake } },
+      confirming: waiting(last, { target: 'all' }),
+      all: { entry: offer('100%'), ...waiting(last, commit) },
+      ...ends,
+    },
+  }
+}
+
+test('a custom policy that waits for offered-baked before each step is proved', t => {
+  const { verdict, warnings } = verified('machine', { bake: '5m' }, twoWaves('confirming', 'offered-baked'))
+  t.deepEqual({ verdict, warnings }, { verdict: 'proved', warnings: undefined })
+})
+
+test('a custom policy that skips offered-baked on one path is refuted by a restart', t => {
+  const skipping = [{ guard: 'offered-applied', target: 'all' }, { target: 'confirming' }]
+  const { promises } = verified('machine', { bake: '5m' }, twoWaves(skipping, 'offered-baked'))
+  const story = promises.find(({ name }) => name === 'bakes-hold')?.counterExample ?? []
+  t.regex(story.join('; '), /restarts its process; bake later; it advances/)
+})
+
+test('a custom policy whose bake is only a timer stays valid, and gets a warning with the trace', t => {
+  const { verdict, warnings = [] } = verified(
+    'machine',
+    { bake: '5m' },
+    twoWaves('confirming', 'offered-applied'),
+  )
+  t.is(verdict, 'proved')
+  const warning = warnings.find(({ message }) => message.includes('offered-baked'))
+  t.regex(warning?.story?.join('; ') ?? '', /restarts its process; bake later/)
+})
+
+test('the previous version of gradual advances past a restarting process', t => {
+  const policy = resolvePolicy({ name: 'mine', uses: 'gradual', with: { waves: [1, '100%'] } })
+  const steps = provePolicy(
+    { ...(policy as NonNullable<typeof policy>), chart: 'policy:gradual@3' },
+    { nodes: 3 },
+  )
+  let step = steps.next()
+  while (step.done !== true) step = steps.next()
+  t.like(
+    step.value.promises.find(({ name }) => name === 'bakes-hold'),
+    { verdict: 'refuted' },
+  )
+})
+
+test('offered-baked with an invalid crash limit is refused', t => {
+  const problems = checkMachine(twoWaves('confirming', 'offered-baked'), { bake: '5m', maxRestarts: -1 })
+  t.regex(problems[0]?.message ?? '', /offered-baked needs a duration/)
+})

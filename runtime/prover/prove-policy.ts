@@ -1,5 +1,6 @@
 import { appliedOf, type Counts, failedOf, held } from '../../actors/vocabulary/counts.ts'
 import type { ResolvedPolicy } from '../../actors/vocabulary/group-plan.ts'
+import { bakeRulesOf } from '../../policies/kit/bake-options.ts'
 import { machineNamed } from '../../policies/kit/policy-chart.ts'
 import { budgetOf, decidingOf, hasAnswered, neededOf } from '../../policies/vocabulary/guards.ts'
 import { sharedMachines } from '../engine/charts.ts'
@@ -23,6 +24,8 @@ export const POLICY_PROMISES = {
   'leaves-nobody-behind': 'is over only when the candidate is committed, taken back or handed over',
   'abort-works': 'ends when somebody aborts it, in every state',
   'deadlines-hold': 'lets no node put a deadline off for ever',
+  'bakes-hold':
+    'starts no wave and commits nothing while a process has been up for less than its bake, unless a person promotes',
   'can-succeed': 'lets nodes run the candidate and commits it, or hands it over, in some story',
   'uses-every-state': 'has no state that nothing leads to',
 } as const
@@ -44,7 +47,7 @@ export function* provePolicy(
   const { chart } = sharedMachines().machineOf(policy.chart)
   const coverage = new Coverage(chart)
   const stage = new Stage(policy, coverage.machine)
-  const judge = new Judge(stage, policy.then !== undefined)
+  const judge = new Judge(stage, policy)
   const { all, keepsLabels } = castsFor([chart.config, { ...policy.options, then: null }], nodes)
   const exploration = new Exploration(stage, {
     momentsMax,
@@ -64,15 +67,18 @@ export function* provePolicy(
 class Judge {
   readonly #stage: Stage
   readonly #hasNext: boolean
+  readonly #hasBake: boolean
   readonly #broken = new Map<PromiseName, Story>()
   #early: PolicyWarning | undefined
+  #timedBake: PolicyWarning | undefined
   #hasFaulted = false
   /** What some story with nodes came to. */
   readonly #seen = { activated: false, committed: false, handedOver: false }
 
-  constructor(stage: Stage, hasNext: boolean) {
+  constructor(stage: Stage, policy: ResolvedPolicy) {
     this.#stage = stage
-    this.#hasNext = hasNext
+    this.#hasNext = policy.then !== undefined
+    this.#hasBake = bakeRulesOf(policy.options) !== undefined
   }
 
   fault(after: Reached | undefined, ...end: readonly string[]): void {
@@ -83,6 +89,7 @@ class Judge {
   step(step: Reached): void {
     const { play } = step
     if (play.nodes.length === 0) return
+    this.#judgeBake(step)
     const rollout = rolloutOf(play)
     this.#seen.activated ||= rollout.activate
     this.#seen.handedOver ||= play.ending === 'handed-over'
@@ -133,7 +140,7 @@ class Judge {
     })
     if (this.#broken.size > 0) return { verdict: 'refuted', promises, moments: moments.length }
     const warnings = [
-      ...(this.#early ? [this.#early] : []),
+      ...[this.#early, this.#timedBake].filter(warning => warning !== undefined),
       ...(isWhole ? gaps.remarks : []).map(message => ({ message })),
     ]
     return {
@@ -143,6 +150,17 @@ class Judge {
       ...(bounded === undefined ? {} : { bounded }),
       ...(warnings.length === 0 ? {} : { warnings }),
     }
+  }
+
+  /** A policy that never asks for `offered-baked` promises no bake. One that only waits for a deadline gets a warning. */
+  #judgeBake(step: Reached): void {
+    const { cutShort } = step.play
+    if (cutShort === undefined) return
+    const end = `it advances, and a process on ${cutShort.node} has not stayed up for the bake`
+    if (this.#hasBake) return this.#refute('bakes-hold', step, end)
+    const message =
+      'it advances on a deadline, so a crash loop can pass: wait for the guard `offered-baked` as well'
+    if (cutShort.isByDeadline) this.#timedBake ??= { message, ...storyOf(step, end) }
   }
 
   #judgeWhole(moments: readonly Reached[], { unplayed }: Gaps): void {
