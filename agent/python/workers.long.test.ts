@@ -8,7 +8,7 @@ import { ChildProgram } from '../../simulations/kit/child-program.ts'
 import { freePort } from '../../simulations/kit/free-port.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
-import { testWithout } from '../../simulations/kit/test-with.ts'
+import { testWith, testWithout } from '../../simulations/kit/test-with.ts'
 import { serveGroups } from '../socket/testing/serve-groups.ts'
 
 const run = promisify(execFile)
@@ -28,12 +28,15 @@ const declare =
   failure === undefined ? test : testWithout(`Servers for Python cannot be installed here: ${failure}`)
 
 const SHOP = `
+import os
 import konorkestra.sync
 konor = konorkestra.sync.connect("g", "shop", require=True)
 heard = []
 konor.on_change(lambda change: heard.append(change.next["seats"]))
 def app(environ, start):
     start("200 OK", [("Content-Type", "text/plain")])
+    if environ["PATH_INFO"] == "/pid":
+        return [str(os.getpid()).encode()]
     if environ["PATH_INFO"] == "/heard":
         return [str(heard).encode()]
     return [f"{konor.get('seats', 0)} {'stale' if konor.stale else 'fresh'}".encode()]
@@ -87,6 +90,41 @@ for (const [name, command] of Object.entries(SERVERS))
       t.is(end?.what, 'bye')
     },
   )
+
+const testWithUwsgi = await testWith('uwsgi_python3')
+
+testWithUwsgi(
+  'uWSGI without threads replaces a worker after a change has reached the master',
+  async (t, uwsgi) => {
+    const { path, groups } = await serveGroups(t)
+    groups.activate('g', { seats: 10 })
+    const cwd = tempDir(t)
+    writeFileSync(join(cwd, 'shop.py'), SHOP)
+    const address = `127.0.0.1:${await freePort()}`
+    const flags = ['--master', '--die-on-term', '--module', 'shop:app', '--http-socket', address]
+    const env = { ...environment(path, cwd), PYTHONDONTWRITEBYTECODE: '1' }
+    const server = new ChildProgram(t, 'sh', ['-c', 'exec "$@" </dev/null', 'sh', uwsgi, ...flags], {
+      cwd,
+      env,
+    })
+    const ask = (page: string): Promise<string> =>
+      fetch(`http://${address}/${page}`, { signal: AbortSignal.timeout(5_000) }).then(
+        answer => answer.text(),
+        String,
+      )
+    const serves = (seats: number): Promise<unknown> =>
+      server.waitUntil(`it serves ${seats}`, async () => (await ask('')).startsWith(`${seats} `))
+    await serves(10)
+    groups.activate('g', { seats: 11 })
+    await serves(11)
+    const first = await ask('pid')
+    process.kill(Number(first), 'SIGKILL')
+    await serves(11)
+    t.not(await ask('pid'), first)
+    server.signal('SIGTERM')
+    await pollUntil('the server ended', () => !server.running)
+  },
+)
 
 declare('the package passes mypy and pyright, and its tests with all that it can work with', async t => {
   const python = (...args: string[]): Promise<unknown> =>

@@ -31,6 +31,7 @@ const PROGRAMS = {
   prometheus: { debianPackage: 'prometheus', elsewhere: 'https://prometheus.io/download' },
   promtool: { debianPackage: 'prometheus', elsewhere: 'https://prometheus.io/download' },
   serf: { debianPackage: 'serf', elsewhere: 'https://github.com/hashicorp/serf' },
+  uwsgi_python3: { debianPackage: 'uwsgi-plugin-python3', elsewhere: 'https://uwsgi-docs.readthedocs.io' },
 } as const satisfies Readonly<Record<string, Source>>
 
 export type SystemProgramName = keyof typeof PROGRAMS

@@ -22,6 +22,7 @@ from ._client import (
 from ._core import Host, Job
 from ._errors import KonorError
 from ._feed import BYE_S
+from ._fork_safety import pauses_until
 from ._lives import new_mark, why_threads_sleep
 from ._snapshot import Snapshot
 
@@ -102,6 +103,8 @@ class Konor(Client):
         self._here = new_mark()
         try:
             await asyncio.wait_for(self._settled.wait(), self._options.connect_timeout)
+            for pause_s in pauses_until(lambda: self._feed is None or self._feed.is_blocked):
+                await asyncio.sleep(pause_s)
         except asyncio.TimeoutError:
             pass
         except asyncio.CancelledError:

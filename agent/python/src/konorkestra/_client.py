@@ -15,6 +15,7 @@ from typing import Any, TypeVar, overload
 from ._core import Core, Host, Job, Outcome
 from ._errors import DoesNotFit, KonorError, Refused
 from ._feed import BYE_S, Address, Feed
+from ._fork_safety import is_master_without_threads
 from ._lives import new_mark, watch_life, why_threads_sleep
 from ._snapshot import Change, Nothing, Snapshot, aged, now
 from ._threads import Bell, new_lock
@@ -303,6 +304,8 @@ class Client:
     def _join(self) -> None:
         """Makes a forked child a process of its own, where it can be one. Until then it reads what it was born with."""
         lock = self._joining.setdefault(os.getpid(), new_lock())
+        if is_master_without_threads():
+            return
         # While another thread is at it this one goes on: a greenlet that waited here would wait for ever.
         if self._feed is None or time.monotonic() < self._joins_at or not lock.acquire(blocking=False):
             return

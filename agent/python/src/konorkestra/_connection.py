@@ -38,6 +38,7 @@ class Connection:
         self._events: deque[Fields] = deque()
         self._sending = new_lock()
         self._next_id = 1
+        self._is_receiving = False
         self._reader = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
         self._reader.settimeout(REQUEST_TIMEOUT_S)
         try:
@@ -96,6 +97,11 @@ class Connection:
         except (OSError, ValueError):
             return True  # It was closed meanwhile.
 
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the reader is waiting for data that has not arrived. For any thread."""
+        return self._is_receiving and not self.has_unread
+
     def break_off(self) -> None:
         """Wakes the reader with an end of the stream, from any thread."""
         try:
@@ -119,10 +125,13 @@ class Connection:
                     del self._buffer[: 4 + size]
                     return _map(decode(body))
             self._reader.settimeout(max(0.001, deadline - time.monotonic()))
+            self._is_receiving = True
             try:
                 chunk = self._reader.recv(256 * 1024)
             except TimeoutError:
                 return None
+            finally:
+                self._is_receiving = False
             if not chunk:
                 raise KonorError("KONOR_SOCKET_DISCONNECTED", "the connection to the agent broke")
             self.heard_at = time.monotonic()

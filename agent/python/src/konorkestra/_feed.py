@@ -74,6 +74,7 @@ class Feed:
         self._connection: Connection | None = None
         self._measurements = Measurements(self._report)
         self._ended = Gate()
+        self._is_pausing = False
         self._is_idle = has_idle_threads()
         """Then a rollout must not wait for its word, which comes with the next request: it only looks on, and says why."""
 
@@ -83,6 +84,12 @@ class Feed:
         if self._is_idle and (connection := self._connection) is not None and connection.has_unread:
             return False
         return time.monotonic() - self.ran_at < ASLEEP_S
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the thread is waiting for the agent or for its next attempt to connect."""
+        connection = self._connection
+        return self._is_pausing or self.is_over or (connection is not None and connection.is_blocked)
 
     def start(self) -> None:
         start_thread(self._run, f"konor-{self._address.group}")
@@ -147,7 +154,9 @@ class Feed:
             failures = 1 if time.monotonic() - began > STEADY_S else failures + 1
             # Never none at all, and random: clients that lost the agent together should not return together.
             longest = min(PAUSE_MAX_S, PAUSE_MIN_S * 2 ** min(failures - 1, 10))
+            self._is_pausing = True
             self._ended.wait(longest * random.uniform(0.1, 1))
+            self._is_pausing = False
         self.is_over = True
         self._parted(self.problem)
 

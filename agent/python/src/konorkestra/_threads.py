@@ -86,8 +86,15 @@ class Bell:
         self._ear, string = socket.socketpair()
         self._string = _socket.socket(fileno=string.detach())
         self._string.setblocking(False)
+        self._is_waiting = self._is_rung = False
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether a thread is waiting here and has not been woken."""
+        return self._is_waiting and not self._is_rung
 
     def ring(self) -> None:
+        self._is_rung = True
         try:
             self._string.send(b"!")
         except OSError:
@@ -96,10 +103,13 @@ class Bell:
     def wait(self, longest_s: float | None = None) -> None:
         """Returns when it was rung since the last time, or when the time is over."""
         self._ear.settimeout(longest_s)
+        self._is_waiting = True
         try:
             self._ear.recv(4096)
         except TimeoutError:
             pass
+        finally:
+            self._is_waiting = self._is_rung = False
 
     def close(self) -> None:
         self._ear.close()

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import sys
+import threading
+import time
 from types import TracebackType
 
 from ._client import (
@@ -18,6 +20,7 @@ from ._client import (
 from ._core import Core, Host, Job
 from ._errors import KonorError
 from ._feed import BYE_S
+from ._fork_safety import is_master_without_threads, pauses_until
 from ._lives import new_mark, why_threads_sleep
 from ._snapshot import Snapshot
 from ._threads import Bell, Gate, is_patched, start_program_thread, start_thread
@@ -77,6 +80,24 @@ class Konor(Client):
             self.close()
             raise refusal
         self._core.give_out()
+        if is_master_without_threads():
+            self._stop_until_fork()
+        else:
+            for pause_s in pauses_until(self._are_threads_blocked):
+                time.sleep(pause_s)
+
+    def _are_threads_blocked(self) -> bool:
+        # A greenlet does not compete for the interpreter lock.
+        return (self._feed is None or self._feed.is_blocked) and (is_patched() or self._work.is_blocked)
+
+    def _stop_until_fork(self) -> None:
+        """Ends the threads and keeps the values. Each forked worker starts threads of its own."""
+        self.close()
+        for thread in threading.enumerate():
+            if thread.name in ("konor-listeners", f"konor-{self._options.address.group}"):
+                thread.join(BYE_S)
+        self._closed = False
+        self._here = b"\0"
 
     def _run(self) -> None:
         work = self._work = _Work()
@@ -153,6 +174,10 @@ class _Work:
         self.has_slept = False
         """The thread that hears of changes did not run when it should have."""
         self._bell: Bell | None = None
+
+    @property
+    def is_blocked(self) -> bool:
+        return self._bell is not None and self._bell.is_blocked
 
     def begin(self) -> Bell:
         """For the thread of the listeners. Whatever came before this it finds without being woken."""
