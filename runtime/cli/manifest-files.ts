@@ -1,4 +1,4 @@
-import { readdirSync, realpathSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { buffer } from 'node:stream/consumers'
@@ -6,7 +6,7 @@ import { Option } from 'commander'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
 import { SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
-import { refuseTooManyBytes } from '../manifest/manifest-bounds.ts'
+import { MANIFEST_BYTES_MAX, refuseTooManyBytes } from '../manifest/manifest-bounds.ts'
 import type { ManifestSource } from '../manifest/manifest-document.ts'
 import type { Body } from './client/client.ts'
 import { readText, textOf } from './text-file.ts'
@@ -16,10 +16,22 @@ const MANIFEST = /\.(ya?ml|json)$/i
 const OFFER = /\bkind["']?\s*:\s*["']?Offer\b/
 /** What other programs leave beside a person's files: Finder, locks of Emacs, the folders of a mounted ConfigMap. */
 const LEFTOVER = /^(\._|\.#|\.\.)/
+const NEVER_SEARCHED = new Set(['.git', 'node_modules'])
+/** Names that other tools use in a repository: hidden files and folders, and well-known project files. */
+const OF_OTHER_TOOLS = new RegExp(
+  `^(${[
+    '\\..*',
+    '(package|package-lock|composer|deno|renovate|biome|[tj]sconfig(\\..+)?)\\.json',
+    '((docker-)?compose(\\..+)?|pnpm-.+|.+-pipelines|buildspec|cloudbuild|codecov|mkdocs)\\.ya?ml',
+  ].join('|')})$`,
+)
+/** Our `apiVersion` at the top level of a document. A workflow may contain an indented manifest in a script. */
+const OUR_VERSION = /(^\W{0,3}(?<![ \t#])apiVersion'?|"apiVersion")\s*:\s*["']?konor/m
 
 /**
  * The manifests that `-f` names: a file, `-` for standard input, or a directory with everything in it that ends in
- * .yaml, .yml or .json, in the order of the names. An empty directory is refused: it never means "delete everything".
+ * .yaml, .yml or .json, in the order of the names. Files of other tools are skipped, unless they have our
+ * `apiVersion`. An empty directory is refused: it never means "delete everything".
  */
 export async function readManifests(named: readonly string[]): Promise<readonly ManifestSource[]> {
   const sources = (await Promise.all(named.map(sourcesIn))).flat()
@@ -68,18 +80,27 @@ async function sourcesIn(name: string): Promise<readonly ManifestSource[]> {
 }
 
 /** Links are followed, but not into a folder that we are in already: `within` are their real paths. */
-function filesIn(directory: string, within: readonly string[]): string[] {
+function filesIn(directory: string, within: readonly string[], isForeignFolder = false): string[] {
   const real = realpathSync(directory)
   if (within.includes(real)) return []
   return readdirSync(directory)
-    .filter(name => !LEFTOVER.test(name))
+    .filter(name => !LEFTOVER.test(name) && !NEVER_SEARCHED.has(name))
     .sort()
     .flatMap(name => {
       const path = join(directory, name)
-      const found = statSync(path, { throwIfNoEntry: MANIFEST.test(name) })
-      if (found?.isDirectory() === true) return filesIn(path, [...within, real])
-      return MANIFEST.test(name) ? [path] : []
+      const isForeign = isForeignFolder || OF_OTHER_TOOLS.test(name)
+      const found = statSync(path, { throwIfNoEntry: MANIFEST.test(name) && !isForeign })
+      if (found?.isDirectory() === true) return filesIn(path, [...within, real], isForeign)
+      if (found === undefined || !MANIFEST.test(name)) return []
+      return !isForeign || (found.isFile() && found.size <= MANIFEST_BYTES_MAX && hasOurVersion(path))
+        ? [path]
+        : []
     })
+}
+
+function hasOurVersion(file: string): boolean {
+  // Without the zero bytes of UTF-16, ASCII reads the same in every encoding.
+  return OUR_VERSION.test(readFileSync(file, 'latin1').replaceAll('\0', ''))
 }
 
 /** `-f`, repeatable: a file, a directory, or `-`. */

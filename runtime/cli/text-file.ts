@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
-import { decodeText, EncodingFault } from '../manifest/decode-text.ts'
+import { compressionOf, decodeText, EncodingFault } from '../manifest/decode-text.ts'
 
 /**
  * The text of a file that a person wrote, however their editor saved it. `what` is what it should hold; `older` the
@@ -17,7 +17,8 @@ export function readText(file: string, what: string, older?: 'latin1'): string {
   }
   // Latin-1 has no letters from 0x80 to 0x9F: a file with such bytes, as the € of Windows, has another encoding.
   const isLatin = !bytes.includes(0) && !bytes.some(byte => byte >= 0x80 && byte < 0xa0)
-  if (older !== undefined && !isUtf8(bytes) && isLatin) return Buffer.from(bytes).toString(older)
+  if (older !== undefined && !isUtf8(bytes) && isLatin && compressionOf(bytes) === undefined)
+    return Buffer.from(bytes).toString(older)
   return textOf(bytes, file)
 }
 
@@ -29,7 +30,10 @@ export function textOf(bytes: Uint8Array, name: string): string {
     if (!(cause instanceof EncodingFault)) throw cause
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${name} ${cause.message}`, {
       cause,
-      help: 'Editors have it under "Save as", or "Encoding". Then try again: nothing was changed.',
+      help:
+        compressionOf(bytes) !== undefined
+          ? 'Try again with the unpacked file. Nothing was changed.'
+          : 'Editors have it under "Save as", or "Encoding". Then try again: nothing was changed.',
     })
   }
 }

@@ -14,10 +14,28 @@ export function asTyped(source: ManifestSource): ManifestSource {
   return { ...source, text: /^\s*(```|~~~)/.test(text) ? withoutFence(text) : text }
 }
 
+/** The text is returned unchanged if it has prose outside the fences: that prose could be misread as keys. */
 function withoutFence(text: string): string {
   const lines = text.split('\n')
-  const bare = lines.map(line => (FENCE.test(line.trimEnd()) ? '' : line))
-  return bare.join('\n')
+  let isInside = false
+  for (const line of lines) {
+    if (FENCE.test(line.trimEnd())) isInside = !isInside
+    else if (!isInside && !/^\s*(#.*|---)?\s*$/.test(line)) return text
+  }
+  return lines.map(line => (FENCE.test(line.trimEnd()) ? '' : line)).join('\n')
+}
+
+/**
+ * A Markdown fence that `asTyped` did not remove, because other text surrounds it.
+ * An indented fence is not reported: it may be part of a block scalar.
+ */
+export function fenceProblem(text: string): { readonly line: number; readonly message: string } | undefined {
+  const found = /^(`{3,}|~{3,})/m.exec(text)
+  if (found === null) return undefined
+  return {
+    line: text.slice(0, found.index).split('\n').length,
+    message: `this line is a Markdown code fence (${found[0].slice(0, 3)}): keep only the text between the fences`,
+  }
 }
 
 /**

@@ -3,6 +3,19 @@ import { isUtf8 } from 'node:buffer'
 /** How a text was saved that is not what it should be; the message goes on from the name of the file. */
 export class EncodingFault extends Error {}
 
+/** The first bytes of each format, in hex. */
+const COMPRESSED: readonly (readonly [signature: RegExp, what: string])[] = [
+  [/^1f8b/, 'compressed with gzip'],
+  [/^425a683[1-9](314159265359|177245385090)/, 'compressed with bzip2'],
+  [/^fd377a585a00/, 'compressed with xz'],
+  [/^28b52ffd/, 'compressed with zstd'],
+  [/^04224d18/, 'compressed with lz4'],
+  [/^504b(0304|0506)/, 'a compressed zip archive'],
+  [/^377abcaf271c/, 'a compressed 7z archive'],
+  [/^.{514}7573746172(00|202000)/, 'a tar archive'],
+]
+const SIGNATURE_BYTES = 265
+
 const MARKS: readonly (readonly [mark: readonly number[], encoding: string])[] = [
   [[0xff, 0xfe], 'utf-16le'],
   [[0xfe, 0xff], 'utf-16be'],
@@ -13,6 +26,8 @@ const MARKS: readonly (readonly [mark: readonly number[], encoding: string])[] =
  * program saved in the code page of its country is refused (`EncodingFault`): which letters its bytes are is a guess.
  */
 export function decodeText(bytes: Uint8Array): string {
+  const compressed = compressionOf(bytes)
+  if (compressed !== undefined) throw new EncodingFault(`is ${compressed}: unpack it first`)
   const encoding =
     MARKS.find(([mark]) => mark.every((byte, at) => bytes[at] === byte))?.[1] ?? unmarked(bytes)
   if (encoding === 'utf-8' && !isUtf8(bytes)) throw new EncodingFault(faultOf(bytes))
@@ -21,6 +36,12 @@ export function decodeText(bytes: Uint8Array): string {
   } catch {
     throw new EncodingFault(`is ${encoding.toUpperCase()} that breaks off: save it as UTF-8`)
   }
+}
+
+/** For example `compressed with gzip`. Undefined for bytes that are neither compressed nor an archive. */
+export function compressionOf(bytes: Uint8Array): string | undefined {
+  const head = Buffer.from(bytes.subarray(0, SIGNATURE_BYTES)).toString('hex')
+  return COMPRESSED.find(([signature]) => signature.test(head))?.[1]
 }
 
 /** No text has NULs: where every other byte is one, it is UTF-16 whose mark is missing. */

@@ -15,7 +15,7 @@ import {
 import { LEXEMES_MAX, SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
 import { type Problem } from './problems.ts'
 import type { ManifestSource } from './manifest-document.ts'
-import { asTyped } from './as-typed.ts'
+import { asTyped, fenceProblem } from './as-typed.ts'
 import { documentsIn } from './documents-in.ts'
 import { isCode, machineAsDocument, machineInCode } from './machine-in-code.ts'
 import type { Aside, ReadDocument } from './read-document.ts'
@@ -87,6 +87,11 @@ function readYaml(source: ManifestSource, onProblem: OnProblem, isForeign = fals
   for (const document of new Composer({ ...OPTIONS, ...(!isForeign && { schema: 'core' }) }).compose(
     tokens,
   )) {
+    const fence = document.errors.length > 0 ? fenceProblem(source.text) : undefined
+    if (fence !== undefined) {
+      onProblem(fence.line, { pointer: '', message: fence.message })
+      break
+    }
     if (reportSyntax(document, lineAt, onProblem, isForeign)) break
     const asides: Aside[] = []
     const findings: Findings = {

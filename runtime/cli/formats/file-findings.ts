@@ -31,6 +31,10 @@ export class FileFindings {
     this.#notes.set(why, keys.add(key))
   }
 
+  get hasFaults(): boolean {
+    return this.#faultCount > 0
+  }
+
   /** A line for each reason, with its keys in front. */
   get notes(): readonly string[] {
     return [...this.#notes].map(([why, found]) => {

@@ -15,11 +15,15 @@ interface OpenKey {
   readonly lines: string[]
 }
 
+/** A switch such as `skip-networking`, with an optional comment. */
+const BARE_KEY = /^(\w[\w.-]*)(?:\s+[#;].*)?$/
+
 /** What Python, PHP and Windows would each read otherwise. */
 const NOTES = {
   colon: "its colon belongs to the key, which Python's configparser ends there",
   quotes: "without the quotes around it, which Python's configparser would keep",
   breaks: 'its \\n is a line break, which for some programs is a backslash and an n',
+  bare: 'has no value and is read as true, as MySQL and Git read it',
   list: 'a list, as PHP reads it',
   lines: 'over several lines, as Python reads it',
   whole: 'whole, where some programs read only up to its # or ;',
@@ -112,6 +116,13 @@ class IniReader {
   }
 
   #begin(content: string, indent: number, at: number): void {
+    const bare = BARE_KEY.exec(content)?.[1]
+    if (bare !== undefined) {
+      this.#findings.note(bare, NOTES.bare)
+      this.#open = { key: bare, line: at, indent, lines: ['true'] }
+      // A key without a value has no continuation lines.
+      return this.#close()
+    }
     const end = this.#endOfKey(content)
     const key = content.slice(0, Math.max(0, end)).trim()
     if (key === '') {

@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { asTyped } from '../../manifest/as-typed.ts'
+import { asTyped, fenceProblem } from '../../manifest/as-typed.ts'
 import { SYNTAX_DEPTH_MAX, VALUE_DEPTH_MAX } from '../../manifest/manifest-bounds.ts'
 import { typedValue } from '../typed-entries.ts'
 import { FileFindings } from './file-findings.ts'
@@ -39,6 +39,8 @@ export async function readValues(
   const findings = new FileFindings(file)
   const lines = asTyped({ file, text: text.replaceAll('\r\n', '\n') }).text
   const found = await read(format, lines, findings, options)
+  // A .properties reader accepts any line. In the other formats a fence may be part of a multi-line value.
+  if (findings.hasFaults || format === 'properties') refuseFence(lines, file, format)
   findings.throwFaults(format)
   if (isTooDeep(found))
     throw new KonorError(
@@ -50,6 +52,15 @@ export async function readValues(
   if (typeof found === 'object' && found !== null && !Array.isArray(found) && Object.keys(found).length > 0)
     return found as Values
   throw withoutKeys(file, 'holds no keys with values')
+}
+
+/** Reports a Markdown fence instead of the faults that it causes. */
+function refuseFence(text: string, file: string, format: FileFormat): void {
+  const fence = fenceProblem(text)
+  if (fence === undefined) return
+  const findings = new FileFindings(file)
+  findings.refuse(fence.line, fence.message)
+  findings.throwFaults(format)
 }
 
 /** Readers recurse: a tree that is far too deep ends them, and is no fault of the program. */
@@ -152,7 +163,7 @@ const ENDINGS: readonly (readonly [ending: RegExp, format: FileFormat])[] = [
   [/\.ya?ml$/i, 'yaml'],
   [/\.toml$/i, 'toml'],
   [/\.properties$/i, 'properties'],
-  [/\.(ini|cfg)$/i, 'ini'],
+  [/\.(ini|cfg|cnf)$/i, 'ini'],
 ]
 
 /** The format of a file by its name, unless `--as` says it. */

@@ -49,7 +49,13 @@ test('a key of an .ini that stands twice is refused, and a list is a list', t =>
     ['a.ini', '[a]\nb = 1\n[c]\n[a]\nd = 1\n', [4, /began in line 1/]],
     ['a.ini', 'a = 1\n[a]\nb = 1\n', [2, /name of a key/]],
     ['a.ini', 'to[] = a\nto[] = 2\n', { to: ['a', 2] }, 'to'],
-    ['a.ini', 'a = 1\nskip-networking\n', [2, /KEY = true/]],
+    [
+      'a.cnf',
+      '[mysqld]\nskip-networking\n  a = 1\nquick # on\n',
+      { mysqld: { 'skip-networking': true, a: 1, quick: true } },
+      'skip-networking, quick',
+    ],
+    ['a.ini', 'a = 1\nskip networking\n', [2, /KEY = true/]],
   ]))
 
 test('a name that stands twice in a .env or .properties has its last value, and it is said', t =>
@@ -93,6 +99,10 @@ test('YAML is read where 1.1 and 1.2 agree; a text that 1.1 takes for something 
     ['a.yaml', 'a: !!binary aGk=\n', [1, /binary/]],
     ['a.yaml', 'a:\n\tb: 1\n', [2, /begins with a tab/]],
     ['a.yaml', '```yaml\ra: 1\r```', { a: 1 }],
+    ['a.yaml', 'The file:\n```yaml\na: 1\n```\n', [2, /Markdown code fence/]],
+    ['a.yaml', '```yaml\na: 1\n```\nNote: prose\n', [1, /Markdown code fence/]],
+    ['a.properties', 'The file:\n```\na=1\n```\n', [2, /Markdown code fence/]],
+    ['a.yaml', 'a: |\n  ```\n  b\n  ```\n', { a: '```\nb\n```\n' }],
   ]))
 
 test('a time of TOML is the text that stands there, to the microsecond', t =>
