@@ -6,7 +6,7 @@ import type { Entries } from '../../manifest/manifest-document.ts'
 import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
-import { groupNamed, groupsLayering } from '../../engine/lookups.ts'
+import { groupNamed, groupsLayering, groupsThatLayered } from '../../engine/lookups.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { jobView } from './job-view.ts'
@@ -123,15 +123,18 @@ export function versionOutcomes(
 ): readonly GroupOutcome[] {
   const groups = groupsLayering(view, path).filter(({ sets }) => sets.includes(path))
   const toldOf = new Map(ofJob.map(one => [one.group, one]))
-  const names = new Set([...groups.map(({ name }) => name), ...ofJob.map(({ group }) => group)])
+  // A job that changes several paths also reports groups that never layered this one.
+  const former = groupsThatLayered(view, path).filter(({ name }) => toldOf.has(name))
+  const names = new Set([...groups, ...former].map(({ name }) => name))
   return [...names].flatMap(group => {
     const told = toldOf.get(group)
     const revisions = groupNamed(view, group)?.revisions ?? []
     const having = revisions.filter(({ pins }) => pins[path]?.version === version)
     const one = having.find(({ outcome }) => outcome === 'committed') ?? having[0]
     if (one === undefined) {
-      const other = revisions.find(({ revision }) => revision === told?.revision)?.pins[path]
-      return told === undefined || other !== undefined ? [] : [told]
+      // The job's revision has another version of this path, or none.
+      const hasRevision = revisions.some(({ revision }) => revision === told?.revision)
+      return told === undefined || hasRevision ? [] : [told]
     }
     const { revision, outcome } = one
     const reason = told?.outcome === outcome ? told.reason : undefined
