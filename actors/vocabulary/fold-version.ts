@@ -108,6 +108,8 @@ export const SINCE = {
   // Version 12: process health during a bake.
   /** Rollouts count processes that hang or have not been up for the bake, and policies know why they paused. */
   processHealth: 12,
+  /** A promotion that names a wave is refused at any other wave. */
+  promotionNamesWave: 12,
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

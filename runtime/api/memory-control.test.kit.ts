@@ -194,6 +194,10 @@ export function createMemoryControl() {
       group(name)
       return accept(`rollout-${action}`, caller)
     },
+    keepRunning: async (name, caller) => {
+      group(name)
+      return accept('rollout-keep', caller)
+    },
     undoTarget: async () => null,
     // As of one that rolls out already.
     cancelJob: async (id, mode) =>

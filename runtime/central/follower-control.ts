@@ -69,6 +69,7 @@ function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'
     renewSeals: refuse,
     remove: refuse,
     rollout: refuse,
+    keepRunning: refuse,
     undoTarget: refuse,
     rollback: refuse,
     cancelJob: refuse,

@@ -103,17 +103,23 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   const waiting = createWaiting(reads)
   let job = accepted
   let told = ''
+  let blocked: string | undefined
   const tellOrders = createOrderNotes(io)
   if (!hasEnded(job.state)) await client.learnOthers()
   while (!hasEnded(job.state)) {
     if (isOver(job)) {
       io.progress(undefined)
       const byItself =
-        job.needsPerson === true ? job.reason : [...waitingOrders(job), 'it goes on by itself'].join('; ')
+        job.needsPerson === true || job.blockedBy !== undefined
+          ? job.reason
+          : [...waitingOrders(job), 'it goes on by itself'].join('; ')
       const hint = isFrozen(job) ? job.reason : hintOf(job) || byItself
       throw new KonorError('KONOR_CLI_TIMED_OUT', `job ${job.id} is still ${job.state}; ${hint}`)
     }
     tellOrders(job)
+    // A terminal truncates the progress line, which would hide the command.
+    if (io.watched && job.blockedBy?.command !== undefined && job.reason !== blocked) tellStanding(io, job)
+    blocked = job.reason
     const line = await progressLine(reads, job, waiting, io.watched)
     if (io.watched) io.progress(line)
     else if (line !== told) io.note(line)
@@ -150,7 +156,7 @@ export function refuseThrough({ id, state }: JobView): void {
 export function tellStanding(io: Session['io'], job: JobView): void {
   const hint = hintOf(job)
   if (job.needsPerson === true) for (const order of waitingOrders(job)) io.note(order)
-  if (hint === '' && !isFrozen(job)) return
+  if (hint === '' && !isFrozen(job) && job.blockedBy === undefined) return
   io.note(`job ${job.id} is ${job.state}${because(job.reason)}${hint === '' ? '' : `; ${hint}`}`)
 }
 

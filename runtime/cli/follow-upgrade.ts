@@ -46,6 +46,7 @@ export function upgradeRoute(offer: string): string {
 interface SteerOptions {
   readonly wait?: boolean
   readonly policy?: string
+  readonly wave?: number
   readonly plan?: string
   readonly to?: string
 }
@@ -54,7 +55,7 @@ export async function steerUpgrade(
   session: Session,
   offer: string,
   action: UpgradeAction,
-  { wait, policy, plan, to }: SteerOptions,
+  { wait, policy, plan, to, wave }: SteerOptions,
 ): Promise<void> {
   if (plan !== undefined || to !== undefined) {
     const why =
@@ -64,7 +65,7 @@ export async function steerUpgrade(
     throw new KonorError('KONOR_CLI_USAGE', why)
   }
   const route = `${catalog.route(offer)}/${upgradeTail(action)}`
-  const view = await session.client().write<UpgradeView>('POST', route, { body: jsonBody({ policy }) })
+  const view = await session.client().write<UpgradeView>('POST', route, { body: jsonBody({ policy, wave }) })
   if (wait === true && action !== 'pause')
     return followUpgrade(
       session,

@@ -640,6 +640,14 @@ export interface Job {
   }>
   /** it goes on only when somebody resumes or promotes it, or thaws the cluster */
   readonly needsPerson?: boolean
+  readonly blockedBy?: {
+    /** the job at the front of the queue */
+    readonly job: string
+    /** the group whose lock that job holds */
+    readonly group: string
+    /** the command that ends the wait */
+    readonly command?: string
+  }
   /** a job */
   readonly supersededBy?: string
   /** ISO 8601, UTC */
@@ -1556,7 +1564,7 @@ export interface GetNeedsAnswer {
       /** of a rollout that nodes refuse: what it waits for */
       readonly waits?: string
       readonly nodes?: ReadonlyArray<string>
-      readonly verbs?: ReadonlyArray<"promote" | "resume" | "retry" | "abort">
+      readonly verbs?: ReadonlyArray<"promote" | "resume" | "retry" | "abort" | "keep">
       readonly revision?: number
       readonly committed?: number
       readonly held?: ReadonlyArray<{
@@ -1779,6 +1787,11 @@ export interface GroupNodePage {
   readonly items: ReadonlyArray<GroupNode>
   /** cursor of the next page */
   readonly next: string | null
+}
+
+export interface PostGroupsNameRolloutPromoteBody {
+  /** the wave to promote: 409 if the rollout is at another wave */
+  readonly wave?: number
 }
 
 export interface GetGroupsNameUndoAnswer {
@@ -3234,6 +3247,7 @@ export interface PostGroupsNameRolloutPromoteParameters {
   /** read behind a fenced barrier: linearizable */
   readonly fresh?: boolean | undefined
   readonly name: string
+  readonly body?: PostGroupsNameRolloutPromoteBody
 }
 
 export interface PostGroupsNameRolloutAbortParameters {
@@ -3245,6 +3259,14 @@ export interface PostGroupsNameRolloutAbortParameters {
 }
 
 export interface PostGroupsNameRolloutRetryParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+}
+
+export interface PostGroupsNameRolloutKeepParameters {
   /** wait until this replica has folded this TIMELINE-SEQ */
   readonly index?: string | undefined
   /** read behind a fenced barrier: linearizable */
@@ -4428,6 +4450,8 @@ export interface Operations {
   postGroupsNameRolloutAbort(parameters: PostGroupsNameRolloutAbortParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/groups/{name}/rollout/retry`: Retry what was rejected, quarantined or held back */
   postGroupsNameRolloutRetry(parameters: PostGroupsNameRolloutRetryParameters, options?: WriteOptions): Promise<Job>
+  /** `POST /api/v1/groups/{name}/rollout/keep`: Keep the running version after a rollback: declare it as the head of each held path */
+  postGroupsNameRolloutKeep(parameters: PostGroupsNameRolloutKeepParameters, options?: WriteOptions): Promise<Job>
   /** `GET /api/v1/groups/{name}/undo`: The revision whose content an undo would bring back now: `to` of a rollback */
   getGroupsNameUndo(parameters: GetGroupsNameUndoParameters, options?: CallOptions): Promise<GetGroupsNameUndoAnswer>
   /** `POST /api/v1/groups/{name}/rollback`: Roll back: a new revision that restores the pins of revision `to`, or of the one before */
@@ -4756,6 +4780,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   postGroupsNameRolloutPromote: {"method":"POST","path":"/api/v1/groups/{name}/rollout/promote"},
   postGroupsNameRolloutAbort: {"method":"POST","path":"/api/v1/groups/{name}/rollout/abort"},
   postGroupsNameRolloutRetry: {"method":"POST","path":"/api/v1/groups/{name}/rollout/retry"},
+  postGroupsNameRolloutKeep: {"method":"POST","path":"/api/v1/groups/{name}/rollout/keep"},
   getGroupsNameUndo: {"method":"GET","path":"/api/v1/groups/{name}/undo","takesIndex":true},
   postGroupsNameRollback: {"method":"POST","path":"/api/v1/groups/{name}/rollback"},
   getGroupsNameRevisionsRevisionCourse: {"method":"GET","path":"/api/v1/groups/{name}/revisions/{revision}/course","takesIndex":true},

@@ -38,7 +38,7 @@ export interface CaseView {
   /** The nodes that refused or drifted, as far as `reason` names them. */
   readonly nodes?: readonly string[]
   /** The verbs of `konor rollout` that its state allows, the likely one last. */
-  readonly verbs?: readonly ('promote' | 'resume' | 'retry' | 'abort')[]
+  readonly verbs?: readonly ('promote' | 'resume' | 'retry' | 'abort' | 'keep')[]
   /** The revision that it is about, and the one that runs. */
   readonly revision?: number
   readonly committed?: number

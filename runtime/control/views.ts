@@ -4,6 +4,7 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
 import type { Pins, Revision } from '../../actors/vocabulary/revision.ts'
 import type { DeploymentOutcome } from './deployment-views.ts'
+import type { JobBlocker } from './job-blocker.ts'
 import type { ProcessView } from './process-view.ts'
 import type { VersionSkew } from './version-skew.ts'
 
@@ -37,6 +38,7 @@ export interface JobView {
   readonly reason?: string
   /** It goes on only when somebody resumes or promotes it, or thaws the cluster. */
   readonly needsPerson?: true
+  readonly blockedBy?: JobBlocker
   readonly supersededBy?: string
   readonly plan: { readonly digest: Digest | null; readonly steps: readonly StepView[] }
   readonly groups: readonly GroupOutcome[]

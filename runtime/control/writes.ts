@@ -39,8 +39,19 @@ export interface DeclarationWrites {
 
 /** Steering of what is under way. */
 export interface RolloutWrites {
-  /** With `seen` it is refused (`KONOR_ENGINE_VERSION_MOVED`) when the group has come to another revision since. */
-  rollout(group: string, action: RolloutAction, caller: Caller, seen?: number): Promise<JobView>
+  /**
+   * With `seen` it is refused (`KONOR_ENGINE_VERSION_MOVED`) when the group has come to another revision since. With
+   * `wave` it is refused (`KONOR_ENGINE_NOT_POSSIBLE`) when the rollout is at another wave.
+   */
+  rollout(
+    group: string,
+    action: RolloutAction,
+    caller: Caller,
+    seen?: number,
+    wave?: number,
+  ): Promise<JobView>
+  /** Declares the versions that a group runs as the heads of its held paths. `seen` is as in `rollout`. */
+  keepRunning(group: string, caller: Caller, seen?: number): Promise<JobView>
   /** The revision whose content an undo brings back now; null where there is none. */
   undoTarget(group: string): Promise<number | null>
   rollback(group: string, toRevision: number | undefined, caller: Caller, seen?: number): Promise<JobView>

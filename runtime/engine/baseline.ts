@@ -53,13 +53,13 @@ export function runningGroups(view: StateView, path: string, among?: readonly st
  * have different baselines.
  *
  * @param among only these groups are asked.
- * @param isSuperseding the change supersedes the jobs under way, so their edits do not count.
+ * @param without jobs whose edits do not count: those that are `rolling` out, or all that are `open`.
  */
 export function baselineOf(
   preparation: Preparation,
   path: string,
   among?: readonly string[],
-  isSuperseding = false,
+  without?: 'rolling' | 'open',
 ): Entries | undefined {
   const { view } = preparation
   const set = setAt(view, path)
@@ -69,8 +69,10 @@ export function baselineOf(
   // Groups that run the same version and await the same changes have the same entries: these are made once.
   const made = new Map<string, Entries>()
   for (const { group, pin } of running) {
+    const undone = without === 'rolling' ? groupNamed(view, group)?.holder : undefined
     const coming = set.versions.filter(
-      ({ version, job }) => !isSuperseding && version > pin.version && mayStillCome(view, job, group),
+      ({ version, job }) =>
+        without !== 'open' && job !== undone && version > pin.version && mayStillCome(view, job, group),
     )
     const key = [pin.version, ...coming.map(({ version }) => version)].join()
     if (!made.has(key)) made.set(key, entriesAfter(preparation, path, pin, coming))

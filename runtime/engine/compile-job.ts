@@ -44,6 +44,10 @@ export interface JobWish {
   readonly planned?: readonly JobDocument[] | undefined
   /** Groups that run an adopted bundle in place of a set that the job declares, also one that it leaves as it is. */
   readonly adopted?: readonly string[]
+  /** Paths among `documents` that get a new version even if their content equals the head. */
+  readonly redeclared?: readonly string[]
+  /** If no group gets another bundle, the groups commit under `eventual` instead of their own policies. */
+  readonly skipsPolicyIfSame?: boolean
   /** The group that a retry is about. */
   readonly retry?: string
   /**
@@ -72,14 +76,18 @@ export function compileJob(preparation: Preparation, wish: JobWish): CompiledJob
     policies.add(document.policy)
   }
   const observed = within(observe(view, { paths, listed, groups, policies }, soon), wish.only)
-  const { documents, touched, removed, relayered, planned, retry } = wish
-  const desired: Desired = { documents, touched, removed, relayered, planned }
+  const { documents, touched, removed, relayered, planned, redeclared, retry } = wish
+  const desired: Desired = { documents, touched, removed, relayered, planned, redeclared }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
   const entriesOf = entriesIn(preparation, needed)
-  const compiled =
+  const regular =
     retry === undefined
       ? compilePlan(desired, observed, entriesOf)
       : planRetry(retry, observed, entriesOf, touched)
+  const compiled =
+    wish.skipsPolicyIfSame === true && keepsEveryBundle(regular)
+      ? compilePlan(desired, underEventual(observed), entriesOf)
+      : regular
   refuseTooFar(view, compiled.groupPlans)
   refuseTooWide(view, declared, compiled.groupPlans)
   const planBytes = encodePlan(compiled.plan)
@@ -129,6 +137,20 @@ export function sharedOutcomes(
       },
     ]
   })
+}
+
+function keepsEveryBundle({ plan }: Compiled): boolean {
+  return plan.groups.every(({ base, generation }) => base?.digest === generation.digest)
+}
+
+/** Waves and bakes of a bundle that every node already runs would only delay the next change. */
+function underEventual(observed: Observed): Observed {
+  const eventual = resolvePolicy({ name: 'eventual', uses: 'eventual', with: {} })
+  if (eventual === undefined) throw new TypeError('the policy eventual is not built in')
+  const groups = Object.entries(observed.groups).map(
+    ([name, group]) => [name, { ...group, policy: eventual.name }] as const,
+  )
+  return { ...observed, groups: Object.fromEntries(groups), policies: { eventual } }
 }
 
 function within(observed: Observed, only: readonly string[] | undefined): Observed {

@@ -87,6 +87,11 @@ export function changeOf(
   return changeFrom(path, head, entries, labels, { bytes, digest }, isSame)
 }
 
+/** The change that declares the head of a path again, as a new version. It needs no new blob. */
+export function repeatedChangeOf(path: string, head: DeclaredSet): SetChange {
+  return changeFrom(path, head, head.entries, head.labels, canonicalForm(head.entries)).change
+}
+
 /** The change that declares a path for the first time, whatever is there. */
 export function firstChangeOf(path: string, entries: Entries, labels: Labels): PreparedChange {
   return changeFrom(path, UNDECLARED, entries, labels, canonicalForm(entries))

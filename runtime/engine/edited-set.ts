@@ -19,8 +19,12 @@ export interface PathWish {
 export function editedSet(preparation: Preparation, change: EntryChange): ConfigSetDocument {
   const { path, from, set, remove, seal = [], unseal = [] } = change
   const head = declaredSet(preparation, path)
+  // A superseded rollout can end in this very record. The job then starts without compiling again.
+  const without = change.supersede === true ? 'rolling' : undefined
   const before =
-    from === undefined ? (baselineOf(preparation, path) ?? head.entries) : entriesAt(preparation, path, from)
+    from === undefined
+      ? (baselineOf(preparation, path, undefined, without) ?? head.entries)
+      : entriesAt(preparation, path, from)
   const entries = withEdit(before, set, remove)
   refuseUnknown(path, entries, seal, 'give it a value')
   // Unsealing needs the value: otherwise an editor could read what only publishers may reveal.

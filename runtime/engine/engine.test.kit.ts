@@ -31,7 +31,8 @@ import type { ApplyOptions } from '../control/writes.ts'
 import { openKernel } from './open-kernel.ts'
 import { pureSteps } from './pure-steps.ts'
 import { inputOf } from './input-of.ts'
-import { type JobRequest, plainJob, prepareApply, prepareRetry } from './prepare-apply.ts'
+import { type JobRequest, plainJob, prepareApply } from './prepare-apply.ts'
+import { prepareRetry } from './prepare-held.ts'
 import { startStepRunner, type StepRunner } from './step-runner.ts'
 
 export const ADMIN: Caller = { principal: 'key/admin', scopes: ['admin'] }

@@ -1,7 +1,7 @@
 import type { JobInput, JobKind } from '../../actors/job/context.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Caller } from '../control/caller.ts'
 import type { ApplyOptions, EntryChange } from '../control/writes.ts'
@@ -11,7 +11,7 @@ import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
 import type { Blob } from '../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
-import { baselineOf, groupsBehindHead, liveVersions, pathsHeld } from './baseline.ts'
+import { baselineOf, groupsBehindHead, liveVersions } from './baseline.ts'
 import { type CompiledJob, compileJob, headOf, policyNamed } from './compile-job.ts'
 import {
   changeOf,
@@ -23,6 +23,7 @@ import {
   firstChangeOf,
   offerBlobs,
   plannedDocuments,
+  repeatedChangeOf,
   sealedDocuments,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
@@ -41,6 +42,7 @@ import {
   type SetChange,
   WITHDRAW_ACTION,
 } from './routes/declare-body.ts'
+import { pathsToRedeclare } from './redeclare.ts'
 import { refuseDenied } from './rules.ts'
 import { refuseUnfitPolicies } from './upgrade-policy.ts'
 
@@ -58,6 +60,8 @@ export interface JobRequest {
   readonly options: ApplyOptions
   /** In a preview for a key that only reads: that key, whose catalog and teams count for its orders. */
   readonly orderedBy?: string
+  /** As in `JobWish`. */
+  readonly skipsPolicyIfSame?: true
 }
 
 /** An apply as one input, and what it was made of. `from` is left out when the caller may not see what it declares. */
@@ -102,7 +106,8 @@ export function prepareApply(
   const adopted = adoptedGroups(preparation.view, declared, isEdit)
   // Repeated manifests must not bring a rejected version back, but a person who names a key again wants it tried.
   const retry = [...new Set(wishes.flatMap(({ path }) => groupsBehindHead(preparation.view, path)))]
-  const { changes, blobs, unchanged } = newVersions(preparation, request, declared)
+  const redeclared = pathsToRedeclare(preparation.view, declared, wishes, request.options.supersede === true)
+  const { changes, blobs, unchanged, isRepeat } = newVersions(preparation, request, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
   const planned = plannedDocuments(preparation.view, plain, declared)
@@ -113,6 +118,8 @@ export function prepareApply(
     relayered: [],
     planned,
     adopted,
+    redeclared,
+    skipsPolicyIfSame: request.skipsPolicyIfSame === true,
   })
   refuseMovedPlan(compiled, request.options)
   const touched = documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : []))
@@ -129,7 +136,7 @@ export function prepareApply(
     policies: declaredPolicies(preparation, documents),
     ...(plain.length === 0 ? {} : { documents: plain }),
     ...(orders.length > 0 && { orders }),
-    retry: changes.length === 0 ? retry : [],
+    retry: isRepeat ? retry : [],
     idempotency: idempotencyOf(request.caller),
     action: request.action,
     ...(request.options.supersede === true ? { supersede: true } : {}),
@@ -141,8 +148,17 @@ export function prepareApply(
   }
 }
 
-/** The ConfigSets that differ from their heads, as new versions. Throws for entries that do not fit their schema. */
-function newVersions(preparation: Preparation, request: JobRequest, declared: readonly ManifestDocument[]) {
+/**
+ * New versions of the ConfigSets that differ from their heads or are `redeclared`. `isRepeat`: none differs.
+ * Throws for entries that do not fit their schema.
+ */
+function newVersions(
+  preparation: Preparation,
+  request: JobRequest,
+  declared: readonly ManifestDocument[],
+  redeclared: readonly string[],
+) {
+  let isRepeat = true
   const changes: SetChange[] = []
   const blobs: Blob[] = []
   const unchanged = new Set<ManifestDocument>()
@@ -152,9 +168,11 @@ function newVersions(preparation: Preparation, request: JobRequest, declared: re
     const head = declaredSet(preparation, path)
     const changed = changeOf(path, head, entries, labels, sameBehind(preparation.seals, path))
     if (changed === undefined) {
-      unchanged.add(document)
+      if (redeclared.includes(path)) changes.push(repeatedChangeOf(path, head))
+      else unchanged.add(document)
       continue
     }
+    isRepeat = false
     // What is sealed anew is as valid as it was.
     if (request.action !== SEAL_ACTION && request.action !== WITHDRAW_ACTION) {
       const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
@@ -167,7 +185,7 @@ function newVersions(preparation: Preparation, request: JobRequest, declared: re
     changes.push(changed.change)
     blobs.push(...changed.blobs)
   }
-  return { changes, blobs, unchanged }
+  return { changes, blobs, unchanged, isRepeat }
 }
 
 function declaredPolicies(
@@ -211,7 +229,11 @@ function prepareHidden(request: JobRequest, change: SetChange): Prepared {
 }
 
 /** Keys of one path changed, and nothing else that runs, under the version that the caller saw. */
-export function prepareEntries(preparation: Preparation, request: JobRequest, change: EntryChange): Prepared {
+export function prepareEntries(
+  preparation: Preparation,
+  request: JobRequest,
+  change: EntryChange,
+): PreparedApply {
   const { path, from, isRollback } = change
   const named = documentAt(path, {}, change.set)
   // Rights come first: even the error that a version has moved would give a hidden path away.
@@ -219,7 +241,8 @@ export function prepareEntries(preparation: Preparation, request: JobRequest, ch
     return prepareApply(preparation, request, [named])
   refuseMovedVersion(change, declaredSet(preparation, path))
   // Throws if the groups would be left with different baselines: better now than after their rollouts are undone.
-  if (request.options.supersede === true && from === undefined) baselineOf(preparation, path, undefined, true)
+  if (request.options.supersede === true && from === undefined)
+    baselineOf(preparation, path, undefined, 'open')
   // A rollback that names a version wants all of that version.
   const whole = isRollback === true && from !== undefined ? { broughtBack: { path, version: from } } : {}
   return prepareApply(
@@ -286,39 +309,6 @@ export function prepareDeleteDocument(
   return { input: inputOf(request.caller, 'declare', body) }
 }
 
-/**
- * Brings a group's held pins to their heads and lets agents forget their quarantines. While what is held is
- * being rolled out there, only the agents forget: another rollout would wait for this one, and repeat it once it went
- * back.
- */
-export function prepareRetry(preparation: Preparation, request: JobRequest, group: string): Prepared {
-  const found = groupNamed(preparation.view, group)
-  if (found === undefined)
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no group ${group}`, { details: { group } })
-  const held = pathsHeld(preparation.view, found).map(({ path }) => path)
-  const isUnderWay = found.holder !== null && held.length === 0
-  const compiled = isUnderWay ? undefined : compiledRetry(preparation, group)
-  const job: JobInput = {
-    // Only the held paths while a rollout is under way: its candidate may yet be rejected, and is not retried.
-    ...jobOf(request, 'retry', compiled, {
-      touched: found.holder === null ? found.sets : held,
-      relayered: [],
-    }),
-    groups: [group],
-    locks: compiled === undefined ? [] : [`group/${group}`],
-  }
-  const body: DeclareBody = {
-    job,
-    sets: [],
-    groups: [],
-    policies: [],
-    retry: [group],
-    idempotency: idempotencyOf(request.caller),
-    action: request.action,
-  }
-  return { input: inputOf(request.caller, 'declare', body), blobs: compiled?.blobs ?? [] }
-}
-
 /** The id and the fixed part of a job that compiles nothing. */
 export function plainJob(
   request: JobRequest,
@@ -329,17 +319,7 @@ export function plainJob(
   return { ...jobOf(request, kind, undefined, { touched: [], relayered: [] }), groups, locks }
 }
 
-function compiledRetry(preparation: Preparation, group: string): CompiledJob | undefined {
-  try {
-    return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [], retry: group })
-  } catch (thrown) {
-    // Nothing is held back: what is left of a retry is that agents forget their quarantines.
-    if (isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) return undefined
-    throw thrown
-  }
-}
-
-function jobOf(
+export function jobOf(
   { id, caller, options }: JobRequest,
   kind: JobKind,
   compiled: CompiledJob | undefined,

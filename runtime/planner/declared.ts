@@ -39,7 +39,8 @@ export function declareHeads(desired: Desired, observed: Observed): DeclaredHead
     if (document.kind !== 'ConfigSet') continue
     const digest = canonicalForm(document.entries).digest
     entries.set(digest, document.entries)
-    moved.set(document.path, nextHead(digest, headOf(document.path)))
+    const isRedeclared = desired.redeclared?.includes(document.path) === true
+    moved.set(document.path, nextHead(digest, headOf(document.path), isRedeclared))
   }
   for (const path of desired.removed) {
     const head = headOf(path)
@@ -52,8 +53,8 @@ export function declareHeads(desired: Desired, observed: Observed): DeclaredHead
   return { touched, planned: plannedHeads(touched, headOf), entries, headOf, standingOf }
 }
 
-function nextHead(digest: Digest, head: Head | undefined): Head {
-  if (head !== undefined && 'digest' in head && head.digest === digest) return head
+function nextHead(digest: Digest, head: Head | undefined, isRedeclared: boolean): Head {
+  if (!isRedeclared && head !== undefined && 'digest' in head && head.digest === digest) return head
   return { version: (head?.version ?? 0) + 1, digest }
 }
 

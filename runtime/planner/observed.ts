@@ -67,6 +67,8 @@ export interface Desired {
   readonly removed: readonly string[]
   /** What becomes of plain documents: no group depends on them, but the digest of the plan covers them. */
   readonly planned?: readonly JobDocument[] | undefined
+  /** Paths among `documents` that get a new version even if their content equals the head. */
+  readonly redeclared?: readonly string[] | undefined
 }
 
 /**

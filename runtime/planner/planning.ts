@@ -44,6 +44,9 @@ export interface Compiled {
 export interface GroupExplanation {
   readonly group: string
   readonly diff: readonly EntryDiff[]
+  /** The layers that the group has committed, and the layers that the plan gives it. */
+  readonly before: readonly Layer[]
+  readonly after: readonly Layer[]
 }
 
 /** One group whose vector moves, before its bundle is known. */
@@ -69,16 +72,15 @@ export function finishPlan(planning: Planning): Compiled {
   const groupPlans: GroupPlan[] = []
   for (const move of planning.moves.toSorted((a, b) => compareText(a.group, b.group))) {
     const key = move.sets.map(path => `${path} ${move.pins[path]?.digest ?? ''}`).join('\n')
-    const bundle = bundles.get(key) ?? resolveBundle(move.group, layersOf(move, planning.entriesOf))
+    const after = layersOf(move, planning.entriesOf)
+    const bundle = bundles.get(key) ?? resolveBundle(move.group, after)
     bundles.set(key, bundle)
     const committed = move.observed?.committed
-    const before = committed
-      ? layerEntries(layersBefore(committed, planning.entriesOf))
-      : new Map<string, never>()
-    const diff = diffEntries(before, bundle.effective)
+    const before = committed ? layersBefore(committed, planning.entriesOf) : []
+    const diff = diffEntries(layerEntries(before), bundle.effective)
     groups.push(planGroup(move, bundle, diff))
     groupPlans.push(groupPlanOf(move, bundle))
-    explanations.push({ group: move.group, diff })
+    explanations.push({ group: move.group, diff, before, after })
   }
   const { documents = [] } = planning
   const plan = sealPlan({

@@ -17,7 +17,7 @@ testInBrowser('a question that was left open releases no later wave', async (t, 
     .getByRole('dialog')
     .getByRole('button', { name: /^Promote / })
     .click()
-  await person.sees(/gone on from wave 1 to wave 2/)
+  await person.sees(/cannot promote wave 1: .* is at wave 2/)
   t.like(await fleet.ask('GET', 'groups/checkout'), { rollout: { wave: rollout?.wave } })
 })
 

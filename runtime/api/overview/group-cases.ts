@@ -3,6 +3,7 @@ import { BY_SOMEBODY } from '../../analytics/watch-rollouts.ts'
 import type { CaseView, NeedKind } from '../../control/overview-views.ts'
 import type { StateReads } from '../../control/reads.ts'
 import type { GroupNodeView, GroupView } from '../../control/views.ts'
+import { canKeepRunning } from '../../kinds/group/held.ts'
 import { spreadOf } from '../../kinds/group/spread.ts'
 
 /** Something that needs somebody. Cases of one kind and cause are one item. */
@@ -24,9 +25,10 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     cause: view.job ?? name,
     view: { name, ...(committed && { committed: committed.revision }), ...view },
   })
+  const afterRollback = canKeepRunning(group) ? (['retry', 'keep'] as const) : (['retry'] as const)
   if (state === 'degraded') {
     const job = wentBack?.job ?? committed?.job
-    return one('group-degraded', { reason: group.reason ?? '', verbs: ['retry'], ...(job && { job }) })
+    return one('group-degraded', { reason: group.reason ?? '', verbs: afterRollback, ...(job && { job }) })
   }
   if (rollout !== undefined && candidate !== undefined) {
     const { revision, job, startedAt: at, needsPerson, waitsFor } = rollout
@@ -52,7 +54,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     const isByItself = (outcome === 'rolled-back' || outcome === 'failed') && !BY_SOMEBODY.test(reason)
     return one(isByItself ? 'went-back' : 'group-held', {
       reason: isByItself ? reason : '',
-      verbs: ['retry'],
+      verbs: afterRollback,
       held,
       ...(job !== undefined && { job }),
       ...(revision !== undefined && { revision }),

@@ -102,32 +102,55 @@ const SUMMARIES: Readonly<Record<RolloutAction, string>> = {
 
 const ACTIONS = Object.keys(SUMMARIES) as RolloutAction[]
 
+const promotion = nullable(
+  object(
+    {},
+    {
+      wave: {
+        ...integer,
+        minimum: 1,
+        description: 'the wave to promote: 409 if the rollout is at another wave',
+      },
+    },
+  ),
+)
+
 /**
  * Controls of a rollout address the job that holds the group's lock: they never queue behind it. `If-Match` names the
  * revision that somebody saw when they decided.
  */
 export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
+  const common = { tag: 'rollouts', params, answers: jobAnswers }
   for (const action of ACTIONS)
-    app.post<ByName>(
+    app.post<ByName & { Body: { readonly wave?: number } | null | undefined }>(
       `/api/v1/groups/:name/rollout/${action}`,
       {
         config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
-        schema: routeSchema({ tag: 'rollouts', summary: SUMMARIES[action], params, answers: jobAnswers }),
+        schema: routeSchema({
+          ...common,
+          summary: SUMMARIES[action],
+          ...(action === 'promote' && { body: promotion }),
+        }),
       },
-      async (request, reply) =>
-        answerJob(
-          context,
-          request,
-          reply,
-          await control.rollout(
-            request.params.name,
-            action,
-            callerOf(request),
-            demandedVersion(request.headers),
-          ),
-        ),
+      async (request, reply) => {
+        const seen = demandedVersion(request.headers)
+        const wave = action === 'promote' ? request.body?.wave : undefined
+        const job = await control.rollout(request.params.name, action, callerOf(request), seen, wave)
+        return answerJob(context, request, reply, job)
+      },
     )
+
+  const summary = 'Keep the running version after a rollback: declare it as the head of each held path'
+  app.post<ByName>(
+    '/api/v1/groups/:name/rollout/keep',
+    { schema: routeSchema({ ...common, summary }) },
+    async (request, reply) => {
+      const seen = demandedVersion(request.headers)
+      const job = await control.keepRunning(request.params.name, callerOf(request), seen)
+      return answerJob(context, request, reply, job)
+    },
+  )
 
   const undo = routeSchema({
     tag: 'rollouts',

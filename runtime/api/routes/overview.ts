@@ -36,7 +36,7 @@ const oneCase = object(
   {
     waits: text('of a rollout that nodes refuse: what it waits for'),
     nodes: array(text('a node that the reason names')),
-    verbs: array(oneOf('promote', 'resume', 'retry', 'abort')),
+    verbs: array(oneOf('promote', 'resume', 'retry', 'abort', 'keep')),
     revision: integer,
     committed: integer,
     held: heldPaths,

@@ -93,6 +93,10 @@ const job = object(
       ...boolean,
       description: 'it goes on only when somebody resumes or promotes it, or thaws the cluster',
     },
+    blockedBy: object(
+      { job: text('the job at the front of the queue'), group: text('the group whose lock that job holds') },
+      { command: text('the command that ends the wait') },
+    ),
     supersededBy: text('a job'),
     finishedAt: time,
     message: text('why it was asked for'),

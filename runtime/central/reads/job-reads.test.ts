@@ -68,7 +68,8 @@ test('a queued job says what it waits for', async t => {
   const first = await cluster.apply('g')
   const second = await cluster.apply('g')
   const queued = cluster.reads.job(second)
-  t.like(queued, { state: 'queued', reason: `waits for the lock group/g, held by job ${first}` })
+  t.like(queued, { state: 'queued', blockedBy: { job: first, group: 'g' } })
+  t.true(queued.reason?.startsWith(`waits for the lock group/g, held by job ${first}, which `))
   t.is(queued.plan.steps[0]?.state, 'pending')
   t.deepEqual(queued.groups, [{ group: 'g', revision: null, outcome: 'pending' }])
   await cluster.leader.do({

@@ -2,7 +2,6 @@ import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../.
 import {
   groupAddress,
   jobAddress,
-  lockAddress,
   policyRunAddress,
   rolloutAddress,
 } from '../../../actors/vocabulary/addresses.ts'
@@ -14,6 +13,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { areOrdersHeld, ordersOfJob, ordersText } from './deployment-reads.ts'
 import { stateText } from './look-up.ts'
+import { holderOf, queueWait } from './queue-wait.ts'
 import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
 
@@ -32,7 +32,8 @@ export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: n
   const job = contextOf(record)
   const state = jobStateOf(view, record)
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
-  const reason = frozen ?? ownReason(view, record, job) ?? queueText(view, record, job)
+  const wait = queueWait(view, record)
+  const reason = frozen ?? ownReason(view, record, job) ?? wait?.reason
   const isStill = needsPerson(view, record)
   const orders = ordersOfJob(view, job)
   return {
@@ -41,6 +42,7 @@ export function jobView(view: StateView, record: ActorRecord<'job'>, timeline: n
     state,
     ...(reason === undefined ? {} : { reason }),
     ...(isStill ? { needsPerson: true as const } : {}),
+    ...(wait?.blockedBy && { blockedBy: wait.blockedBy }),
     ...supersededBy(job),
     plan: {
       digest: job.plan?.digest ?? null,
@@ -103,11 +105,6 @@ function needsPerson(view: StateView, record: ActorRecord<'job'>): boolean {
   return holder !== undefined && holder !== record && needsPerson(view, holder)
 }
 
-function holderOf(view: StateView, { locks, held }: JobContext): string | undefined {
-  const resource = locks[held]
-  return resource === undefined ? undefined : (contextAt(view, lockAddress(resource))?.holder ?? undefined)
-}
-
 /** The groups that a job is about, whether or not it came to roll them out. */
 export function groupsOfJob(job: JobContext): ReadonlySet<string> {
   return new Set([...job.groups, ...plannedGroups(job), ...job.outcomes.map(({ group }) => group)])
@@ -118,17 +115,6 @@ function refusalsOf(view: StateView, group: string, revision: number | null): st
   if (revision === null) return undefined
   const refusals = contextAt(view, rolloutAddress(group, revision))?.refusals ?? []
   return refusals.length === 0 ? undefined : refusals.join('; ')
-}
-
-/** In a queue, what it waits for: the lock and the job that holds it. */
-function queueText(view: StateView, record: ActorRecord, job: JobContext): string | undefined {
-  const resource = job.locks[job.held]
-  if (stateText(record) !== 'locking' || resource === undefined) return undefined
-  const holder = holderOf(view, job)
-  if (holder === undefined) return `waits for the lock ${resource}`
-  const ahead = contextAt(view, jobAddress(holder))
-  const frozen = ahead && frozenJob(view, ahead)
-  return `waits for the lock ${resource}, held by job ${holder}${frozen === undefined ? '' : `, ${frozen}`}`
 }
 
 /** The revision that a job rolled out before it went back. The outcome names the one that came in its place. */

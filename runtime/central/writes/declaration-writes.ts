@@ -10,6 +10,7 @@ import type { Preparation, Prepared } from '../../engine/leader.ts'
 import {
   type JobRequest,
   plainJob,
+  type PreparedApply,
   prepareApply,
   prepareDeleteDocument,
   prepareDeleteSet,
@@ -19,7 +20,7 @@ import { type DeclareBody, ROLLBACK_ACTION } from '../../engine/routes/declare-b
 import { quotasExceeded } from '../../engine/routes/quotas.ts'
 import { idleSelectors, lossesOf, movesOf } from '../../engine/selection.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
-import { hiddenFrom, kept } from '../../governance/reader.ts'
+import { hiddenFrom, kept, readerOf } from '../../governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
 import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
 import { checkDocuments } from '../../prover/prove-documents.ts'
@@ -30,6 +31,7 @@ import {
   withOfferFiles,
   withoutEnginePlans,
 } from './deployment-writes.ts'
+import { layerWarnings } from './layer-warnings.ts'
 import { previewOf } from './preview.ts'
 import { refuseUnfit, refuseUsed } from './refusals.ts'
 import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
@@ -61,9 +63,11 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const asked = jobRequest(context, caller, 'apply', options)
       const rules = rulesChanged(leader.view, documents)
       let losses: readonly string[] = []
+      let prepared: PreparedApply | undefined
       const job = await submitJob(context, asked, preparation => {
         losses = lossesOf(movesOf(preparation.view, declaredGroups(documents)))
-        return prepareApply(preparation, asked, documents)
+        prepared = prepareApply(preparation, asked, documents)
+        return prepared
       })
       const broken = await valuesThatBreak(context, caller.principal, documents, rules)
       const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
@@ -71,6 +75,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       return warned(job, [
         ...mistakes,
         ...losses,
+        ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
         ...idleSelectors(leader.view, documents),
         ...deploymentWarnings(leader.view, caller.principal, documents),
         ...broken,
@@ -83,12 +88,17 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const { supersede = false, isRollback } = change
       const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
       const asked = jobRequest(context, caller, action, { supersede })
+      let prepared: PreparedApply | undefined
       const job = await submitJob(context, asked, preparation => {
         const isUndo = isRollback === true && change.from === undefined
         const from = isUndo ? { from: versionBefore(preparation.view, change.path) } : {}
-        return prepareEntries(preparation, asked, { ...change, ...from })
+        prepared = prepareEntries(preparation, asked, { ...change, ...from })
+        return prepared
       })
-      return warned(job, await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }]))
+      return warned(job, [
+        ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
+        ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
+      ])
     },
     async remove(kind, name, ifMatchVersion, caller, { force = false } = {}) {
       const asked = jobRequest(context, caller, `${kind}.delete`)
@@ -163,11 +173,12 @@ function dryRunWrites(
   ): Promise<DryRunView> => {
     // Without its idempotency key: the apply itself may follow under that.
     const asked = { ...jobRequest(context, { principal, scopes }, 'apply', options), orderedBy: shownTo }
-    const { preview, orders } = await dryRunJob(context, asked, preparation => {
+    const { preview, orders, from } = await dryRunJob(context, asked, preparation => {
       const { from, ...prepared } = prepareApply(preparation, asked, documents)
       if (shownTo !== principal) refuseOverQuota(preparation, shownTo, prepared)
       return {
         ...prepared,
+        from,
         orders: from?.orders ?? [],
         preview: from && previewOf(preparation, documents, from),
       }
@@ -176,6 +187,7 @@ function dryRunWrites(
     const rules = rulesChanged(context.leader.view, documents)
     const broken = [
       ...(await valuesThatBreak(context, shownTo, documents, rules)),
+      ...layerWarnings(from, readerOf(context.leader.view, shownTo)),
       ...policyWarnings(context.leader.view, documents),
       ...deploymentWarnings(context.leader.view, shownTo, documents),
     ]

@@ -4,7 +4,9 @@ import type { RolloutWrites } from '../../control/writes.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
 import { groupNamed } from '../../engine/lookups.ts'
-import { type JobRequest, plainJob, prepareRetry } from '../../engine/prepare-apply.ts'
+import { type JobRequest, plainJob } from '../../engine/prepare-apply.ts'
+import { prepareKeep, prepareRetry } from '../../engine/prepare-held.ts'
+import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/look-up.ts'
@@ -17,7 +19,7 @@ import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes
 export function rolloutWrites(context: WritesContext): RolloutWrites {
   const { leader, reads } = context
   return {
-    async rollout(group, action, caller, seen) {
+    async rollout(group, action, caller, seen, wave) {
       if (action === 'retry') {
         const asked = jobRequest(context, caller, 'rollout.retry')
         return submitJob(context, asked, preparation => prepareRetry(preparation, asked, group))
@@ -31,12 +33,17 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
             group,
             action,
             ...(seen === undefined ? {} : { seen }),
+            ...(wave === undefined ? {} : { wave }),
             idempotency: idempotencyOf(caller),
           })
       // Repeated, it is answered with the job that it was about, which may have ended since.
       const { job = holder } = (answer?.body ?? {}) as { readonly job?: string }
       if (job === undefined || job === null) throw notFound('rollout of group', group)
       return reads.job(job)
+    },
+    async keepRunning(group, caller, seen) {
+      const asked = jobRequest(context, caller, ROLLBACK_ACTION)
+      return submitJob(context, asked, preparation => prepareKeep(preparation, asked, group, seen))
     },
     undoTarget: group =>
       withBlobs(leader, preparation => {

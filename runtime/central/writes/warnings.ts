@@ -164,7 +164,7 @@ function texts(found: ReadonlyMap<string, readonly string[]>): readonly string[]
 }
 
 /** `a, b and 3 more`. */
-function named(names: readonly string[], most: number): string {
+export function named(names: readonly string[], most: number): string {
   const more = names.length - most
   return `${names.slice(0, most).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

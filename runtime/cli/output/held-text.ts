@@ -2,7 +2,7 @@ import type { GroupView, HeldView, JobView, WentBackView } from '../../control/v
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../control/reads.ts'
 import type { Body, Client } from '../client/client.ts'
-import { untilEnded } from '../follow-job.ts'
+import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'
 
 /** A held path in one line: what nodes go on with, what was declared, and what ends it. */
@@ -46,12 +46,35 @@ export async function findHeld(client: Client, job: JobView, body: Body): Promis
   )
 }
 
+/**
+ * Prints the job of an edit. An edit that repeats a queued value has nothing to do itself, so this names the job that
+ * delivers the value, and `--wait` follows that job.
+ */
+export async function finishEdit(
+  session: Session,
+  client: Client,
+  job: JobView,
+  path: string,
+  options: { readonly wait?: boolean },
+): Promise<void> {
+  const isQuiet = session.settings.isOn('quiet') && options.wait !== true
+  const groups = job.groups.length > 0 || isQuiet ? [] : await client.list<GroupView>('/api/v1/groups')
+  const edited = `/${path.replaceAll(/^\/+|\/+$/g, '')}`
+  const queued = groups.flatMap(({ name, held }) =>
+    held.filter(one => one.path === edited && one.job !== undefined).map(one => ({ ...one, group: name })),
+  )
+  if (options.wait === true) await refuseHeld(session, client, queued)
+  else tellHeld(session, queued)
+  await finishWrite(session, client, job, options)
+}
+
 export function tellHeld({ io }: Pick<Session, 'io'>, held: readonly HeldBack[]): void {
   for (const one of held) {
     const { group, path, head, job } = one
     if (job === undefined) {
       io.note(`${path} is declared as version ${head}, but ${group} went back from it and ${runs(one)}`)
       io.note(`  try it there again with: konor rollout retry ${group}`)
+      if (one.pinned !== null) io.note(`  or keep the running version with: konor rollout keep ${group}`)
     } else io.note(`${path} is declared as version ${head} already: ${group} gets it with job ${job}`)
   }
 }

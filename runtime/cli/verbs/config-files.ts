@@ -8,7 +8,7 @@ import { API_VERSION } from '../../manifest/schemas.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 import { type Client, jsonBody } from '../client/client.ts'
-import { finishWrite } from '../follow-job.ts'
+import { finishEdit } from '../output/held-text.ts'
 import {
   FILE_FORMATS,
   type FileFormat,
@@ -98,7 +98,7 @@ function declareImport(config: Command): void {
       })
       await tell(job)
       tellWarnings(session.io, job)
-      await finishWrite(session, client, job, options)
+      await finishEdit(session, client, job, path, options)
     })
   teach(verb, {
     examples: [
@@ -195,6 +195,9 @@ async function valuesIn(
   { as, string: asText = false, expand: isExpanded = false, comments }: ImportOptions,
   note: (text: string) => void,
 ): Promise<Values> {
+  // Read first: the name of a compressed file has no known format, and that error would hide the cause.
+  if (as === undefined && /\.(t?gz|bz2|xz|zst|lz4|zip|7z|tar)$/i.test(file))
+    readText(file, 'the configuration')
   const format = formatOf(file, as)
   if (isExpanded && format !== 'env')
     throw new KonorError('KONOR_CLI_USAGE', `--expand: ${file} is ${format}, and only .env files refer so`)

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import type { HistoryView, JobView, KeyView, PathView } from '../../control/views.ts'
 import { type Client, jsonBody } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
-import { finishWrite } from '../follow-job.ts'
+import { finishEdit } from '../output/held-text.ts'
 import { configRoute } from '../things/config-sets.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
@@ -228,7 +228,7 @@ async function change(command: Command, edit: Edit, options: WriteOptions): Prom
   })
   await tell(job)
   tellWarnings(session.io, job)
-  await finishWrite(session, client, job, options)
+  await finishEdit(session, client, job, path, options)
 }
 
 /** The address of one key, whatever is in its name. */

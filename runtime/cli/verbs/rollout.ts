@@ -28,6 +28,7 @@ interface SteerOptions {
   readonly plan?: string
   readonly to?: string
   readonly policy?: string
+  readonly wave?: number
 }
 
 export function declareRollout(program: Command): void {
@@ -42,6 +43,7 @@ export function declareRollout(program: Command): void {
   for (const [action, summary] of Object.entries(ACTIONS))
     declareAction(rollout, action as RolloutAction, summary)
   declareUndo(rollout)
+  declareKeep(rollout)
   teach(rollout, {
     examples: [['konor rollout status payments-prod', 'follow it to its end']],
     next: 'konor describe group GROUP shows each node.',
@@ -124,6 +126,7 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
       const job = await client.write<JobView>(
         'POST',
         `/api/v1/groups/${encodeURIComponent(group)}/rollout/${action}`,
+        options.wave === undefined ? {} : { body: jsonBody({ wave: options.wave }) },
       )
       // An abort is meant to make its job fail.
       const fine = action === 'abort' ? 'any-end' : 'success'
@@ -132,7 +135,11 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
       if (action === 'abort') refuseThrough(ended)
     })
   if (action === 'promote')
-    verb.option('--plan <digest>', 'of a deployment: refuse unless this is the plan at the gate')
+    verb
+      .option('--plan <digest>', 'of a deployment: refuse unless this is the plan at the gate')
+      .option('--wave <number>', 'refuse unless the rollout is at this wave', text =>
+        positiveInteger('--wave', 'a wave number', text),
+      )
   teach(verb, {
     examples: [[`konor rollout ${action} payments-prod`, summary]],
     next: 'konor rollout status GROUP.',
@@ -156,7 +163,9 @@ function declareUndo(rollout: Command): void {
       if (isDeployment(group)) return steerDeployment(session, group, 'undo', options)
       const client = session.client()
       const tell = options.to === undefined ? await watchUndo(session, client, group) : undefined
-      const body = jsonBody(options.to === undefined ? {} : { to: revisionOf(options.to) })
+      const body = jsonBody(
+        options.to === undefined ? {} : { to: positiveInteger('--to', 'a revision', options.to) },
+      )
       const job = await client.write<JobView>(
         'POST',
         `/api/v1/groups/${encodeURIComponent(group)}/rollback`,
@@ -172,6 +181,32 @@ function declareUndo(rollout: Command): void {
       ['konor rollout undo payments-prod --to 12', 'to what revision 12 had'],
     ],
     next: 'konor describe group GROUP shows what is held back until somebody touches it.',
+  })
+}
+
+function declareKeep(rollout: Command): void {
+  const keep = rollout
+    .command('keep')
+    .summary('after a rollback, declare the running version as the head')
+    .description(
+      'Declares the versions that the group runs as the heads of its held paths. The rejected values stay in the history. No process receives other values.',
+    )
+    .argument('<group>', 'the name of a group')
+    .option('--wait', 'follow the job to its end')
+    .action(async (group: string, options: SteerOptions, command: Command) => {
+      if (group.includes('/'))
+        throw new KonorError('KONOR_CLI_USAGE', `keep takes the name of a group, not ${group}`)
+      const session = await openSession(command)
+      const client = session.client()
+      const job = await client.write<JobView>(
+        'POST',
+        `/api/v1/groups/${encodeURIComponent(group)}/rollout/keep`,
+      )
+      await finishWrite(session, client, job, options)
+    })
+  teach(keep, {
+    examples: [['konor rollout keep payments-prod --wait', 'discard the change that was rolled back']],
+    next: 'konor config history PATH shows the versions.',
   })
 }
 
@@ -191,6 +226,8 @@ async function steerDeployment(
       'KONOR_CLI_USAGE',
       `${action} takes a group; a deployment has promote, abort, retry and undo`,
     )
+  if (options.wave !== undefined)
+    throw new KonorError('KONOR_CLI_USAGE', '--wave: a deployment has no waves. Use --plan instead')
   if (options.to !== undefined)
     throw new KonorError(
       'KONOR_CLI_USAGE',
@@ -203,8 +240,8 @@ async function steerDeployment(
   if (action === 'abort') refuseThrough(ended)
 }
 
-function revisionOf(text: string): number {
-  const revision = Number(text)
-  if (Number.isSafeInteger(revision) && revision > 0) return revision
-  throw new KonorError('KONOR_CLI_USAGE', `--to: expected a revision, got ${JSON.stringify(text)}`)
+function positiveInteger(flag: string, what: string, text: string): number {
+  const number = Number(text)
+  if (Number.isSafeInteger(number) && number > 0) return number
+  throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected ${what}, got ${JSON.stringify(text)}`)
 }

@@ -1,11 +1,17 @@
-import { groupAddress, jobAddress, policyRunAddress } from '../../../actors/vocabulary/addresses.ts'
+import {
+  groupAddress,
+  jobAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobInput } from '../../../actors/job/context.ts'
-import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import { acceptJob, tooMany } from './declare.ts'
 import { rollbackTarget } from './group-rights.ts'
 import { remember, settledBefore } from './idempotency.ts'
@@ -16,7 +22,12 @@ import { notFound, refuse } from './refusals.ts'
  * name. An abort that the policy would not carry out goes past it: a person gets out of any machine.
  */
 export const controlRoute: Route = (view, input, at, position) => {
-  const { group, action, seen } = input.body as { group: string; action: string; seen?: number }
+  const { group, action, seen, wave } = input.body as {
+    group: string
+    action: string
+    seen?: number
+    wave?: number
+  }
   const audit: Audit = { action: `rollout.${action}`, resource: groupAddress(group), detail: {} }
   // A promotion that is sent again must not promote the next wave.
   const settled = settledBefore(view, input, position)
@@ -32,6 +43,11 @@ export const controlRoute: Route = (view, input, at, position) => {
     const message = `group ${group} is ${typeof state === 'string' ? state : 'rolling'}: there is no rollout to ${action}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state }, audit)
   }
+  const otherWave =
+    wave !== undefined && position.foldVersion >= SINCE.promotionNamesWave
+      ? refuseOtherWave(view, { group, revision, wave }, audit)
+      : undefined
+  if (otherWave !== undefined) return otherWave
   const whenAccepted = remember(view, input, position, holder === null ? {} : { job: holder })
   const run = policyRunAddress(group, revision)
   if (
@@ -47,6 +63,19 @@ export const controlRoute: Route = (view, input, at, position) => {
     instructions: [tell(run, { type: action.toUpperCase(), expectsReply: true })],
     whenAccepted,
   }
+}
+
+/** Two people who both promote the same wave must not release two waves. */
+function refuseOtherWave(
+  view: StateView,
+  { group, revision, wave }: { readonly group: string; readonly revision: number; readonly wave: number },
+  audit: Audit,
+): Routed | undefined {
+  const found = contextAt(view, rolloutAddress(group, revision))?.cohort?.wave ?? null
+  if (found === wave) return undefined
+  const where = found === null ? 'has not started a wave' : `is at wave ${found}`
+  const message = `cannot promote wave ${wave}: the rollout of group ${group} ${where}`
+  return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, expected: wave, found }, audit)
 }
 
 /** Whether an abort would end the policy, with taking the candidate back as the first thing that it asks for. */

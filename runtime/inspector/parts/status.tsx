@@ -106,7 +106,8 @@ export function Shape({ tone }: { readonly tone: Tone }) {
 }
 
 const JOB = /(?<=\bjob )([0-9a-z]{26})\b/
-const COMMAND = /\b(konor rollout [a-z]+ \/?[a-z0-9](?:[\w./-]*\w)?|konor thaw)/
+const COMMAND =
+  /\b(konor rollout [a-z]+ \/?[a-z0-9](?:[\w./-]*\w)?|konor job cancel [0-9a-z]{26}(?: --abort)?|konor thaw)/
 const GOES_ON = /\bkonor rollout (promote|resume) (\/?[a-z0-9](?:[\w./-]*\w)?)/
 
 interface ReasonProps {

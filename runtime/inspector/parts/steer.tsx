@@ -13,7 +13,7 @@ import { ProblemNotice } from './panel.tsx'
 import { deploymentHref, plural } from './words.ts'
 import { countsText, Losses, Resources } from '../pages/deployments/engine-plan.tsx'
 
-export type SteerVerb = 'promote' | 'resume' | 'retry' | 'abort'
+export type SteerVerb = 'promote' | 'resume' | 'retry' | 'abort' | 'keep'
 
 interface SteerProps {
   readonly verb: SteerVerb
@@ -25,12 +25,11 @@ interface SteerProps {
 interface Seen {
   readonly effect: ComponentChild
   readonly write: Write
-  readonly wave?: number | undefined
 }
 
 /**
  * The button for `konor rollout VERB NAME`, for any page. It reads the group or the deployment only when it is pressed,
- * so a list may have many; central refuses the answer when the revision or the plan is another one by then.
+ * so a list may have many; central refuses the answer when the revision, the wave or the plan has changed by then.
  */
 export function Steer({ verb, of }: SteerProps) {
   const seen = useRef<Seen | undefined>(undefined)
@@ -40,16 +39,13 @@ export function Steer({ verb, of }: SteerProps) {
     seen.current = found
     isShown.set(found !== undefined)
   }
-  const act = async () => {
-    const { write, wave } = seen.current ?? {}
-    if (verb === 'promote') await refuseOtherWave(path, wave)
-    return send('POST', `${path}/rollout/${verb}`, write)
-  }
+  const act = () => send('POST', `${path}/rollout/${verb}`, seen.current?.write)
   return (
     <span class={`steer ${verb}`}>
       <Action
         {...{ verb, act, isShown }}
-        object={of}
+        object={verb === 'keep' ? `the running version of ${of}` : of}
+        label={verb === 'keep' ? 'Keep the running version' : undefined}
         isGrave={verb === 'abort'}
         unless={useHindranceAt(of.startsWith('/') ? `deployment${of}` : `group/${of}`)}
         command={`konor rollout ${verb} ${of}`}
@@ -57,15 +53,6 @@ export function Steer({ verb, of }: SteerProps) {
       />
     </span>
   )
-}
-
-/** Two people who both let the first wave go on must not release the second as well. */
-export async function refuseOtherWave(path: string, seen: number | undefined): Promise<void> {
-  const now = seen === undefined ? undefined : (await getJson<GroupView>(path)).rollout?.wave?.index
-  if (now === undefined || now === seen) return
-  throw new Problem(409, {
-    detail: `It has gone on from wave ${seen} to wave ${now} meanwhile: look again before you promote.`,
-  })
 }
 
 interface EffectProps extends SteerProps {
@@ -102,25 +89,34 @@ async function readGroup(verb: SteerVerb, path: string, signal: AbortSignal): Pr
   const revision = candidate?.revision ?? committed?.revision
   const reached = plural(rollout?.wave?.nodes ?? counts.live, 'node')
   const versions = held.map(one => `${one.path} version ${one.head}`).join(', ')
+  const running = held.flatMap(({ path, pinned }) => (pinned === null ? [] : `${path} version ${pinned}`))
   const sentence = {
     promote: `Revision ${revision} goes on where its policy waits for a person. ${reached} may have it now.`,
     resume: `Further nodes get revision ${revision}. ${reached} may have it now.`,
     abort: `Revision ${revision} is given up, and ${reached} may have to go back to revision ${committed?.revision ?? 'none'}.`,
     retry: `What was taken back or refused is rolled out again, by ${policy}${versions && `: ${versions}`}.`,
+    keep: `The running content becomes the declared head: ${running.join(', ')}. No process receives other values. The change that was rolled back stays in the history.`,
   }[verb]
   const refused = rollout?.counts['rejected'] ?? 0
   const effect = (
     <>
       {refused > 0 && <p class="note bad">{plural(refused, 'node')} refused it.</p>}
       <p>
-        {candidate === undefined && verb !== 'retry' ? 'Nothing is being rolled out any more.' : sentence}
+        {candidate === undefined && verb !== 'retry' && verb !== 'keep'
+          ? 'Nothing is being rolled out any more.'
+          : sentence}
       </p>
       {candidate && committed && (
         <Changed group={name} from={committed.revision} to={candidate.revision} keysMax={ASKED_KEYS_MAX} />
       )}
     </>
   )
-  return { effect, write: { ifMatch: revision?.toString() }, wave: rollout?.wave?.index }
+  return { effect, write: { ifMatch: revision?.toString(), ...(verb === 'promote' && promotionOf(rollout)) } }
+}
+
+/** Names the wave that the page shows, so that central refuses to promote another one. */
+export function promotionOf(rollout: GroupView['rollout']): Write {
+  return rollout?.wave === undefined ? {} : { body: { wave: rollout.wave.index } }
 }
 
 async function readDeployment(verb: SteerVerb, path: string, signal: AbortSignal): Promise<Seen> {

@@ -670,6 +670,7 @@ func (e GetHealthAnswerStatus) Valid() bool {
 // Defines values for GetNeedsAnswerItemsCasesVerbs.
 const (
 	GetNeedsAnswerItemsCasesVerbsAbort   GetNeedsAnswerItemsCasesVerbs = "abort"
+	GetNeedsAnswerItemsCasesVerbsKeep    GetNeedsAnswerItemsCasesVerbs = "keep"
 	GetNeedsAnswerItemsCasesVerbsPromote GetNeedsAnswerItemsCasesVerbs = "promote"
 	GetNeedsAnswerItemsCasesVerbsResume  GetNeedsAnswerItemsCasesVerbs = "resume"
 	GetNeedsAnswerItemsCasesVerbsRetry   GetNeedsAnswerItemsCasesVerbs = "retry"
@@ -679,6 +680,8 @@ const (
 func (e GetNeedsAnswerItemsCasesVerbs) Valid() bool {
 	switch e {
 	case GetNeedsAnswerItemsCasesVerbsAbort:
+		return true
+	case GetNeedsAnswerItemsCasesVerbsKeep:
 		return true
 	case GetNeedsAnswerItemsCasesVerbsPromote:
 		return true
@@ -3925,6 +3928,17 @@ type HistoryPage struct {
 
 // Job defines model for Job.
 type Job struct {
+	BlockedBy *struct {
+		// Command the command that ends the wait
+		Command *string `json:"command,omitempty"`
+
+		// Group the group whose lock that job holds
+		Group string `json:"group"`
+
+		// Job the job at the front of the queue
+		Job string `json:"job"`
+	} `json:"blockedBy,omitempty"`
+
 	// By who asked: `key/ID` or `system`
 	By string `json:"by"`
 
@@ -4852,6 +4866,12 @@ type PostGitopsSyncBody struct {
 // PostGroupsNameRollbackBody defines model for PostGroupsNameRollbackBody.
 type PostGroupsNameRollbackBody struct {
 	To *int64 `json:"to,omitempty"`
+}
+
+// PostGroupsNameRolloutPromoteBody defines model for PostGroupsNameRolloutPromoteBody.
+type PostGroupsNameRolloutPromoteBody struct {
+	// Wave the wave to promote: 409 if the rollout is at another wave
+	Wave *int64 `json:"wave,omitempty"`
 }
 
 // PostGroupsNameTokensAnswer defines model for PostGroupsNameTokensAnswer.
@@ -7276,6 +7296,24 @@ type PostGroupsNameRolloutAbortParams struct {
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
+// PostGroupsNameRolloutKeepParams defines parameters for PostGroupsNameRolloutKeep.
+type PostGroupsNameRolloutKeepParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	Prefer *string `json:"Prefer,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
 // PostGroupsNameRolloutPauseParams defines parameters for PostGroupsNameRolloutPause.
 type PostGroupsNameRolloutPauseParams struct {
 	// Index wait until this replica has folded this TIMELINE-SEQ
@@ -8826,6 +8864,9 @@ type PostGitopsSyncJSONRequestBody = PostGitopsSyncBody
 
 // PostGroupsNameRollbackJSONRequestBody defines body for PostGroupsNameRollback for application/json ContentType.
 type PostGroupsNameRollbackJSONRequestBody = PostGroupsNameRollbackBody
+
+// PostGroupsNameRolloutPromoteJSONRequestBody defines body for PostGroupsNameRolloutPromote for application/json ContentType.
+type PostGroupsNameRolloutPromoteJSONRequestBody = PostGroupsNameRolloutPromoteBody
 
 // PostGroupsNameTokensJSONRequestBody defines body for PostGroupsNameTokens for application/json ContentType.
 type PostGroupsNameTokensJSONRequestBody = PostGroupsNameTokensBody
@@ -10567,15 +10608,29 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/abort (the `PostGroupsNameRolloutAbort` operationId).
 	PostGroupsNameRolloutAbort(ctx context.Context, name string, params *PostGroupsNameRolloutAbortParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PostGroupsNameRolloutKeep Keep the running version after a rollback: declare it as the head of each held path
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/keep (the `PostGroupsNameRolloutKeep` operationId).
+	PostGroupsNameRolloutKeep(ctx context.Context, name string, params *PostGroupsNameRolloutKeepParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// PostGroupsNameRolloutPause Pause the rollout: no further node gets the candidate
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
 	PostGroupsNameRolloutPause(ctx context.Context, name string, params *PostGroupsNameRolloutPauseParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
+	// PostGroupsNameRolloutPromoteWithBody Let the rollout go on where its policy waits for a person
+	//
+	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-	PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	PostGroupsNameRolloutPromoteWithBody(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
+	PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostGroupsNameRolloutResume Resume a paused rollout
 	//
@@ -12819,6 +12874,21 @@ func (c *Client) PostGroupsNameRolloutAbort(ctx context.Context, name string, pa
 	return c.Client.Do(req)
 }
 
+// PostGroupsNameRolloutKeep Keep the running version after a rollback: declare it as the head of each held path
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/keep (the `PostGroupsNameRolloutKeep` operationId).
+func (c *Client) PostGroupsNameRolloutKeep(ctx context.Context, name string, params *PostGroupsNameRolloutKeepParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostGroupsNameRolloutKeepRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // PostGroupsNameRolloutPause Pause the rollout: no further node gets the candidate
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
@@ -12834,11 +12904,30 @@ func (c *Client) PostGroupsNameRolloutPause(ctx context.Context, name string, pa
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
+// PostGroupsNameRolloutPromoteWithBody Let the rollout go on where its policy waits for a person
+//
+// Takes any type of body and a specified content type.
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-func (c *Client) PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPostGroupsNameRolloutPromoteRequest(c.Server, name, params)
+func (c *Client) PostGroupsNameRolloutPromoteWithBody(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostGroupsNameRolloutPromoteRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
+func (c *Client) PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostGroupsNameRolloutPromoteRequest(c.Server, name, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -22876,6 +22965,116 @@ func NewPostGroupsNameRolloutAbortRequest(server string, name string, params *Po
 	return req, nil
 }
 
+// NewPostGroupsNameRolloutKeepRequest constructs an http.Request for the PostGroupsNameRolloutKeep method
+func NewPostGroupsNameRolloutKeepRequest(server string, name string, params *PostGroupsNameRolloutKeepParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/groups/" + pathParam0 + "/rollout/keep"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.Prefer != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Prefer", headerParam0)
+		}
+
+		if params.IdempotencyKey != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam1)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewPostGroupsNameRolloutPauseRequest constructs an http.Request for the PostGroupsNameRolloutPause method
 func NewPostGroupsNameRolloutPauseRequest(server string, name string, params *PostGroupsNameRolloutPauseParams) (*http.Request, error) {
 	var err error
@@ -22986,8 +23185,19 @@ func NewPostGroupsNameRolloutPauseRequest(server string, name string, params *Po
 	return req, nil
 }
 
-// NewPostGroupsNameRolloutPromoteRequest constructs an http.Request for the PostGroupsNameRolloutPromote method
-func NewPostGroupsNameRolloutPromoteRequest(server string, name string, params *PostGroupsNameRolloutPromoteParams) (*http.Request, error) {
+// NewPostGroupsNameRolloutPromoteRequest calls the generic PostGroupsNameRolloutPromote builder with application/json body
+func NewPostGroupsNameRolloutPromoteRequest(server string, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostGroupsNameRolloutPromoteRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostGroupsNameRolloutPromoteRequestWithBody constructs an http.Request for the PostGroupsNameRolloutPromote method, with any body, and a specified content type
+func NewPostGroupsNameRolloutPromoteRequestWithBody(server string, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -23051,10 +23261,12 @@ func NewPostGroupsNameRolloutPromoteRequest(server string, name string, params *
 		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
 	if err != nil {
 		return nil, err
 	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	if params != nil {
 
@@ -33210,6 +33422,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/abort (the `PostGroupsNameRolloutAbort` operationId).
 	PostGroupsNameRolloutAbortWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutAbortParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutAbortResponse, error)
 
+	// PostGroupsNameRolloutKeepWithResponse Keep the running version after a rollback: declare it as the head of each held path
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/keep (the `PostGroupsNameRolloutKeep` operationId).
+	PostGroupsNameRolloutKeepWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutKeepParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutKeepResponse, error)
+
 	// PostGroupsNameRolloutPauseWithResponse Pause the rollout: no further node gets the candidate
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -33217,12 +33436,19 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
 	PostGroupsNameRolloutPauseWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPauseParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPauseResponse, error)
 
-	// PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
+	// PostGroupsNameRolloutPromoteWithBodyWithResponse Let the rollout go on where its policy waits for a person
 	//
-	// Returns a wrapper object for the known response body format(s).
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-	PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error)
+	PostGroupsNameRolloutPromoteWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error)
+
+	// PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
+	PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error)
 
 	// PostGroupsNameRolloutResumeWithResponse Resume a paused rollout
 	//
@@ -37440,6 +37666,70 @@ func (r PostGroupsNameRolloutAbortResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r PostGroupsNameRolloutAbortResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostGroupsNameRolloutKeepResponse200Headers the declared response headers of an HTTP 200 response for PostGroupsNameRolloutKeep
+type PostGroupsNameRolloutKeepResponse200Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostGroupsNameRolloutKeepResponse202Headers the declared response headers of an HTTP 202 response for PostGroupsNameRolloutKeep
+type PostGroupsNameRolloutKeepResponse202Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostGroupsNameRolloutKeepResponse422Headers the declared response headers of an HTTP 422 response for PostGroupsNameRolloutKeep
+type PostGroupsNameRolloutKeepResponse422Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostGroupsNameRolloutKeepResponseDefaultHeaders the declared response headers of an HTTP default response for PostGroupsNameRolloutKeep
+type PostGroupsNameRolloutKeepResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostGroupsNameRolloutKeepResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Job
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Problem
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostGroupsNameRolloutKeepResponse200Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *PostGroupsNameRolloutKeepResponse202Headers
+	// Headers422 the parsed response headers for an HTTP 422 response
+	Headers422 *PostGroupsNameRolloutKeepResponse422Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostGroupsNameRolloutKeepResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostGroupsNameRolloutKeepResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostGroupsNameRolloutKeepResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -42983,6 +43273,19 @@ func (c *ClientWithResponses) PostGroupsNameRolloutAbortWithResponse(ctx context
 	return ParsePostGroupsNameRolloutAbortResponse(rsp)
 }
 
+// PostGroupsNameRolloutKeepWithResponse Keep the running version after a rollback: declare it as the head of each held path
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/keep (the `PostGroupsNameRolloutKeep` operationId).
+func (c *ClientWithResponses) PostGroupsNameRolloutKeepWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutKeepParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutKeepResponse, error) {
+	rsp, err := c.PostGroupsNameRolloutKeep(ctx, name, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostGroupsNameRolloutKeepResponse(rsp)
+}
+
 // PostGroupsNameRolloutPauseWithResponse Pause the rollout: no further node gets the candidate
 //
 // Returns a wrapper object for the known response body format(s).
@@ -42996,13 +43299,26 @@ func (c *ClientWithResponses) PostGroupsNameRolloutPauseWithResponse(ctx context
 	return ParsePostGroupsNameRolloutPauseResponse(rsp)
 }
 
-// PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
+// PostGroupsNameRolloutPromoteWithBodyWithResponse Let the rollout go on where its policy waits for a person
 //
-// Returns a wrapper object for the known response body format(s).
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-func (c *ClientWithResponses) PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error) {
-	rsp, err := c.PostGroupsNameRolloutPromote(ctx, name, params, reqEditors...)
+func (c *ClientWithResponses) PostGroupsNameRolloutPromoteWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error) {
+	rsp, err := c.PostGroupsNameRolloutPromoteWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostGroupsNameRolloutPromoteResponse(rsp)
+}
+
+// PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
+func (c *ClientWithResponses) PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error) {
+	rsp, err := c.PostGroupsNameRolloutPromote(ctx, name, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -50568,6 +50884,145 @@ func ParsePostGroupsNameRolloutAbortResponse(rsp *http.Response) (*PostGroupsNam
 		response.Headers422 = &headers
 	case true:
 		var headers PostGroupsNameRolloutAbortResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostGroupsNameRolloutKeepResponse parses an HTTP response from a PostGroupsNameRolloutKeepWithResponse call
+func ParsePostGroupsNameRolloutKeepResponse(rsp *http.Response) (*PostGroupsNameRolloutKeepResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostGroupsNameRolloutKeepResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostGroupsNameRolloutKeepResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 202:
+		var headers PostGroupsNameRolloutKeepResponse202Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers202 = &headers
+	case rsp.StatusCode == 422:
+		var headers PostGroupsNameRolloutKeepResponse422Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers422 = &headers
+	case true:
+		var headers PostGroupsNameRolloutKeepResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

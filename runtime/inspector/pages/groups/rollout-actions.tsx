@@ -1,8 +1,9 @@
 import type { GroupView } from '../../../control/views.ts'
-import { send } from '../../data/api.ts'
+import { canKeepRunning } from '../../../kinds/group/held.ts'
+import { send, type Write } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
-import { refuseOtherWave } from '../../parts/steer.tsx'
+import { promotionOf, Steer } from '../../parts/steer.tsx'
 import { plural } from '../../parts/words.ts'
 import { Undo } from './undo.tsx'
 
@@ -11,15 +12,21 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
   const { name, state, candidate, committed, rollout, counts, held } = group
   const revision = candidate?.revision ?? committed?.revision
   const has = rollout?.wave?.nodes ?? counts.live
-  const steer = (verb: string) => () =>
-    // A group whose first rollout was refused has no revision that anybody could have seen.
-    send('POST', `/groups/${encodeURIComponent(name)}/rollout/${verb}`, { ifMatch: revision?.toString() })
+  const steer =
+    (verb: string, write: Write = {}) =>
+    () =>
+      // A group whose first rollout was refused has no revision that anybody could have seen.
+      send('POST', `/groups/${encodeURIComponent(name)}/rollout/${verb}`, {
+        ...write,
+        ifMatch: revision?.toString(),
+      })
   const isUnderWay = candidate !== undefined
   const denied = useHindranceAt(`group/${name}`)
   const none = denied ?? (isUnderWay ? undefined : 'nothing is being rolled out')
   const common = (verb: string) => ({ verb, object: name, command: `konor rollout ${verb} ${name}` })
   return (
     <div class="actions">
+      {canKeepRunning(group) && <Steer verb="keep" of={name} />}
       {state === 'paused' ? (
         <span class="goes-on">
           <Action
@@ -42,11 +49,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
           {...common('promote')}
           unless={none}
           effect={`Revision ${revision} goes on where its policy waits for a person.`}
-          act={() =>
-            refuseOtherWave(`/groups/${encodeURIComponent(name)}`, rollout?.wave?.index).then(
-              steer('promote'),
-            )
-          }
+          act={steer('promote', promotionOf(rollout))}
         />
       </span>
       <Action

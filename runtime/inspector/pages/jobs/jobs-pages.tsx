@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { DeploymentOutcome } from '../../../control/deployment-views.ts'
 import type { PlanView } from '../../../control/reads.ts'
 import type { GroupOutcome, GroupView, JobView, StepView } from '../../../control/views.ts'
+import { canKeepRunning } from '../../../kinds/group/held.ts'
 import type { Plan } from '../../../planner/plan.ts'
 import { useAll } from '../../app/list.ts'
 import { go } from '../../app/route.ts'
@@ -12,6 +13,7 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { LongTable, Table } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
+import { Steer } from '../../parts/steer.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, deploymentHref, namesText } from '../../parts/words.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
@@ -178,6 +180,26 @@ function Rollout({ job, name }: { readonly job: string; readonly name: string })
   return data?.rollout?.job === job ? <RolloutCard group={data} isLinked /> : null
 }
 
+/** Offered while this job is the reason why the group holds a path. */
+function Keep({
+  job,
+  name,
+  isNamed,
+}: {
+  readonly job: string
+  readonly name: string
+  readonly isNamed: boolean
+}) {
+  const { data } = useResource<GroupView>(`/groups/${encodeURIComponent(name)}`)
+  if (data?.wentBack?.job !== job || !canKeepRunning(data)) return null
+  return (
+    <span>
+      {isNamed && `${name}: `}
+      <Steer verb="keep" of={name} />
+    </span>
+  )
+}
+
 function JobActions({ job, path }: { readonly job: JobView; readonly path: string }) {
   const { id, state, groups, deployments } = job
   const isEnded = ENDED.has(state)
@@ -189,6 +211,11 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
   ].filter(Boolean)
   return (
     <div class="actions">
+      {isEnded &&
+        groups
+          .filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
+          .slice(0, ROLLOUTS_MAX)
+          .map(({ group }) => <Keep key={group} job={id} name={group} isNamed={groups.length > 1} />)}
       <Action
         verb="cancel"
         object="this job"

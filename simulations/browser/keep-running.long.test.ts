@@ -1,0 +1,56 @@
+import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+import { testWith } from '../kit/test-with.ts'
+import { openBrowser, Person } from './browse.ts'
+
+const KEEP = 'Keep the running version'
+const testInBrowser = await testWith('chromium')
+
+testInBrowser('after a rollback, keeping the running version is the primary action', async (t, chromium) => {
+  t.timeout(5 * 60_000)
+  const groups = [{ name: 'pay', uses: 'strong' }] as const
+  const cluster = await CrashCluster.start(t, { groups, nodes: 2, processesPerNode: 1 })
+  const { control } = cluster
+  const failed = await control.put('pay/behave', 'reject n2-a')
+  t.is(failed?.state, 'failed')
+  const { committed } = await control.group('pay')
+  const person = await Person.arrives(await openBrowser(t, chromium), cluster)
+  const { page } = person
+  const weightOf = (name: string) =>
+    page
+      .getByRole('button', { name, exact: true })
+      .evaluate(button => Number(button.ownerDocument.defaultView.getComputedStyle(button).fontWeight))
+  for (const path of ['/', `/jobs/${failed?.id}`, '/groups/pay']) {
+    await person.goTo(path)
+    t.true((await weightOf(KEEP)) > (await weightOf('Retry')), path)
+    t.deepEqual(await person.barriers(), [], path)
+  }
+  await page.getByRole('button', { name: KEEP, exact: true }).click()
+  await person.sees('konor rollout keep pay')
+  await page
+    .getByRole('dialog')
+    .getByRole('button', { name: `${KEEP} of pay`, disabled: false })
+    .click()
+  await page.getByRole('button', { name: 'Retry', exact: true }).waitFor({ state: 'detached' })
+  const after = await pollUntil('the new head is committed', async () => {
+    const group = await control.group('pay')
+    return group.committed?.revision !== committed?.revision && group.state === 'steady' ? group : undefined
+  })
+  t.deepEqual([after.held, after.committed?.digest], [[], committed?.digest])
+  await person.goTo('/')
+  await person.sees('Nothing waits for you')
+  t.deepEqual(person.complaints, [])
+})
+
+testInBrowser('the page of a queued job shows the command that ends its wait', async (t, chromium) => {
+  t.timeout(5 * 60_000)
+  const groups = [{ name: 'web', uses: 'gradual', with: { waves: [1, '100%'], bake: '1h' } }] as const
+  const cluster = await CrashCluster.start(t, { groups, nodes: 2, processesPerNode: 0 })
+  const put = (body: string) => cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body })
+  await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 1 } }))
+  const queued = await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 2 } }))
+  const person = await Person.arrives(await openBrowser(t, chromium), cluster)
+  await person.goTo(`/jobs/${queued}`)
+  await person.sees('end the wait with: konor rollout abort web')
+  t.deepEqual(person.complaints, [])
+})
