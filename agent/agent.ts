@@ -270,13 +270,21 @@ class Agent implements RunningAgent {
       const onMeasured = this.#measurements.take.bind(this.#measurements)
       const placeOf = this.#placeOf.bind(this)
       const whyUnserved = (group: string) => this.#central.whyUnserved(group)
-      const served = { service: this.groups, onMeasured, placeOf, whyUnserved }
+      const mayWithdraw = this.#mayWithdraw.bind(this)
+      const served = { service: this.groups, onMeasured, placeOf, whyUnserved, mayWithdraw }
       this.#socket = await startSocketServer({ path, ...served, ...ports })
     } catch (error) {
       await this.groups.stop()
       throw error
     }
     this.#linking = this.#beginToLink(startOf)
+  }
+
+  /** A failed start on a candidate, or of a program that has run here before, has to count as a crash. */
+  #mayWithdraw(group: string, process: string): boolean {
+    const committed = this.groups.proofOf(group)?.revision
+    if (committed === undefined || committed !== this.groups.state(group)?.revision) return false
+    return !this.groups.programs(group).some(program => program.process === process)
   }
 
   stop(): Promise<void> {

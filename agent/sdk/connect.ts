@@ -63,6 +63,8 @@ export interface SocketClient extends KonorClient {
   turnMs(spreadMs: number): number
   /** How long the agent waits for the last change, from when it told of it; undefined before there was one. */
   readonly deadlineMs: number | undefined
+  /** Whether a failed start may end with `bye`: no rollout runs here, and the agent has no record of the program. */
+  readonly mayWithdraw: boolean
   /** What was refused has taken effect since. */
   appliedAfterAll(): void
   /** Whether a listener is at work on a change that the agent waits for. */
@@ -181,6 +183,9 @@ function clientOf(
     turnMs: spreadMs => feed.turnMs(spreadMs),
     get deadlineMs() {
       return feed.deadlineMs
+    },
+    get mayWithdraw() {
+      return feed.mayWithdraw
     },
     appliedAfterAll: () => core.appliedAfterAll(),
     get isChanging() {

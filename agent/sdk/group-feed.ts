@@ -77,6 +77,7 @@ export class GroupFeed {
   #takesNoReports = false
   #turnMs: (spreadMs: number) => number = () => 0
   #deadlineMs: number | undefined
+  #mayWithdraw = false
   #hasWarned = false
   /** When this program last could hear of changes, on the monotonic clock. */
   #ranMs = 0
@@ -98,6 +99,11 @@ export class GroupFeed {
   /** How long the agent waits for the last change that it told of, from then on. */
   get deadlineMs(): number | undefined {
     return this.#deadlineMs
+  }
+
+  /** `mayWithdraw` of the answer to `hello`. False after any change. */
+  get mayWithdraw(): boolean {
+    return this.#mayWithdraw
   }
 
   /** Set when the event loop has stood still, and with it the program's ear: since then. */
@@ -231,6 +237,7 @@ export class GroupFeed {
     const snapshot = await this.#snapshotOf(connection, state)
     if (this.#connection !== connection) return
     this.#deadlineMs = state['deadlineMs'] as number | undefined
+    this.#mayWithdraw = state['mayWithdraw'] === true
     if (this.#status !== undefined) this.#tellStatus(connection)
     this.#meet(snapshot, state['owesAck'] === true)
   }
@@ -252,6 +259,7 @@ export class GroupFeed {
       const { turn = 0, deadlineMs = 0 } = fields as { turn?: number; deadlineMs?: number }
       this.#turnMs = spreadMs => turn * Math.min(spreadMs, deadlineMs / 2)
       this.#deadlineMs = deadlineMs
+      this.#mayWithdraw = false
       const snapshot = await this.#snapshotOf(connection, fields)
       if (this.#connection !== connection) return
       // What hello told of was replaced before it was fetched: this is the first that the program meets.

@@ -42,6 +42,8 @@ export interface SessionContext {
   readonly placeOf?: ((group: string) => { readonly index: number; readonly of: number }) | undefined
   /** Why a group is not served although the agent was given a token for it, if that is so. */
   readonly whyUnserved?: ((group: string) => string | undefined) | undefined
+  /** Whether the node serves the committed revision and has no record of this process. Default: false. */
+  readonly mayWithdraw?: ((group: string, process: string) => boolean) | undefined
   /** Which session holds an instance's registration, so that a reconnect takes it over. */
   readonly holders: Map<string, RegistrationHolder>
   /** Unread and unsent bytes of all sessions. */

@@ -20,6 +20,8 @@ import {
 } from './socket-limits.ts'
 import { SOCKET_PROTOCOL, type RequestId, type SocketRequest, parseRequest } from './socket-messages.ts'
 
+type Registered = Owed & { readonly mayWithdraw: boolean }
+
 type Hello = Extract<SocketRequest, { op: 'hello' }>
 type AckRequest = Extract<SocketRequest, { op: 'ack' }>
 
@@ -245,7 +247,7 @@ export class ProcessSession implements RegistrationHolder {
   }
 
   /** Registers every group of the hello; answers which of them owe an acknowledgement. */
-  #registerAll(hello: Hello): Map<string, Owed> {
+  #registerAll(hello: Hello): Map<string, Registered> {
     const { service, holders } = this.#context
     const { process, instance, pid, prepare } = hello
     const taken = new Set<RegistrationHolder>()
@@ -262,26 +264,27 @@ export class ProcessSession implements RegistrationHolder {
     }
     // Every group is taken over before the old connection closes: closing it must not count as the instance's death.
     for (const holder of taken) holder.supersede()
-    const owed = new Map<string, Owed>()
+    const owed = new Map<string, Registered>()
     for (const { group, activation } of hello.groups) {
       const registration = this.#registrations.get(group)
       if (registration === undefined) continue
-      owed.set(
-        group,
-        service.register(registration, activation, event => this.#notify(event)),
-      )
+      // Asked first, because registering creates a record of the process.
+      const mayWithdraw = this.#context.mayWithdraw?.(group, process) === true
+      const debt = service.register(registration, activation, event => this.#notify(event))
+      owed.set(group, { ...debt, mayWithdraw })
     }
     return owed
   }
 
-  #helloBody(hello: Hello, owed: ReadonlyMap<string, Owed>): Uint8Array {
+  #helloBody(hello: Hello, owed: ReadonlyMap<string, Registered>): Uint8Array {
     const { service, states } = this.#context
     let leftBytes = HELLO_VALUES_MAX_BYTES
     const groups = hello.groups.map(({ group }): [string, Uint8Array] => {
       const generation = states.generation(group)
-      const { owesAck = false, deadlineMs } = owed.get(group) ?? {}
+      const { owesAck = false, deadlineMs, mayWithdraw = false } = owed.get(group) ?? {}
       const state = wireState(generation?.state ?? states.active(group), owesAck)
-      const fields = deadlineMs === undefined ? state : { ...state, deadlineMs }
+      const idle = mayWithdraw ? { ...state, mayWithdraw } : state
+      const fields = deadlineMs === undefined ? idle : { ...state, deadlineMs }
       const fits = generation !== undefined && generation.bundle.length <= leftBytes
       const body = encodeWithValues(fields, fits ? generation : undefined)
       leftBytes -= body.length

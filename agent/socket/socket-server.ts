@@ -28,6 +28,8 @@ export interface SocketServerOptions {
   readonly placeOf?: SessionContext['placeOf']
   /** As `SessionContext.whyUnserved`. */
   readonly whyUnserved?: SessionContext['whyUnserved']
+  /** As `SessionContext.mayWithdraw`. */
+  readonly mayWithdraw?: SessionContext['mayWithdraw']
   /** As `SessionContext.onMeasured`. */
   readonly onMeasured?: (measured: Measured) => void
 }
@@ -68,7 +70,7 @@ class SocketHostServer implements SocketServer {
   constructor(options: SocketServerOptions) {
     this.path = options.path
     this.#options = options
-    const { service, clock, logger, faults, onMeasured, placeOf, whyUnserved } = options
+    const { service, clock, logger, faults, onMeasured, placeOf, whyUnserved, mayWithdraw } = options
     const states = new ServedStates(service)
     const holders = new Map()
     const buffered = { bytes: 0 }
@@ -81,6 +83,7 @@ class SocketHostServer implements SocketServer {
       onMeasured,
       placeOf,
       whyUnserved,
+      mayWithdraw,
       holders,
       buffered,
     }
