@@ -1,99 +1,170 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { visibleText } from '../../runtime/ports/printable-text.ts'
-import { connectClient } from '../sdk/connect.ts'
+import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
+import { NO_WORD } from '../sdk/client-core.ts'
+import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { type GivenFile, parseGivenFile, textOfGivenFile } from './run-command-options.ts'
-import { rememberFile, writeEntriesFile } from './write-entries-file.ts'
+import { cleanEnvironment } from './entries-as-environment.ts'
+import { RevisionApplier, type Target } from './revision-applier.ts'
+import { parseGivenFile, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 
 /** The files are for another program, often of another user: the group may read them. */
 const SHARED_FILE_MODE = 0o640
-/** How long the agent may be away at the start. */
+/** How long the agent may be unreachable at the start. */
 const CONNECT_TIMEOUT_MS = 10_000
+/** The pause before a failed reload or verification is repeated, when there was nothing to restore. */
+const RETRY_MS = 5_000
 
-export interface KeepFilesOptions {
-  readonly group: string
+type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'say'
+
+export interface KeepFilesOptions extends Pick<RunCommandOptions, Shared | 'environment' | 'clock'> {
   /** As after `--file`. */
   readonly files: readonly string[]
-  /** End as soon as the files are written for the first time. */
+  /** End as soon as the first revision is applied. */
   readonly once?: boolean
-  readonly socket?: string
   /** What the agent calls this program; default `files`. */
   readonly process?: string
-  /** Ends it in good order. */
+  /** Stops it after the revision that is being applied. */
   readonly signal: AbortSignal
-  /** Default: standard error. */
-  readonly say?: (line: string) => void
 }
 
 /**
- * `konor run` without a command: keeps files as the group has them, for a program that it cannot start or signal, such
- * as one in another container. Here a revision is *applied* when every file is written and synced. Whether anything has
- * read them is not known. Values that cannot be written are rejected, and the files stay as they were. Throws
- * `KONOR_RUN_USAGE`, `KONOR_SOCKET_UNREACHABLE`, `KONOR_SOCKET_GROUP_UNKNOWN`, `KONOR_RUN_FILE_FAILED` for the first
- * files, and with `once` whatever the writing throws.
+ * `konor run` without a command: keeps files up to date for a program that something else supervises. A revision is
+ * applied when the files are written and every hook that was given has passed. Throws `KONOR_RUN_USAGE`,
+ * `KONOR_SOCKET_UNREACHABLE` and `KONOR_SOCKET_GROUP_UNKNOWN`. It also throws the failure of the first revision with
+ * `once`, outside a rollout, or when a file cannot be written.
  */
 export async function keepFiles(options: KeepFilesOptions): Promise<void> {
-  const { group, socket, signal, once = false, say = sayToStderr } = options
-  const files = options.files.map(parseGivenFile)
-  if (files.length === 0)
-    throw new KonorError('KONOR_RUN_USAGE', 'give a command after --, or --file to keep files without one')
-  let end: (error?: unknown) => void = () => {}
-  const ended = new Promise<unknown>(resolve => (end = resolve))
-  signal.addEventListener('abort', () => end(), { once: true })
-  let hasWritten = false
-  const write = async (snapshot: Snapshot): Promise<void> => {
+  if (options.files.length === 0 && options.reload === undefined)
+    throw new KonorError(
+      'KONOR_RUN_USAGE',
+      'give a command after --, or --file or --reload to run without one',
+    )
+  await new FileKeeper(options).run()
+}
+
+class FileKeeper {
+  readonly #options: KeepFilesOptions
+  readonly #say: (line: string) => void
+  readonly #applier: RevisionApplier
+  #end: (error?: unknown) => void = () => undefined
+  #hasApplied = false
+  /** The digest of the revision that the program has loaded. Undefined after a failed reload or verification. */
+  #loaded: string | undefined
+  #work: Promise<unknown> = Promise.resolve()
+  #cancelRetry: () => void = () => undefined
+
+  constructor(options: KeepFilesOptions) {
+    const { environment = process.env, clock = nodeClock, say = printRunNote } = options
+    this.#options = options
+    this.#say = say
+    this.#applier = new RevisionApplier({
+      ...options,
+      files: options.files.map(parseGivenFile),
+      hasCommand: false,
+      newFileMode: SHARED_FILE_MODE,
+      environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,
+      clock,
+      warn: say,
+    })
+  }
+
+  async run(): Promise<void> {
+    const { group, socket, signal, process = 'files' } = this.#options
+    const ended = new Promise<unknown>(resolve => (this.#end = resolve))
+    signal.addEventListener('abort', () => this.#end(), { once: true })
+    const address = socket === undefined ? {} : { socket }
+    const connecting: Promise<SocketClient> = connectClient(
+      { group, process, require: true, connectTimeoutMs: CONNECT_TIMEOUT_MS, ...address },
+      { warn: this.#say, onStart: async next => this.#answer(await connecting, next), signal },
+    )
+    const client = await connecting.catch((thrown: unknown) =>
+      signal.aborted ? undefined : Promise.reject(thrown),
+    )
+    if (client === undefined) return
+    client.onStale(isStale => this.#say(stalenessText(isStale)))
+    client.onChange(async ({ next }) => void (await this.#answer(client, next)))
+    if (client.snapshot.activation === 0)
+      this.#say(`group ${group} holds nothing yet: waiting for its first revision`)
+    // The SDK's timers keep no process alive, and while the agent restarts nothing else does.
+    const alive = setInterval(() => {}, CONNECT_TIMEOUT_MS)
+    const error = await ended
+    clearInterval(alive)
+    await client.idle()
+    await this.#work
+    this.#cancelRetry()
+    await client.close()
+    if (error !== undefined) throw error
+  }
+
+  /** Applies a revision. Throws the reason for rejecting it. */
+  async #answer(client: SocketClient, snapshot: Snapshot): Promise<typeof NO_WORD | void> {
+    const { once = false } = this.#options
     try {
-      if (await writeAll(files, snapshot)) say(`wrote revision ${snapshot.revision} of ${group}`)
-      hasWritten = true
-      if (once) end()
+      await this.#apply(client, snapshot)
+      if (once) this.#end()
     } catch (thrown) {
-      // No revision mends a missing folder. A supervisor shows this end, and starts the next attempt.
-      if (once || (!hasWritten && isKonorError(thrown, 'KONOR_RUN_FILE_FAILED'))) end(thrown)
-      else say(`revision ${snapshot.revision} is rejected: ${(thrown as Error).message}`)
+      const withdraws = !this.#hasApplied && client.mayWithdraw
+      // No revision fixes a missing folder. A supervisor reports the exit and starts the next attempt.
+      const isFatal =
+        once || withdraws || (!this.#hasApplied && isKonorError(thrown, 'KONOR_RUN_FILE_FAILED'))
+      if (isFatal) this.#end(thrown)
+      else this.#say(`revision ${snapshot.revision} is rejected: ${(thrown as Error).message}`)
+      if (withdraws) return NO_WORD
       throw thrown
     }
   }
-  const client = await connectClient(
-    {
-      group,
-      process: options.process ?? 'files',
-      require: true,
-      connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      ...(socket === undefined ? {} : { socket }),
-    },
-    { warn: say, onStart: write, signal },
-  ).catch((thrown: unknown) => (signal.aborted ? undefined : Promise.reject(thrown)))
-  if (client === undefined) return
-  client.onStale(isStale => say(stalenessText(isStale)))
-  client.onChange(({ next }) => write(next))
-  if (client.snapshot.activation === 0)
-    say(`group ${group} holds nothing yet: waiting for its first revision`)
-  // The SDK's timers keep no process alive, and while the agent restarts nothing else does.
-  const alive = setInterval(() => {}, CONNECT_TIMEOUT_MS)
-  const error = await ended
-  clearInterval(alive)
-  await client.idle()
-  await client.close()
-  if (error !== undefined) throw error
-}
 
-/** Resolves with whether any file changed. When one cannot be written, those before it are put back. */
-async function writeAll(files: readonly GivenFile[], { values }: Snapshot): Promise<boolean> {
-  const texts = files.map(file => [file.path, textOfGivenFile(file, values)] as const)
-  const changed: (() => Promise<void>)[] = []
-  try {
-    for (const [path, text] of texts) {
-      const putBack = await rememberFile(path)
-      if (await writeEntriesFile(path, text, SHARED_FILE_MODE)) changed.push(putBack)
-    }
-  } catch (thrown) {
-    for (const putBack of changed) await putBack()
-    throw thrown
+  #apply(client: SocketClient, snapshot: Snapshot): Promise<void> {
+    const applied = this.#work.then(async () => {
+      this.#cancelRetry()
+      try {
+        await this.#applier.apply(snapshot, this.#target(snapshot))
+        this.#hasApplied = true
+      } catch (thrown) {
+        if (isHookFailure(thrown)) this.#loaded = undefined
+        // The files still contain this revision. The program may only be starting, as after a reboot.
+        if (isHookFailure(thrown) && this.#applier.activeDigest === snapshot.digest)
+          this.#retryLater(client, snapshot)
+        throw thrown
+      }
+    })
+    this.#work = applied.catch(() => undefined)
+    return applied
   }
-  return changed.length > 0
+
+  #retryLater(client: SocketClient, snapshot: Snapshot): void {
+    const { clock = nodeClock } = this.#options
+    const isCurrent = (): boolean => client.snapshot.activation === snapshot.activation
+    this.#cancelRetry = clock.startTimer(RETRY_MS, () => {
+      if (!isCurrent()) return
+      this.#apply(client, snapshot).then(
+        () => isCurrent() && client.appliedAfterAll(),
+        // The failure was reported at the first attempt.
+        () => undefined,
+      )
+    })
+  }
+
+  #target({ digest }: Snapshot): Target {
+    const { group, clock = nodeClock } = this.#options
+    let hasReported = false
+    return {
+      mayBeRunning: true,
+      settles: false,
+      activate: async (revision, hasChangedFiles) => {
+        if (hasChangedFiles && !hasReported) this.#say(`wrote revision ${revision.revision} of ${group}`)
+        hasReported = true
+        // The rollback of a revision that failed its check finds the program unchanged.
+        if (!hasChangedFiles && this.#loaded === digest) return
+        await this.#applier.reload(revision)
+        this.#loaded = revision.digest
+      },
+      watch: durationMs => new Promise(resolve => clock.startTimer(durationMs, () => resolve(true))),
+    }
+  }
 }
 
-function sayToStderr(line: string): void {
-  process.stderr.write(`konor run: ${visibleText(line)}\n`)
+function isHookFailure(thrown: unknown): boolean {
+  return isKonorError(thrown, 'KONOR_RUN_RELOAD_FAILED') || isKonorError(thrown, 'KONOR_RUN_VERIFY_FAILED')
 }

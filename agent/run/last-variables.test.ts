@@ -2,9 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
-import { entriesAsEnvironment } from './entries-as-environment.ts'
 import { parseGivenFile } from './run-command-options.ts'
 import { lastVariables } from './last-variables.ts'
+import { programVariables } from './program-variables.ts'
 import { type EntriesFormat, renderEntries } from './render-entries.ts'
 
 const FORMATS: readonly EntriesFormat[] = ['json', 'yaml', 'env', 'toml', 'properties', 'ini']
@@ -25,7 +25,8 @@ test('every format gives back the variables that its file was written with', asy
     const path = join(folder, `values.${format}`)
     t.is(await lastVariables([parseGivenFile(path)]), undefined)
     await writeFile(path, renderEntries(entries, format))
-    t.deepEqual(await lastVariables([parseGivenFile(path)]), entriesAsEnvironment(entries), format)
+    const files = [parseGivenFile(path)]
+    t.deepEqual(await lastVariables(files), programVariables(entries, files, t.fail), format)
   }
   // An .ini file has one level of trees, .properties none: their keys are all that can be said.
   for (const format of ['ini', 'properties'] as const) {

@@ -50,7 +50,9 @@ async function variablesOf(
   }
   try {
     const entries = (await READERS[format](text)) as Entries
-    const left = [...keysOfTheSystem(entries), ...keysBeyondVariables(entries), ...apart]
+    // List items are not variables: Spring Boot reads them from the file.
+    const items = format === 'properties' ? Object.keys(entries).filter(key => /\[\d+\]/.test(key)) : []
+    const left = [...keysOfTheSystem(entries), ...keysBeyondVariables(entries), ...apart, ...items]
     return entriesAsEnvironment(withoutKeys(entries, left))
   } catch {
     // Somebody else wrote it, or it is the empty file that was put there for us.

@@ -1,9 +1,16 @@
-import { constants } from 'node:os'
+import { constants, tmpdir } from 'node:os'
 import { execFileSync } from 'node:child_process'
-import { readFileSync, readdirSync } from 'node:fs'
+import { openSync, readFileSync, readdirSync, readlinkSync, unlinkSync } from 'node:fs'
+import { join } from 'node:path'
 
 /** The variable by which the processes of one start are known, also those whose parent has ended. */
 export const MARK = 'KONOR_RUN_START'
+
+/**
+ * The file descriptor that carries the mark as well. nginx and Redis overwrite their environment with a process title,
+ * but keep the descriptors that they inherit. The number is above those that shell scripts use.
+ */
+export const MARK_FD = 63
 
 /** Programs that start another one and wait for it; a signal is meant for that one. */
 const SHELL = /^-?(?:ba|da|a|k|mk|z|fi)?sh$|^busybox$/
@@ -14,6 +21,20 @@ let starts = 0
 /** A value of `MARK` that no other start has. */
 export function newMark(): string {
   return `${process.pid}.${Math.trunc(performance.timeOrigin)}.${++starts}`
+}
+
+/** Opens an empty, deleted file that is named after the mark. Undefined without /proc or a writable folder. */
+export function openMarkFile(mark: string): number | undefined {
+  if (process.platform !== 'linux') return undefined
+  try {
+    const path = join(tmpdir(), `${MARK}=${mark}`)
+    const file = openSync(path, 'wx', 0o600)
+    unlinkSync(path)
+    return file
+  } catch {
+    // The variable still marks most programs.
+    return undefined
+  }
 }
 
 /**
@@ -128,8 +149,17 @@ function lookAt(pid: number, mark: string): SeenProcess[] {
   const [state, parent = ''] = fields
   if (stat === '' || state === 'Z' || state === 'X') return []
   const name = stat.slice(stat.indexOf('(') + 1, nameEnds)
-  const isMarked = `\0${read(`/proc/${pid}/environ`)}`.includes(`\0${mark}\0`)
+  const isMarked = `\0${read(`/proc/${pid}/environ`)}`.includes(`\0${mark}\0`) || holdsMarkFile(pid, mark)
   return [{ pid, parentPid: Number(parent), name, began: fields[19] ?? '', isMarked }]
+}
+
+function holdsMarkFile(pid: number, mark: string): boolean {
+  try {
+    return readlinkSync(`/proc/${pid}/fd/${MARK_FD}`).endsWith(`/${mark} (deleted)`)
+  } catch {
+    // The descriptor is not open, or the process belongs to another user.
+    return false
+  }
 }
 
 function read(path: string): string {

@@ -36,7 +36,20 @@ export interface ReadGroupOptions {
  * `KONOR_SOCKET_DISCONNECTED` when the agent ends.
  */
 export async function readGroup(options: ReadGroupOptions): Promise<number> {
-  const { group, key, watch = false, format = 'table', print = printToStdout } = options
+  const { key, watch = false, format = 'table', print = printToStdout } = options
+  for await (const reading of observeGroup(options)) {
+    if (!watch) mustHold(reading, key)
+    print(formatReading(reading, key, format))
+    if (!watch) break
+  }
+  return 0
+}
+
+/** Yields what the node serves now, then each change, without registering as a process. Throws as `readGroup`. */
+export async function* observeGroup(
+  options: Pick<ReadGroupOptions, 'group' | 'signal' | 'clock'> & { readonly socket?: string | undefined },
+): AsyncGenerator<GroupReading> {
+  const { group } = options
   const readings = new Readings()
   const connection = await openAgentConnection({
     path: options.socket ?? chosenSocketPath(thisSocketHost()),
@@ -52,12 +65,9 @@ export async function readGroup(options: ReadGroupOptions): Promise<number> {
     isGreeted = true
     for (;;) {
       const state = await readings.next()
-      if (state === undefined) return 0
+      if (state === undefined) return
       const reading = await readingOf(connection, group, state)
-      if (reading === undefined) continue
-      if (!watch) mustHold(reading, key)
-      print(formatReading(reading, key, format))
-      if (!watch) return 0
+      if (reading !== undefined) yield reading
     }
   } finally {
     options.signal?.removeEventListener('abort', stop)

@@ -76,12 +76,32 @@ test('trees become tables, keys with dots, or sections', t => {
     'big = 100000000000000000000.0\nport = 1\n\n[db]\nhost = "h"\n\n[db.pool]\n"a b" = 2.5\n',
   )
   t.throws(() => renderEntries({ hosts: ['a', null] }, 'toml'), { message: /the list hosts/ })
-  const properties = 'db.host=h\ndb.pool.a\\ b=2.5\nlist=[1]\ntext=\\ \\u00e9\\n\n'
+  const properties = 'db.host=h\ndb.pool.a\\ b=2.5\nlist[0]=1\ntext=\\ \\u00e9\\n\n'
   t.is(renderEntries({ db: tree.db, list: [1], text: ' é\n' }, 'properties'), properties)
   t.is(
     renderEntries({ port: 1, db: tree.db }, 'ini'),
     '[DEFAULT]\nport = 1\n\n[db]\nhost = h\npool.a b = 2.5\n',
   )
+})
+
+test('.properties has lists and empty values as Spring Boot binds them', t => {
+  const entries = {
+    hosts: ['a,b', 'c'],
+    routes: [{ id: 1, tags: [['x']] }],
+    empty: { list: [], map: {}, none: null, text: '' },
+    paths: { '[/a/b]': 1 },
+  }
+  t.deepEqual(renderEntries(entries, 'properties').trimEnd().split('\n'), [
+    'empty.list=',
+    'empty.none=',
+    'empty.text=',
+    'hosts[0]=a,b',
+    'hosts[1]=c',
+    'paths[/a/b]=1',
+    'routes[0].id=1',
+    'routes[0].tags[0][0]=x',
+  ])
+  t.throws(() => renderEntries({ a: [1], 'a[0]': 2 }, 'properties'), { message: /two entries become a\[0\]/ })
 })
 
 test('one entry is written as it is, a map in the order that it has', t => {

@@ -98,8 +98,13 @@ export function variablesOfEnvFile(text: string): Record<string, string> {
  * Maps as keys with dots, `db.host`; text as it is, everything else as JSON. Throws `KONOR_RUN_USAGE` when two keys
  * become one: a reader would have one of them alone.
  */
-function flatTexts(entries: Entries): readonly (readonly [key: string, text: string])[] {
-  const flat = withDots(entries, '')
+function flatTexts(entries: Entries): readonly FlatEntry[] {
+  return withUniqueKeys(withDots(entries, ''))
+}
+
+type FlatEntry = readonly [key: string, text: string]
+
+function withUniqueKeys(flat: readonly FlatEntry[]): readonly FlatEntry[] {
   const seen = new Set<string>()
   for (const [key] of flat) {
     if (seen.has(key))
@@ -119,9 +124,27 @@ function withDots(entries: Entries, above: string): [string, string][] {
 
 /** Entries as a `.properties` file of Java: characters beyond ASCII escaped, as every version reads them. */
 function propertiesText(entries: Entries): string {
-  return flatTexts(entries)
+  return withUniqueKeys(Object.entries(entries).flatMap(([key, value]) => springProperties(key, value)))
     .map(([key, text]) => `${escaped(key, /[\\=:#! ]/g)}=${escaped(text, /\\|^ /g)}\n`)
     .join('')
+}
+
+/**
+ * A value as Spring Boot binds it: `servers[0]` for list items, and an empty text for null and for an empty list. An
+ * empty map has no line, because Spring cannot convert an empty text to a map.
+ */
+function springProperties(key: string, value: CborValue): FlatEntry[] {
+  if (isMap(value))
+    return Object.entries(value).flatMap(([name, member]) =>
+      springProperties(name.startsWith('[') ? key + name : `${key}.${name}`, member),
+    )
+  if (!Array.isArray(value)) return [[key, value === null ? '' : variableText(value)]]
+  if (value.length === 0) return [[key, '']]
+  return value.flatMap((item, at) => {
+    const lines = springProperties(`${key}[${at}]`, item)
+    // Spring refuses a list with a gap in its indexes.
+    return lines.length === 0 ? [[`${key}[${at}]`, ''] as const] : lines
+  })
 }
 
 function escaped(text: string, special: RegExp): string {

@@ -1,6 +1,7 @@
 import { constants } from 'node:os'
 import { basename, extname } from 'node:path'
 import type { Clock } from '../../runtime/ports/clock.ts'
+import { visibleText } from '../../runtime/ports/printable-text.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
@@ -23,6 +24,12 @@ export interface RunCommandOptions {
   readonly spreadMs?: number
   /** A shell command, such as `nginx -t`, that new values have to pass before they take effect. */
   readonly check?: string
+  /** A shell command that makes the program load a change. It takes the place of `onChange`. */
+  readonly reload?: string
+  /** A shell command that has to pass after a change has taken effect. */
+  readonly verify?: string
+  /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
+  readonly stopSignal?: string
   /** Give the command the entries and what every program needs (PATH, HOME, LANG, …), nothing else of ours. */
   readonly cleanEnvironment?: boolean
   /** Path of the agent's socket; default `KONOR_SOCKET`, then the usual place. */
@@ -31,7 +38,7 @@ export interface RunCommandOptions {
   readonly process?: string
   /** How long the command must live with new values until they count as applied; default 1,000. */
   readonly settleMs?: number
-  /** How long a command may take to end after SIGTERM when a change replaces it; default 10,000. */
+  /** How long a command may take to end after the stop signal when a change replaces it; default 10,000. */
   readonly graceMs?: number
   /** How long to wait for the first revision of the group; default 60,000. */
   readonly startTimeoutMs?: number
@@ -43,34 +50,68 @@ export interface RunCommandOptions {
   readonly say?: (line: string) => void
 }
 
+/** The default of `say`. */
+export function printRunNote(line: string): void {
+  process.stderr.write(`konor run: ${visibleText(line)}\n`)
+}
+
 /** How values reach the command besides its environment, and how a change does. */
 export interface Delivery {
   readonly files: readonly GivenFile[]
   readonly onChange: OnChange
+  readonly stopSignal: NodeJS.Signals | undefined
 }
 
-/** Throws `KONOR_RUN_USAGE` for a `--file` or an `--on-change` that cannot be read. */
-export function deliveryOf({ file = [], onChange = 'restart' }: RunCommandOptions): Delivery {
-  return { files: [file].flat().map(parseGivenFile), onChange: parseOnChange(onChange) }
+/** Throws `KONOR_RUN_USAGE` for an invalid `--file`, `--on-change` or `--stop-signal`. */
+export function deliveryOf({
+  file = [],
+  onChange = 'restart',
+  reload,
+  stopSignal,
+}: RunCommandOptions): Delivery {
+  return {
+    files: [file].flat().map(parseGivenFile),
+    onChange: reload === undefined ? parseOnChange(onChange) : { does: 'reload' },
+    stopSignal: stopSignal === undefined ? undefined : parseStopSignal(stopSignal),
+  }
 }
 
 /** What `konor run` does with its command when the group changes. */
 export type OnChange =
   | { readonly does: 'restart' }
   | { readonly does: 'signal'; readonly signal: NodeJS.Signals }
+  | { readonly does: 'reload' }
   | { readonly does: 'nothing' }
 
 /** Reads `restart`, `none` or `signal:HUP` (or `signal:SIGHUP`). Throws `KONOR_RUN_USAGE`. */
-function parseOnChange(text: string): OnChange {
+export function parseOnChange(text: string): OnChange {
   if (text === 'restart') return { does: 'restart' }
   if (text === 'none') return { does: 'nothing' }
-  const name = /^signal:(?:SIG)?([A-Z0-9]+)$/.exec(text)?.[1]
-  const signal = `SIG${name}` as NodeJS.Signals
-  if (name !== undefined && Object.hasOwn(constants.signals, signal)) return { does: 'signal', signal }
+  const isSignal = text.startsWith('signal:')
+  const signal = isSignal ? signalNamed(text.slice('signal:'.length)) : undefined
+  if (signal !== undefined) return { does: 'signal', signal }
+  // The text is not repeated: a command line may contain a password.
+  const advice = isSignal
+    ? `${text} names no signal`
+    : 'To run a command after each change, use --reload COMMAND'
   throw new KonorError(
     'KONOR_RUN_USAGE',
-    `--on-change ${text}: give restart, none or signal:NAME, as signal:HUP`,
+    `--on-change takes restart, none or signal:NAME, such as signal:HUP. ${advice}`,
   )
+}
+
+function parseStopSignal(text: string): NodeJS.Signals {
+  const signal = signalNamed(text)
+  if (signal !== undefined && signal !== 'SIGSTOP') return signal
+  throw new KonorError(
+    'KONOR_RUN_USAGE',
+    `--stop-signal ${text}: expected a signal that ends a program, such as TERM, INT or QUIT`,
+  )
+}
+
+function signalNamed(text: string): NodeJS.Signals | undefined {
+  const name = `SIG${text.toUpperCase().replace(/^SIG/, '')}`
+  return Object.hasOwn(constants.signals, name) ? (name as NodeJS.Signals) : undefined
 }
 
 /** A file that `konor run` writes: with all entries in a format, or with one entry as it is. */

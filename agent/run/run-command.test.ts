@@ -186,7 +186,7 @@ test('with none the command is left alone, and it is told what it cannot have', 
   await until(() => run.lines().length === 1)
   t.deepEqual(run.lines(), ['1'])
   const [atStart = '', later = '', ...more] = told.filter(line => line.includes('--file'))
-  t.regex(atStart, /^the program gets its variables at its start alone/)
+  t.regex(atStart, /^the program gets its variables only at startup/)
   t.regex(later, /^rate-limit changed, but no --file has it/)
   t.deepEqual(more, [])
   run.signals.emit('SIGTERM')

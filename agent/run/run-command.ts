@@ -5,22 +5,17 @@ import { backoffMs } from '../../runtime/ports/backoff.ts'
 import type { Clock } from '../../runtime/ports/clock.ts'
 import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/ports/node/node-random.ts'
-import { visibleText } from '../../runtime/ports/printable-text.ts'
 import type { Random } from '../../runtime/ports/random.ts'
 import { NO_WORD } from '../sdk/client-core.ts'
 import { type SocketClient, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { type Delivery, deliveryOf, type RunCommandOptions } from './run-command-options.ts'
+import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { lastVariables } from './last-variables.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
 import { ReportFile } from './report-file.ts'
-import {
-  ENDING_SIGNALS,
-  listenForSignals,
-  processSignals,
-  type SignalSource,
-  SignalWitness,
-} from './run-signals.ts'
+import { isHookNotRunnable } from './hook-command.ts'
+import { processSignals } from './run-signals.ts'
+import { SignalRelay } from './signal-relay.ts'
 import { type CommandExit, exitCodeOf, exitText, isProgramAway, stalenessText } from './running-command.ts'
 import { SupervisedCommand } from './supervised-command.ts'
 
@@ -31,10 +26,8 @@ const RESTARTS = { minMs: 250, maxMs: 30_000 }
 export const STEADY_MS = 30_000
 /** Within this time all copies of a program restart after a change, unless told. */
 const SPREAD_MS = 6_000
-/** Two orders to end that come closer together are one, told twice: by a service manager and by `npm`, say. */
-const ONE_ORDER_MS = 200
-/** A program that ends within this time after SIGQUIT has ended of it; most do at once, and some print first. */
-const QUIT_MS = 5_000
+/** The pause before a failed `--verify` is repeated, when there was no revision to restore. */
+const REVERIFY_MS = 5_000
 /** How long the agent may be away when the command is started for the first time, and when it is started again. */
 const FIRST_CONNECT_TIMEOUT_MS = 10_000
 const AGAIN_CONNECT_TIMEOUT_MS = 2_000
@@ -57,11 +50,10 @@ class CommandRun {
   readonly #delivery: Delivery
   readonly #clock: Clock
   readonly #random: Random
-  readonly #signals: SignalSource
   readonly #say: (line: string) => void
   readonly #command: SupervisedCommand
   readonly #reports: ReportFile | undefined
-  readonly #witness: SignalWitness
+  readonly #relay: SignalRelay
   #client: SocketClient | undefined
   #connecting: Promise<void> | undefined
   /** Aborted when the run is over: nobody waits for the agent any more. */
@@ -76,12 +68,7 @@ class CommandRun {
   #finished = false
   #crashes = 0
   #startedMs = 0
-  #endingSignal: NodeJS.Signals | undefined
-  #endingMs = 0
-  /** The copy that heard SIGQUIT last, by the number of its start, and when. */
-  #quit = { copy: 0, atMs: 0 }
-  /** Resolves when nobody is left of the command that was told to end. */
-  #ending: Promise<void> | undefined
+  #hasReportedKill = false
   #finish: (result: unknown) => void = () => undefined
   /** There while a change waits for its turn. */
   #stopWaiting: (() => void) | undefined
@@ -94,28 +81,31 @@ class CommandRun {
     this.#delivery = deliveryOf(options)
     this.#clock = options.clock ?? nodeClock
     this.#random = options.random ?? nodeRandom
-    this.#signals = options.signals ?? processSignals()
-    this.#say = options.say ?? (line => void process.stderr.write(`konor run: ${visibleText(line)}\n`))
+    this.#say = options.say ?? printRunNote
     this.#reports = options.report === true ? this.#openReports() : undefined
-    this.#witness = new SignalWitness(options.command)
     const ours = options.environment ?? process.env
     const environment = options.cleanEnvironment === true ? cleanEnvironment(ours) : ours
     this.#command = new SupervisedCommand({
-      command: options.command,
+      ...options,
       ...this.#delivery,
       environment: this.#reports ? { ...environment, KONOR_REPORT: this.#reports.path } : environment,
-      check: options.check,
-      settleMs: options.settleMs ?? 1_000,
-      graceMs: options.graceMs ?? 10_000,
       clock: this.#clock,
       onEnded: exit => void this.#ended(exit, this.#answering),
+      onStopped: killed => this.#reportKill(killed),
       warn: this.#say,
+    })
+    this.#relay = new SignalRelay({
+      source: options.signals ?? processSignals(),
+      commandLine: options.command,
+      command: this.#command,
+      stopSignal: this.#delivery.stopSignal,
+      clock: this.#clock,
+      onStop: signal => this.#stopRequested(signal),
     })
   }
 
   async run(): Promise<number> {
     const finished = new Promise<unknown>(resolve => (this.#finish = resolve))
-    const deafen = listenForSignals(this.#signals, signal => void this.#take(signal))
     this.#connect().catch(this.#finish)
     const result = await finished
     this.#finished = true
@@ -127,16 +117,21 @@ class CommandRun {
     await this.#client?.idle()
     await this.#client?.close()
     await this.#command.idle()
-    if (this.#command.running) await this.#command.end('SIGTERM', false)
-    await this.#ending
-    this.#witness.close()
-    deafen()
+    if (this.#command.running) await this.#command.end(this.#delivery.stopSignal ?? 'SIGTERM', false)
+    await this.#relay.close()
     if (typeof result === 'number') return result
     throw result
   }
 
   get #isOver(): boolean {
-    return this.#finished || this.#endingSignal !== undefined
+    return this.#finished || this.#relay.isStopping
+  }
+
+  /** The note stays in the status of the process until a later restart succeeds without a kill. */
+  #reportKill(killed: string | undefined): void {
+    if (killed !== undefined) this.#client?.status({ state: 'running', said: killed })
+    else if (this.#hasReportedKill) this.#client?.status({ state: 'running' })
+    this.#hasReportedKill = killed !== undefined
   }
 
   /** On a disk that is read-only the program runs all the same, and is told why it has no file for its numbers. */
@@ -177,7 +172,7 @@ class CommandRun {
       // Values that were replaced while they waited, as by a rollback, are passed over: the newest follow at once.
       this.#hasTurn = client.snapshot.digest !== next.digest
       if (this.#hasTurn) throw new Error('replaced before its turn came')
-      await this.#answer(next, true, 'change')
+      await this.#answer(client, next, true, 'change')
     })
     if (client.snapshot.activation > 0) return
     // The agent is away: the command goes on with what it had, and with the agent's word when that comes.
@@ -191,7 +186,7 @@ class CommandRun {
     if (this.#delivery.onChange.does !== 'restart' || !this.#command.running) return
     if (next.digest === this.#given?.digest) return
     const waitMs = client.turnMs(this.#options.spreadMs ?? SPREAD_MS)
-    if (waitMs === 0 || this.#endingSignal !== undefined) return
+    if (waitMs === 0 || this.#relay.isStopping) return
     let cancel = (): void => undefined
     await new Promise<void>(resolve => {
       this.#stopWaiting = resolve
@@ -208,17 +203,18 @@ class CommandRun {
     const stopTelling = this.#clock.startTimer(TELL_OF_WAIT_MS, () =>
       this.#say(`waiting for an agent that serves group ${group}${why}`),
     )
-    return connectClient(
+    const opening: Promise<SocketClient> = connectClient(
       { group, process: name, require, connectTimeoutMs, ...(socket === undefined ? {} : { socket }) },
       {
         clock: this.#clock,
         random: this.#random,
         warn: this.#say,
-        onStart: (next, owed) => this.#answer(next, owed, 'begin'),
+        onStart: (next, owed) => this.#answer(opening, next, owed, 'begin'),
         onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
         signal: this.#over.signal,
       },
     ).finally(stopTelling)
+    return opening
   }
 
   async #beginWith(last: Readonly<Record<string, string>>): Promise<void> {
@@ -243,23 +239,42 @@ class CommandRun {
   }
 
   /**
-   * What the agent asks for. Throws what it is told as the reason of a rejection. Where no rollout waits, a crash at a
-   * start is none yet: `#ended` tells of it, and the agent counts them. Nor has a program that is not there an opinion.
+   * Applies a snapshot for the agent, and throws the reason for rejecting it. Outside a rollout, a crash at a start is
+   * not a rejection: `#ended` reports it, and the agent counts crashes. A missing program rejects nothing either.
    */
-  async #answer(snapshot: Snapshot, owed: boolean, how: 'begin' | 'change'): Promise<typeof NO_WORD | void> {
-    // After a refusal the agent still waits for a good word: a crash then is one of those that its guard counts.
+  async #answer(
+    connection: SocketClient | Promise<SocketClient>,
+    snapshot: Snapshot,
+    owed: boolean,
+    how: 'begin' | 'change',
+  ): Promise<typeof NO_WORD | void> {
+    // After a rejection the agent still waits for an acknowledgement, so its guard counts a crash then.
     this.#answering = owed && how === 'change'
     try {
       await this.#putIntoEffect(snapshot, how)
     } catch (thrown) {
-      if (thrown instanceof KonorError) this.#tryAgainLater(thrown)
-      const isRollout = this.#client?.deadlineMs !== undefined
+      const client = await connection
       const isCrash = !(thrown instanceof KonorError)
-      if (how === 'begin' && (isProgramAway(thrown) || (isCrash && !isRollout))) return NO_WORD
+      if (!this.#worked && client.mayWithdraw && (!this.#command.running || isHookNotRunnable(thrown))) {
+        if (!isCrash) this.#finish(thrown)
+        return NO_WORD
+      }
+      if (!isCrash) this.#failed(snapshot, thrown)
+      if (how === 'begin' && (isProgramAway(thrown) || (isCrash && client.deadlineMs === undefined)))
+        return NO_WORD
       throw thrown
     } finally {
       this.#answering = false
     }
+  }
+
+  #failed(snapshot: Snapshot, error: KonorError): void {
+    if (this.#command.running) this.#say(`revision ${snapshot.revision} is rejected: ${error.message}`)
+    if (!this.#command.runsWith(snapshot)) return this.#tryAgainLater(error)
+    // There was no revision to restore. The program keeps running, because it may only be slow to start.
+    this.#held = this.#given = snapshot
+    this.#worked = true
+    this.#acknowledgeLater(snapshot, REVERIFY_MS)
   }
 
   async #putIntoEffect(snapshot: Snapshot, how: 'begin' | 'change'): Promise<void> {
@@ -292,26 +307,21 @@ class CommandRun {
       this.#command.stopStarting()
       return this.#finish(exitCodeOf(exit))
     }
-    if (this.#hasQuit(exit)) {
+    if (this.#relay.causedByQuit(exit)) {
       this.#finish(exitCodeOf(exit))
-      return this.#end('SIGTERM', Promise.resolve(false))
+      return this.#relay.stop('SIGTERM')
     }
     this.#say(`${this.#options.command[0]} ${exitText(exit)}`)
     // The values that wait for their turn take the place of those that it died with.
     if (this.#stopWaiting !== undefined) return this.#stopWaiting()
-    if (!judged || !this.#worked) {
+    // A command that never started properly, outside a rollout, leaves with `bye`: no rollout has to wait for it.
+    if (!this.#worked && this.#client?.mayWithdraw === true) await this.#command.lastWords()
+    else if (!judged || !this.#worked) {
       this.#client?.status({ state: 'failed', said: await this.#command.lastWords() })
       await this.#abandon()
     }
     this.#forgiveSteady()
     this.#tryAgainLater(exitCodeOf(exit))
-  }
-
-  /** SIGQUIT ends some programs, and makes others print what they do: only what follows tells which. */
-  #hasQuit({ signal }: CommandExit): boolean {
-    const { copy, atMs } = this.#quit
-    if (copy !== this.#command.starts) return false
-    return signal === 'SIGQUIT' || this.#clock.monotonicMs() - atMs < QUIT_MS
   }
 
   /** Crashes before a long life are none in a row with those after it. */
@@ -354,46 +364,35 @@ class CommandRun {
         await this.#connecting
       } else if (this.#held !== undefined && !this.#command.running) {
         await this.#putIntoEffect(this.#held, 'begin')
-        this.#takeBackLater(this.#held)
+        this.#acknowledgeLater(this.#held, STEADY_MS)
       }
     } catch (thrown) {
       // A crash is seen by `#ended`, which goes on.
-      if (thrown instanceof KonorError) this.#tryAgainLater(thrown)
+      if (!(thrown instanceof KonorError)) return
+      if (this.#held === undefined) this.#tryAgainLater(thrown)
+      else this.#failed(this.#held, thrown)
     }
   }
 
-  /** Values that were refused, and with which the command lives on after all. A crash or a change cancels this. */
-  #takeBackLater(held: Snapshot): void {
+  /** Withdraws a rejection once the command runs with the values and passes `--verify`. A change cancels this. */
+  #acknowledgeLater(held: Snapshot, delayMs: number): void {
+    const isCurrent = (): boolean =>
+      !this.#isOver && this.#client?.snapshot.activation === held.activation && this.#command.runsWith(held)
+    const acknowledge = async (): Promise<void> => {
+      if (isCurrent() && this.#options.verify !== undefined) await this.#command.confirm(held)
+      if (isCurrent()) this.#client?.appliedAfterAll()
+    }
     if (this.#isOver) return
-    this.#cancelTimer = this.#clock.startTimer(STEADY_MS, () => {
-      if (this.#client?.snapshot.activation === held.activation) this.#client.appliedAfterAll()
+    this.#cancelTimer()
+    this.#cancelTimer = this.#clock.startTimer(delayMs, () => {
+      acknowledge().catch(() => isCurrent() && this.#acknowledgeLater(held, REVERIFY_MS))
     })
   }
 
-  async #take(signal: NodeJS.Signals): Promise<void> {
-    const isTerminal = this.#signals.terminalSendsInterrupt
-    const hit = this.#witness.wasHit(this.#clock).then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
-    const isEnding =
-      ENDING_SIGNALS.has(signal) ||
-      // A terminal that was closed does not come back: nobody would see what is started again.
-      (signal === 'SIGHUP' && isTerminal) ||
-      // There is no program that it could be meant for.
-      (signal === 'SIGQUIT' && !this.#command.isThere)
-    if (signal === 'SIGQUIT') this.#quit = { copy: this.#command.starts, atMs: this.#clock.monotonicMs() }
-    if (isEnding && this.#endingSignal === undefined) return this.#end(signal, hit)
-    const isSecond = this.#endingSignal !== undefined && signal === 'SIGTERM'
-    if (!isSecond && !(await hit)) this.#command.signal(signal)
-    if (isSecond && this.#clock.monotonicMs() - this.#endingMs > ONE_ORDER_MS) this.#command.kill()
-  }
-
-  #end(signal: NodeJS.Signals, hit: Promise<boolean>): void {
-    this.#endingSignal = signal
-    this.#endingMs = this.#clock.monotonicMs()
-    this.#command.stopStarting()
+  #stopRequested(signal: NodeJS.Signals): void {
     this.#stopWaiting?.()
-    // An end that was ordered says nothing about the values.
+    // A requested stop is no evidence about the values.
     void this.#client?.close()
-    this.#ending = hit.then(hasSignal => this.#command.end(signal, hasSignal))
     if (!this.#command.running) this.#finish(128 + constants.signals[signal])
   }
 }

@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { closeSync } from 'node:fs'
 import { constants } from 'node:os'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/ports/clock.ts'
 import { ProgramOutput } from './program-output.ts'
-import { MARK, newMark, ProgramTree } from './program-tree.ts'
+import { MARK, MARK_FD, newMark, openMarkFile, ProgramTree } from './program-tree.ts'
 
 /** Between two looks at what is left of a program that was told to end. */
 const LOOKS = { minMs: 10, maxMs: 250 }
@@ -22,6 +23,9 @@ export interface CommandExit {
 /** How long a shell may go on after the program that it waited for. */
 const SHELL_ENDS_MS = 300
 
+/** How long helper processes, such as a `tee`, may outlive the command without counting as a daemon. */
+const SURVIVORS_AFTER_MS = 500
+
 export interface EndingOrder {
   readonly clock: Clock
   /** After it everybody is killed; without one they may take their time. */
@@ -39,6 +43,8 @@ export class RunningCommand {
   readonly #output: ProgramOutput
   #exit: CommandExit | undefined
   #killed = false
+  #exceededGrace = false
+  #survivors: Promise<readonly number[]> | undefined
   #stopped: Promise<void> | undefined
 
   /** Starts it; what it writes goes where our own output goes. Throws `KONOR_RUN_START_FAILED`. */
@@ -50,8 +56,11 @@ export class RunningCommand {
     const [program = '', ...rest] = command
     const mark = newMark()
     const output = await ProgramOutput.open(clock)
+    const markFile = openMarkFile(mark)
+    const unused = Array.from({ length: MARK_FD - output.stdio.length }, () => 'ignore' as const)
+    const stdio = [...output.stdio, ...(markFile === undefined ? [] : [...unused, markFile])]
     try {
-      const child = spawn(program, rest, { env: { ...environment, [MARK]: mark }, stdio: [...output.stdio] })
+      const child = spawn(program, rest, { env: { ...environment, [MARK]: mark }, stdio })
       const running = new RunningCommand(child, mark, output)
       await new Promise<void>((resolve, reject) => {
         child.once('spawn', resolve)
@@ -63,6 +72,7 @@ export class RunningCommand {
       throw new KonorError('KONOR_RUN_START_FAILED', `${program} could not be started: ${why}`, { cause })
     } finally {
       output.handedOver()
+      if (markFile !== undefined) closeSync(markFile)
     }
   }
 
@@ -80,6 +90,24 @@ export class RunningCommand {
   /** Undefined while it runs. */
   get exit(): CommandExit | undefined {
     return this.#exit
+  }
+
+  /** Whether `stop` had to kill it after the grace period. */
+  get exceededGrace(): boolean {
+    return this.#exceededGrace
+  }
+
+  /** The topmost processes that still run shortly after the command has exited. Call it after the exit. */
+  survivors(clock: Clock): Promise<readonly number[]> {
+    this.#survivors ??= this.#findSurvivors(clock)
+    return this.#survivors
+  }
+
+  async #findSurvivors(clock: Clock): Promise<readonly number[]> {
+    if (this.#tree.look().length === 0) return []
+    await new Promise<void>(resolve => clock.startTimer(SURVIVORS_AFTER_MS, resolve))
+    this.#tree.look()
+    return this.#tree.tops()
   }
 
   /** Tells the program, behind whatever shell or `npm` it was started. */
@@ -105,7 +133,11 @@ export class RunningCommand {
   }
 
   async #stop({ clock, graceMs, signal = 'SIGTERM', hasSignal = false }: EndingOrder): Promise<void> {
-    const cancel = graceMs === undefined ? () => undefined : clock.startTimer(graceMs, () => this.kill())
+    const killLate = (): void => {
+      this.#exceededGrace = this.#tree.look().length > 0
+      this.kill()
+    }
+    const cancel = graceMs === undefined ? () => undefined : clock.startTimer(graceMs, killLate)
     const signalled = new Set<number>()
     const tell = (pids: readonly number[]): void => {
       for (const pid of pids) if (!signalled.has(pid)) signalProcess(pid, signal)
@@ -176,31 +208,6 @@ function signalProcess(pid: number, signal: NodeJS.Signals): void {
   } catch {
     // It ended in this moment, or runs as another user, which we may not signal.
   }
-}
-
-/** A check that takes longer has refused: the rollout waits for it. */
-const CHECK_MS_MAX = 60_000
-
-/**
- * Asks the user's own check, such as `nginx -t`, before new values take effect; it has them as its environment, and in
- * the files. Throws `KONOR_RUN_CHECK_FAILED` when it does not end with 0; `ending` ends it.
- */
-export async function checkValues(
-  check: string,
-  environment: NodeJS.ProcessEnv,
-  clock: Clock,
-  ending: AbortSignal,
-): Promise<void> {
-  const running = await RunningCommand.start(['/bin/sh', '-c', check], environment, clock)
-  const kill = (): void => running.kill()
-  if (ending.aborted) kill()
-  ending.addEventListener('abort', kill, { once: true })
-  const exit = await running.settle(CHECK_MS_MAX, clock)
-  ending.removeEventListener('abort', kill)
-  if (exit?.code === 0) return
-  kill()
-  const how = exit === undefined ? `did not end within ${CHECK_MS_MAX / 1_000} s` : await running.lastWords()
-  throw new KonorError('KONOR_RUN_CHECK_FAILED', `the check ${how}`)
 }
 
 /** What `konor run` says when nobody keeps its values fresh, and when that is over. */

@@ -137,6 +137,12 @@ async function readsAs(path: string, text: string | Buffer): Promise<boolean> {
   return held !== undefined && held.equals(Buffer.from(text))
 }
 
+/** Whether a path is a regular file with this content. It never reads from a pipe. */
+export async function hasContent(path: string, text: string): Promise<boolean> {
+  const there = await stat(path).catch(() => undefined)
+  return there?.isFile() === true && readsAs(path, text)
+}
+
 async function unlessMissing<T>(look: Promise<T>): Promise<T | undefined> {
   try {
     return await look

@@ -38,6 +38,24 @@ test('version and help need no central; wrong usage ends with 2 and a hint', asy
   t.regex(grace.err, /--grace soon: expected a duration such as 30s/)
 })
 
+test('konor run names the cause when its options do not fit together', async t => {
+  const home = tempDir(t)
+  for (const [args, cause] of [
+    [['--on-change', 'systemctl reload nginx'], /use --reload COMMAND/],
+    [
+      ['--on-change', 'none', '--reload', 'true', '--', 'true'],
+      /--on-change cannot be combined with --reload/,
+    ],
+    [['--once', '--verify', 'true', '--', 'true'], /--verify cannot be combined with --once/],
+    [['--stop-signal', 'SOON', '--', 'true'], /--stop-signal SOON: expected a signal/],
+    [['--reload', ' '], /--reload is empty/],
+  ] as const) {
+    const ran = await runKonor(home, ['run', '--group', 'g', ...args])
+    t.is(ran.code, 2)
+    t.regex(ran.err, cause)
+  }
+})
+
 test('a certificate that cannot be used is refused before anything is started', async t => {
   const home = tempDir(t)
   writeFileSync(join(home, 'none.pem'), 'no certificate')

@@ -27,9 +27,12 @@ const PROGRAMS = {
     goPackage: 'github.com/nats-io/nats-server/v2@v2.15.3',
     elsewhere: 'https://docs.nats.io/running-a-nats-service',
   },
+  nginx: { debianPackage: 'nginx', elsewhere: 'https://nginx.org/en/download.html' },
   openssl: { debianPackage: 'openssl', elsewhere: 'https://openssl-library.org' },
+  pg_createcluster: { debianPackage: 'postgresql', elsewhere: 'https://www.postgresql.org/download' },
   prometheus: { debianPackage: 'prometheus', elsewhere: 'https://prometheus.io/download' },
   promtool: { debianPackage: 'prometheus', elsewhere: 'https://prometheus.io/download' },
+  'redis-server': { debianPackage: 'redis-server', elsewhere: 'https://redis.io/downloads' },
   serf: { debianPackage: 'serf', elsewhere: 'https://github.com/hashicorp/serf' },
   uwsgi_python3: { debianPackage: 'uwsgi-plugin-python3', elsewhere: 'https://uwsgi-docs.readthedocs.io' },
 } as const satisfies Readonly<Record<string, Source>>

@@ -223,7 +223,7 @@ export const socketErrors = errorTable({
     exit: 2,
     retryable: false,
     title: 'konor run cannot do this',
-    help: 'konor run --group G [--on-change restart|signal:HUP|none] [--file PATH.json|.yaml|.env] -- CMD ARGUMENT…',
+    help: 'konor run --group G [--on-change restart|signal:HUP|none | --reload COMMAND | --once] [--file PATH] [-- CMD ARGUMENT…]',
   },
   KONOR_RUN_ENV_COLLISION: {
     status: 409,
@@ -252,6 +252,27 @@ export const socketErrors = errorTable({
     retryable: false,
     title: 'The check refused the values',
     help: 'What it found is in the output of "konor run". Correct the value and apply it again.',
+  },
+  KONOR_RUN_RELOAD_FAILED: {
+    status: 422,
+    exit: 8,
+    retryable: false,
+    title: 'The reload command failed',
+    help: 'Read the output of the --reload command. Correct the command or the value, and check that the program is running.',
+  },
+  KONOR_RUN_VERIFY_FAILED: {
+    status: 422,
+    exit: 8,
+    retryable: false,
+    title: 'The program failed verification after a change',
+    help: 'Read the output of the --verify command. Correct the value, or raise --settle if the program needs more time.',
+  },
+  KONOR_RUN_DAEMONIZED: {
+    status: 422,
+    exit: 8,
+    retryable: false,
+    title: 'A change made the program daemonize',
+    help: 'Keep the program in the foreground, such as with "daemon off;" for nginx or "daemonize no" for Redis.',
   },
   KONOR_RUN_START_FAILED: {
     status: 500,

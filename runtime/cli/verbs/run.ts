@@ -15,17 +15,30 @@ interface RunOptions {
   readonly settle?: string
   readonly grace?: string
   readonly check?: string
+  readonly reload?: string
+  readonly verify?: string
+  readonly stopSignal?: string
   readonly report?: true
   readonly socket?: string
   readonly process?: string
 }
+
+const EXAMPLES = [
+  ['konor run --group payments-prod -- node server.js', 'restarted at every change'],
+  [
+    "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' --reload 'systemctl reload nginx'",
+    'a service that systemd runs',
+  ],
+  ['konor run --group nightly --once -- ./backup.sh', 'a job: one run, with its exit code'],
+  ['konor run --group web --file /config/site.json', 'only the file, for another container'],
+] as const
 
 export function declareRun(program: Command): void {
   const verb = program
     .command('run')
     .summary('run a program with the entries of a group')
     .description(
-      'Gives the entries as environment (rate-limit becomes RATE_LIMIT) and puts every change into effect. Without a command it only keeps the files of --file: applied then means written.',
+      'Gives the entries as environment (rate-limit becomes RATE_LIMIT) and puts every change into effect. Without a command it keeps the files of --file up to date, and runs --reload for a program that something else supervises.',
     )
     .argument('[command...]', 'the program and its arguments, after --')
     .requiredOption('--group <name>', 'the group')
@@ -48,11 +61,23 @@ export function declareRun(program: Command): void {
       'a shell command that new values and files have to pass before they take effect, as in "nginx -t"',
     )
     .option(
+      '--reload <command>',
+      'a shell command that makes the program load a change, such as "systemctl reload nginx"',
+    )
+    .option(
+      '--verify <command>',
+      'a shell command that must pass after a change; it is retried until --settle is over',
+    )
+    .option(
       '--settle <time>',
       'how long the program must live with new values until they count as applied: 1s, unless given',
     )
     .option('--grace <time>', 'how long the program may take to end before it is killed: 10s, unless given')
-    .option('--once', 'without a command: end when the files are written')
+    .option('--stop-signal <name>', 'the signal that stops the program: TERM, unless given')
+    .option(
+      '--once',
+      'run the command once, outside rollouts; without a command, exit when the files are written',
+    )
     .option('--clean-env', 'no other variables than the entries, PATH, HOME, LANG and their like')
     .option(
       '--report',
@@ -60,59 +85,61 @@ export function declareRun(program: Command): void {
     )
     .option('--socket <path>', "the agent's socket (KONOR_SOCKET)")
     .option('--process <name>', 'what the agent calls the program; the name of the command, unless given')
-    .action((line: readonly string[], options: RunOptions, command: Command) =>
-      line.length === 0 ? runWithoutCommand(options, command) : runLine(line, options, command),
-    )
+    .action(run)
   teach(verb, {
-    examples: [
-      ['konor run --group payments-prod -- node server.js', 'restarted at every change'],
-      [
-        'konor run --group web --on-change signal:HUP --file site.json -- nginx',
-        'told by a signal, with a file',
-      ],
-      ['konor run --group web --file /config/site.json', 'only the file, for another container'],
-    ],
+    examples: EXAMPLES,
     next: 'konor describe group GROUP shows whether the node has applied.',
   })
 }
 
-async function runLine(line: readonly string[], options: RunOptions, command: Command): Promise<void> {
-  if (options.once) throw new KonorError('KONOR_RUN_USAGE', '--once is for --file without a command')
+async function run(line: readonly string[], options: RunOptions, command: Command): Promise<void> {
+  const { parseOnChange } = await import('../../../agent/run/run-command-options.ts')
+  parseOnChange(options.onChange)
+  refuseUnusable(line, options, command)
+  const { spread, settle, grace, cleanEnv, file = [] } = options
+  const settings = {
+    ...options,
+    ...(spread === undefined ? {} : { spreadMs: timeOf('--spread', spread) }),
+    ...(settle === undefined ? {} : { settleMs: timeOf('--settle', settle) }),
+    ...(grace === undefined ? {} : { graceMs: timeOf('--grace', grace) }),
+    cleanEnvironment: cleanEnv === true,
+  }
+  if (line.length === 0) {
+    await openSession(command)
+    const { keepFiles } = await import('../../../agent/run/keep-files.ts')
+    const stopped = new AbortController()
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
+    return keepFiles({ ...settings, files: file, signal: stopped.signal })
+  }
   const { leaveFirstPlace } = await import('../../../agent/run/first-process.ts')
   leaveFirstPlace()
   await openSession(command)
-  const { runCommand } = await import('../../../agent/run/run-command.ts')
-  process.exitCode = await runCommand({
-    group: options.group,
-    command: line,
-    onChange: options.onChange,
-    ...(options.file === undefined ? {} : { file: options.file }),
-    ...(options.spread === undefined ? {} : { spreadMs: timeOf('--spread', options.spread) }),
-    ...(options.settle === undefined ? {} : { settleMs: timeOf('--settle', options.settle) }),
-    ...(options.grace === undefined ? {} : { graceMs: timeOf('--grace', options.grace) }),
-    ...(options.check === undefined ? {} : { check: options.check }),
-    ...(options.cleanEnv === undefined ? {} : { cleanEnvironment: true }),
-    ...(options.report === undefined ? {} : { report: true }),
-    ...(options.socket === undefined ? {} : { socket: options.socket }),
-    ...(options.process === undefined ? {} : { process: options.process }),
-  })
+  const start = options.once
+    ? (await import('../../../agent/run/run-once.ts')).runOnce
+    : (await import('../../../agent/run/run-command.ts')).runCommand
+  process.exitCode = await start({ ...settings, command: line })
 }
 
-/** The options that are about a command, by the names of commander. */
-const OF_A_COMMAND = ['onChange', 'spread', 'check', 'settle', 'grace', 'cleanEnv', 'report']
-
-async function runWithoutCommand(options: RunOptions, command: Command): Promise<void> {
-  const idle = command.options.find(
-    one =>
-      OF_A_COMMAND.includes(one.attributeName()) &&
-      command.getOptionValueSource(one.attributeName()) === 'cli',
-  )
-  if (idle !== undefined) throw new KonorError('KONOR_RUN_USAGE', `${idle.long} needs a command after --`)
-  await openSession(command)
-  const { keepFiles } = await import('../../../agent/run/keep-files.ts')
-  const stopped = new AbortController()
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
-  await keepFiles({ ...options, files: options.file ?? [], signal: stopped.signal })
+/** Refuses options that would have no effect. */
+function refuseUnusable(line: readonly string[], options: RunOptions, command: Command): void {
+  const refuse = (names: readonly (keyof RunOptions)[], why: string): void => {
+    const given = names.find(name => command.getOptionValueSource(name) === 'cli')
+    const flag = command.options.find(option => option.attributeName() === given)?.long
+    if (flag !== undefined) throw new KonorError('KONOR_RUN_USAGE', `${flag} ${why}`)
+  }
+  for (const hook of ['reload', 'verify'] as const)
+    if (options[hook]?.trim() === '') refuse([hook], 'is empty: give a shell command')
+  if (options.reload !== undefined)
+    refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
+  if (line.length > 0 && options.once)
+    refuse(
+      ['onChange', 'reload', 'verify', 'spread', 'settle', 'grace', 'report'],
+      'cannot be combined with --once and a command, which receives no changes',
+    )
+  if (line.length > 0) return
+  refuse(['onChange'], 'needs a command after --. For a program that something else supervises, use --reload')
+  refuse(['spread', 'grace', 'stopSignal', 'report'], 'needs a command after --')
+  if (options.verify === undefined) refuse(['settle'], 'needs --verify, or a command after --')
 }
 
 function timeOf(flag: string, text: string): number {

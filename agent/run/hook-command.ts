@@ -1,0 +1,54 @@
+import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../../runtime/ports/clock.ts'
+import { RunningCommand } from './running-command.ts'
+
+/** The time limit of `--check` and `--reload`. The rollout waits while they run. */
+const HOOK_TIMEOUT_MS = 60_000
+/** The exit codes of a shell for a command that is not executable or not found. */
+const NOT_RUNNABLE: ReadonlySet<unknown> = new Set([126, 127])
+
+const HOOKS = {
+  check: { code: 'KONOR_RUN_CHECK_FAILED', subject: 'the check' },
+  reload: { code: 'KONOR_RUN_RELOAD_FAILED', subject: 'the --reload command' },
+  verify: { code: 'KONOR_RUN_VERIFY_FAILED', subject: 'the --verify command' },
+} as const
+
+export interface HookContext {
+  readonly environment: NodeJS.ProcessEnv
+  readonly clock: Clock
+  /** Kills the hook when it is aborted. */
+  readonly ending?: AbortSignal | undefined
+  /** Default: 60,000. */
+  readonly timeoutMs?: number
+  /** A program, with its arguments, that starts the shell. */
+  readonly wrapper?: readonly string[]
+}
+
+/**
+ * Runs the shell command of `--check`, `--reload` or `--verify`. Resolves with undefined when it exits with 0, and
+ * otherwise with the hook's error. The error quotes the output but not the command, which may contain a password.
+ */
+export async function runHook(
+  hook: keyof typeof HOOKS,
+  script: string,
+  { environment, clock, ending, timeoutMs = HOOK_TIMEOUT_MS, wrapper = [] }: HookContext,
+): Promise<KonorError | undefined> {
+  const running = await RunningCommand.start([...wrapper, '/bin/sh', '-c', script], environment, clock)
+  const kill = (): void => running.kill()
+  if (ending?.aborted === true) kill()
+  ending?.addEventListener('abort', kill, { once: true })
+  const exit = await running.settle(timeoutMs, clock)
+  ending?.removeEventListener('abort', kill)
+  if (exit?.code === 0) return undefined
+  // A reload may have started the service, which has to survive a failure of the rest of the script.
+  if (exit === undefined || hook !== 'reload') kill()
+  const how = exit === undefined ? `did not end within ${timeoutMs / 1_000} s` : await running.lastWords()
+  const { code, subject } = HOOKS[hook]
+  const details = { exitCode: exit?.code ?? null, timedOut: exit === undefined }
+  return new KonorError(code, `${subject} ${how}`, { details })
+}
+
+/** Whether a hook failed because the shell could not run its command, as after a typing error. */
+export function isHookNotRunnable(thrown: unknown): boolean {
+  return isKonorError(thrown) && NOT_RUNNABLE.has(thrown.details?.['exitCode'])
+}

@@ -1,0 +1,66 @@
+import { type Entries, keysOfTheSystem, withoutKeys } from './entries-as-environment.ts'
+import { keysReadDifferently } from './render-entries.ts'
+import { type GivenFile, textOfGivenFile } from './run-command-options.ts'
+import { hasContent, rememberFile, writeEntriesFile } from './write-entries-file.ts'
+
+/** The content that a revision gives one file. */
+export interface RenderedFile {
+  readonly path: string
+  readonly text: string
+}
+
+/**
+ * Renders every file without writing any. `isForCommand` leaves entries such as `path` out of `.env` files, as they are
+ * left out of the environment. Throws when an entry is missing or a format cannot represent a value.
+ */
+export function renderFiles(
+  files: readonly GivenFile[],
+  values: Entries,
+  isForCommand: boolean,
+  warn: (message: string) => void,
+): RenderedFile[] {
+  const entries = isForCommand ? withoutKeys(values, keysOfTheSystem(values)) : values
+  return files.map(file => {
+    const text = textOfGivenFile(file, 'format' in file && file.format === 'env' ? entries : values)
+    const unsure = 'format' in file ? keysReadDifferently(entries, file.format) : []
+    if (unsure.length > 0)
+      warn(`${file.path}: no way of writing ${unsure.join(', ')} suits every reader; all read .json alike`)
+    return { path: file.path, text }
+  })
+}
+
+/** Whether any file on disk differs from its rendered content. */
+export async function anyFileDiffers(files: readonly RenderedFile[]): Promise<boolean> {
+  const same = await Promise.all(files.map(({ path, text }) => hasContent(path, text)))
+  return same.includes(false)
+}
+
+export interface ReplacedFiles {
+  readonly hasChanged: boolean
+  /** Restores the previous content and removes files that were new. Failures are reported as warnings. */
+  restore(): Promise<void>
+}
+
+/** Replaces all files or none. `newMode` is the mode of new files. Throws `KONOR_RUN_FILE_FAILED`. */
+export async function replaceFiles(
+  files: readonly RenderedFile[],
+  newMode: number | undefined,
+  warn: (message: string) => void,
+): Promise<ReplacedFiles> {
+  const changed: (readonly [path: string, restore: () => Promise<void>])[] = []
+  const restore = async (): Promise<void> => {
+    for (const [path, restoreOne] of changed.toReversed())
+      await restoreOne().catch((cause: unknown) => warn(`${path} was not restored: ${String(cause)}`))
+  }
+  try {
+    for (const { path, text } of files) {
+      // Recorded first, because a write in place can fail halfway.
+      changed.push([path, await rememberFile(path)])
+      if (!(await writeEntriesFile(path, text, newMode))) changed.pop()
+    }
+  } catch (thrown) {
+    await restore()
+    throw thrown
+  }
+  return { hasChanged: changed.length > 0, restore }
+}

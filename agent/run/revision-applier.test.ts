@@ -1,0 +1,205 @@
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import type { Clock } from '../../runtime/ports/clock.ts'
+import { testWithout } from '../../simulations/kit/test-with.ts'
+import { outcomes, patientClock, prepared, SERVICE, until } from './command-run.test.kit.ts'
+import { keepFiles, type KeepFilesOptions } from './keep-files.ts'
+
+/** Shortens the pause before a failed reload or verification is repeated. */
+const eagerClock: Clock = {
+  ...patientClock,
+  startTimer: (delayMs, fire) => patientClock.startTimer(delayMs === 5_000 ? 20 : delayMs, fire),
+}
+
+/** `konor run` without a command. `$FILE` has the entry `conf`, and `$OUT` is for the hooks. */
+async function reloading(
+  t: ExecutionContext,
+  options: Partial<KeepFilesOptions>,
+  path = process.env['PATH'],
+) {
+  const run = await prepared(t)
+  const [file, out] = [join(run.folder, 'app.conf'), join(run.folder, 'out')]
+  writeFileSync(file, 'good')
+  const stop = new AbortController()
+  const notes: string[] = []
+  run.groups.activate('g', { conf: 'good' })
+  const done = keepFiles({
+    group: 'g',
+    socket: run.path,
+    files: [`conf=${file}`],
+    settleMs: 20,
+    environment: { PATH: path, FILE: file, OUT: out },
+    clock: eagerClock,
+    signal: stop.signal,
+    say: line => void notes.push(line),
+    ...options,
+  })
+  t.teardown(() => (stop.abort(), done))
+  await until(() => outcomes(run).length > 0)
+  const change = async (conf: string, more = {}): Promise<string> => {
+    const activation = run.groups.activate('g', { conf, ...more })
+    const outcome = (): string | undefined => outcomes(run).find(one => one.startsWith(`${activation} `))
+    await until(() => outcome() !== undefined)
+    return outcome()?.replace(/^\d+ /, '') ?? ''
+  }
+  return { run, file, out, notes, change }
+}
+
+const RELOAD = 'echo "$(cat "$FILE")" >> "$OUT"'
+
+test('a failed verification restores the file and reloads before the rollback arrives', async t => {
+  const { run, file, change } = await reloading(t, { reload: RELOAD, verify: '! grep -q bad "$FILE"' })
+  t.is(await change('bad'), 'rejected the --verify command exited 1')
+  t.is(readFileSync(file, 'utf8'), 'good')
+  t.deepEqual(run.lines(), ['good', 'bad', 'good'])
+  t.is(await change('better'), 'ok')
+})
+
+test('a failed reload rejects the revision with its output, and restores the file', async t => {
+  const reload = `${RELOAD}; ! grep -q bad "$FILE" || { echo port in use >&2; exit 3; }`
+  const { run, change } = await reloading(t, { reload })
+  t.is(await change('bad'), 'rejected the --reload command exited 3: port in use')
+  t.deepEqual(run.lines(), ['good', 'bad', 'good'])
+})
+
+test('the rollback after a failed check does not reload the program', async t => {
+  const { run, change } = await reloading(t, { reload: RELOAD, check: 'grep -qv bad "$FILE"' })
+  t.is(await change('bad'), 'rejected the check exited 1')
+  t.is(await change('good'), 'ok')
+  t.deepEqual(run.lines(), ['good'])
+})
+
+test('a verification is retried within the settle time', async t => {
+  const verify = 'echo attempt >> "$OUT"; [ "$(grep -c attempt "$OUT")" -gt 1 ]'
+  const { run } = await reloading(t, { verify, settleMs: 1_000 })
+  t.deepEqual(outcomes(run), ['1 ok'])
+})
+
+test('a verification that passes only before the program has reloaded rejects the revision', async t => {
+  let nowMs = 0
+  // Time advances only while the applier waits, so there is always a second attempt.
+  const clock: Clock = {
+    ...patientClock,
+    monotonicMs: () => nowMs,
+    startTimer: (delayMs, fire) => patientClock.startTimer(delayMs, () => ((nowMs += delayMs), fire())),
+  }
+  const verify = 'grep -q good "$FILE" || mkdir "$OUT.once" 2>/dev/null'
+  const { change } = await reloading(t, { verify, clock, settleMs: 600 })
+  t.is(await change('bad'), 'rejected the --verify command exited 1')
+})
+
+test('a reload that fails while the service starts is repeated, and the rejection is withdrawn', async t => {
+  const { run, out } = await reloading(t, { reload: 'test -e "$OUT"' })
+  writeFileSync(out, '')
+  await until(() => outcomes(run).length === 2)
+  t.deepEqual(outcomes(run), ['1 rejected the --reload command exited 1', '1 ok'])
+})
+
+test('a reload needs no file, and gets the entries as variables', async t => {
+  const { run, change } = await reloading(t, {
+    files: [],
+    reload: 'echo "$CONF" >> "$OUT"; [ "$CONF" != bad ]',
+  })
+  t.regex(await change('bad'), /^rejected/)
+  t.deepEqual(run.lines(), ['good', 'bad', 'good'])
+})
+
+test('a check that reads KONOR_NEW_FILE runs while the real file is unchanged', async t => {
+  const check = 'echo "$(cat "$KONOR_NEW_FILE") $(cat "$FILE") $KONOR_NEW_FILE" >> "$OUT"'
+  const { run, change } = await reloading(t, { check })
+  t.is(await change('better'), 'ok')
+  const [next, real, stagedPath = ''] = run.lines().at(-1)?.split(' ') ?? []
+  t.deepEqual([next, real, existsSync(stagedPath)], ['better', 'good', false])
+})
+
+test('without a mount namespace the check reads the replaced file, with a warning', async t => {
+  const check = 'read -r line < "$FILE"; [ "$line" != bad ]'
+  const { file, notes, change } = await reloading(t, { check }, '/nowhere')
+  t.regex(notes.join('\n'), /--check runs after the files are replaced.*KONOR_NEW_FILE/)
+  t.is(await change('bad'), 'rejected the check exited 1')
+  t.is(readFileSync(file, 'utf8'), 'good')
+})
+
+const asUser = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps']
+const testWithNamespace =
+  spawnSync('unshare', ['--mount', ...asUser, 'true']).status === 0
+    ? test
+    : testWithout('This machine allows no mount namespace, so isolated checks are not tested.')
+
+/** Starts a server that returns a file as programs outside the check read it. Returns a shell command that asks it. */
+async function serveFile(t: ExecutionContext, file: () => string): Promise<string> {
+  const server = createServer((_, response) => response.end(readFileSync(file())))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return `${process.execPath} -e 'http.get("${url}", { agent: false }, body => body.pipe(process.stdout))'`
+}
+
+testWithNamespace('a check reads new content at the real path while others read the old', async t => {
+  let path = ''
+  const ask = await serveFile(t, () => path)
+  const check = `grep -q good "$FILE" || { echo "$(cat "$FILE") $(${ask})" >> "$OUT"; exit 1; }`
+  const { run, file, change } = await reloading(t, { check })
+  path = file
+  t.is(await change('bad'), 'rejected the check exited 1')
+  t.deepEqual(run.lines(), ['bad good'])
+})
+
+testWithNamespace('a check that asks another process to read the file still checks new content', async t => {
+  let path = '/dev/null'
+  const { file, change } = await reloading(t, { check: `[ "$(${await serveFile(t, () => path)})" != bad ]` })
+  path = file
+  t.is(await change('bad'), 'rejected the check exited 1')
+  t.is(readFileSync(file, 'utf8'), 'good')
+})
+
+testWithNamespace('a check that cannot work in a namespace runs on the replaced file', async t => {
+  const check = `[ "$(readlink /proc/self/ns/mnt)" = ${readlinkSync('/proc/self/ns/mnt')} ]`
+  const { notes, change } = await reloading(t, { check })
+  t.is(await change('better'), 'ok')
+  t.regex(notes.join('\n'), /--check runs after the files are replaced/)
+})
+
+test('a restarted command that fails verification runs with the previous values again', async t => {
+  const run = await prepared(t)
+  run.groups.activate('g', { 'rate-limit': 1 })
+  const verify = 'until grep -q "$RATE_LIMIT" "$OUT"; do sleep 0.01; done 2>/dev/null; [ "$RATE_LIMIT" != 2 ]'
+  const done = run.start(SERVICE, { verify })
+  await until(() => outcomes(run).length === 1)
+  run.groups.activate('g', { 'rate-limit': 2 })
+  await until(() => outcomes(run).length === 2 && run.lines().length === 3)
+  run.groups.activate('g', { 'rate-limit': 1 })
+  await until(() => outcomes(run).length === 3)
+  t.deepEqual(outcomes(run), ['1 ok', '2 rejected the --verify command exited 1', '3 ok'])
+  t.deepEqual(run.lines(), ['1', '2', '1'])
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('a command that is slow to start keeps running until it passes verification', async t => {
+  const run = await prepared(t)
+  run.groups.activate('g', { 'rate-limit': 1 })
+  const done = run.start(SERVICE, { verify: 'test -e "$OUT.ready"', clock: eagerClock })
+  await until(() => outcomes(run).length === 1 && run.lines().length === 1)
+  writeFileSync(join(run.folder, 'out.ready'), '')
+  await until(() => outcomes(run).length === 2)
+  t.deepEqual(outcomes(run), ['1 rejected the --verify command exited 1', '1 ok'])
+  t.deepEqual(run.lines(), ['1'])
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('an unresolved secret reference is named once, without its target', async t => {
+  const { notes, change } = await reloading(t, { reload: 'true' })
+  for (const conf of ['one', 'two'])
+    await change(conf, { db: { password: { $secret: 'vault://kv/db#main' } } })
+  t.deepEqual(
+    notes.filter(line => line.includes('$secret')),
+    ['unresolved $secret in db.password: the program gets the reference, not the secret'],
+  )
+})

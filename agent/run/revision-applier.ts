@@ -1,0 +1,239 @@
+import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../../runtime/ports/clock.ts'
+import type { Snapshot } from '../sdk/snapshot.ts'
+import {
+  canCheckStagedFiles,
+  checkStagedFiles,
+  NEW_FILE,
+  newFileVariables,
+  type StagedCheck,
+} from './check-staged-files.ts'
+import { type Entries, withoutKeys } from './entries-as-environment.ts'
+import { type HookContext, runHook } from './hook-command.ts'
+import { listKeys, programVariables, secretReferenceKeys } from './program-variables.ts'
+import {
+  anyFileDiffers,
+  type RenderedFile,
+  renderFiles,
+  type ReplacedFiles,
+  replaceFiles,
+} from './rendered-files.ts'
+import type { GivenFile } from './run-command-options.ts'
+
+export const SETTLE_DEFAULT_MS = 1_000
+const VERIFY_RETRY_MS = 250
+/** One attempt of `--verify` may take this long, or the settle time if that is longer. */
+const VERIFY_TIMEOUT_MS = 10_000
+const WARNINGS_REMEMBERED_MAX = 256
+
+/** After these failures the program may be running with the rejected revision. */
+const NEEDS_RESTORE: ReadonlySet<string> = new Set([
+  'KONOR_RUN_RELOAD_FAILED',
+  'KONOR_RUN_VERIFY_FAILED',
+  'KONOR_RUN_DAEMONIZED',
+])
+
+/** A revision in the forms that a program receives. */
+export interface RenderedRevision extends Pick<Snapshot, 'revision' | 'digest' | 'values'> {
+  readonly variables: Readonly<Record<string, string>>
+  readonly files: readonly RenderedFile[]
+}
+
+/** The program that a revision is applied to. */
+export interface Target {
+  /** Whether the program may be running, and so may read its files at any time. */
+  readonly mayBeRunning: boolean
+  /** Makes the program use a revision whose files are in place: by a start, a signal or a reload command. */
+  activate(revision: RenderedRevision, hasChangedFiles: boolean): Promise<void>
+  /** Whether the program must survive the settle time even without `--verify`. */
+  readonly settles: boolean
+  /** Waits while the program runs. Resolves with false if it finishes successfully first. Throws if it crashes. */
+  watch(durationMs: number): Promise<boolean>
+}
+
+export interface ApplierOptions {
+  readonly files: readonly GivenFile[]
+  /** Whether `konor run` starts the program. */
+  readonly hasCommand: boolean
+  readonly newFileMode?: number
+  readonly check?: string | undefined
+  readonly reload?: string | undefined
+  readonly verify?: string | undefined
+  readonly settleMs?: number | undefined
+  /** The variables that the entries are added to. */
+  readonly environment: NodeJS.ProcessEnv
+  readonly clock: Clock
+  /** Aborted when `konor run` is stopping. A running hook is killed then, and its failure is ignored. */
+  readonly ending?: AbortSignal
+  readonly warn: (message: string) => void
+}
+
+/**
+ * Applies revisions as one unit each: render, check, replace the files, activate, verify, and restore on failure. All
+ * modes of `konor run` use it, and differ only in their `Target`. Calls must not overlap.
+ */
+export class RevisionApplier {
+  readonly #options: ApplierOptions
+  readonly #warned = new Set<string>()
+  /** The last revision that passed every step. */
+  #good: RenderedRevision | undefined
+  #activeDigest: string | undefined
+
+  constructor(options: ApplierOptions) {
+    this.#options = options
+  }
+
+  /** The digest of the revision that was activated last and not restored since, whether or not it passed. */
+  get activeDigest(): string | undefined {
+    return this.#activeDigest
+  }
+
+  /** Resolves when the revision is applied. Throws the reason for rejecting it. */
+  async apply(snapshot: Snapshot, target: Target): Promise<void> {
+    const next = this.render(snapshot)
+    const replaced = await this.#checkAndReplace(next, target)
+    if (replaced === undefined) return
+    try {
+      this.#activeDigest = next.digest
+      await target.activate(next, replaced.hasChanged)
+      if (target.settles || this.#options.verify !== undefined) await this.#settle(next, target)
+      this.#good = next
+    } catch (thrown) {
+      if (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code)) await this.#restore(next, replaced, target)
+      throw thrown
+    }
+  }
+
+  /** The last step of `apply`, for a program that already runs with the revision. */
+  async confirm(snapshot: Snapshot, target: Target): Promise<void> {
+    const current = this.render(snapshot)
+    this.#activeDigest = current.digest
+    await this.#settle(current, target)
+    this.#good = current
+  }
+
+  /** Renders the variables and files without writing anything. Throws for values that the program cannot be given. */
+  render({ revision, digest, values }: Pick<Snapshot, 'revision' | 'digest' | 'values'>): RenderedRevision {
+    const { files, hasCommand, check, reload, verify } = this.#options
+    const warn = (message: string): void => this.warnOnce(message)
+    const hasVariables = hasCommand || (check ?? reload ?? verify) !== undefined
+    const variables = hasVariables ? programVariables(values, files, warn) : {}
+    const rendered = renderFiles(files, values, hasCommand, warn)
+    const references = secretReferenceKeys(hasVariables ? values : entriesInFiles(values, files))
+    if (references.length > 0)
+      warn(`unresolved $secret in ${listKeys(references)}: the program gets the reference, not the secret`)
+    return { revision, digest, values, variables, files: rendered }
+  }
+
+  /** Runs `--reload`, if it was given. Throws `KONOR_RUN_RELOAD_FAILED`. */
+  async reload(revision: RenderedRevision): Promise<void> {
+    const { reload } = this.#options
+    if (reload === undefined) return
+    const failure = await runHook('reload', reload, this.#contextOf(revision))
+    if (failure !== undefined && !this.#isEnding) throw failure
+  }
+
+  warnOnce(message: string): void {
+    if (this.#warned.has(message)) return
+    if (this.#warned.size >= WARNINGS_REMEMBERED_MAX) this.#warned.clear()
+    this.#warned.add(message)
+    this.#options.warn(message)
+  }
+
+  get #isEnding(): boolean {
+    return this.#options.ending?.aborted === true
+  }
+
+  /** Resolves with undefined if `konor run` began to stop during the check. The files are unchanged then. */
+  async #checkAndReplace(next: RenderedRevision, target: Target): Promise<ReplacedFiles | undefined> {
+    const { check: script, newFileMode, warn } = this.#options
+    if (script === undefined) return replaceFiles(next.files, newFileMode, warn)
+    const previousEnvironment = this.#good && this.#contextOf(this.#good).environment
+    const check = { ...this.#contextOf(next), script, files: next.files, previousEnvironment }
+    let replaced: ReplacedFiles | undefined
+    try {
+      const isExposed = target.mayBeRunning && (await anyFileDiffers(next.files))
+      const result = isExposed ? await checkStagedFiles(check) : undefined
+      if (this.#isEnding) return undefined
+      if (result === 'unavailable') this.#warnOfExposure()
+      replaced = await replaceFiles(next.files, newFileMode, warn)
+      if (result !== 'passed') await checkInPlace(check)
+      const isFirst =
+        this.#good === undefined && next.files.length > 0 && (target.settles || target.mayBeRunning)
+      if (isFirst && !(await canCheckStagedFiles(check))) this.#warnOfExposure()
+      return replaced
+    } catch (thrown) {
+      await replaced?.restore()
+      if (this.#isEnding) return undefined
+      throw thrown
+    }
+  }
+
+  #warnOfExposure(): void {
+    this.warnOnce(
+      `--check runs after the files are replaced, because it cannot run in a mount namespace here or a file is new. A program that watches them can read rejected content. To prevent that, make the check read "$${NEW_FILE}".`,
+    )
+  }
+
+  /**
+   * `--verify` is retried until it passes, and runs once more when the settle time is over. That last result counts,
+   * because an early attempt may reach a program that has not reloaded yet.
+   */
+  async #settle(revision: RenderedRevision, target: Target): Promise<void> {
+    const { verify, settleMs = SETTLE_DEFAULT_MS, clock } = this.#options
+    if (verify === undefined) return void (await target.watch(settleMs))
+    const context = { ...this.#contextOf(revision), timeoutMs: Math.max(settleMs, VERIFY_TIMEOUT_MS) }
+    const deadlineMs = clock.monotonicMs() + settleMs
+    for (let isLast = settleMs === 0; !this.#isEnding;) {
+      const failure = await runHook('verify', verify, context)
+      const leftMs = Math.max(0, Math.ceil(deadlineMs - clock.monotonicMs()))
+      const waitMs = failure === undefined ? leftMs : Math.min(leftMs, VERIFY_RETRY_MS)
+      if (this.#isEnding || !(await target.watch(waitMs))) return
+      if (failure === undefined && leftMs === 0) return
+      if (isLast || failure?.details?.['timedOut'] === true) {
+        if (failure === undefined) return
+        throw failure
+      }
+      isLast = waitMs === leftMs
+    }
+  }
+
+  /** The node does not wait for central's rollback, which a policy may delay or never send. */
+  async #restore(rejected: RenderedRevision, replaced: ReplacedFiles, target: Target): Promise<void> {
+    const { newFileMode, hasCommand, warn } = this.#options
+    const good = this.#good
+    // Before the first good revision, only a program that was already running has files to return to.
+    const canRestore =
+      good === undefined ? !hasCommand && replaced.hasChanged : good.digest !== rejected.digest
+    if (!canRestore) return
+    const what = good === undefined ? 'the previous files' : `revision ${good.revision}`
+    this.#activeDigest = good?.digest
+    try {
+      if (good === undefined) await replaced.restore()
+      else await replaceFiles(good.files, newFileMode, warn)
+      await target.activate(good ?? rejected, true)
+      warn(`restored ${what}`)
+    } catch (thrown) {
+      warn(`could not restore ${what}: ${thrown instanceof Error ? thrown.message : String(thrown)}`)
+    }
+  }
+
+  #contextOf({ variables }: RenderedRevision): HookContext {
+    const { environment, clock, ending } = this.#options
+    return { environment: { ...environment, ...variables }, clock, ending }
+  }
+}
+
+async function checkInPlace(check: StagedCheck): Promise<void> {
+  const environment = { ...check.environment, ...newFileVariables(check.files.map(file => file.path)) }
+  const failure = await runHook('check', check.script, { ...check, environment })
+  if (failure !== undefined) throw failure
+}
+
+function entriesInFiles(values: Entries, files: readonly GivenFile[]): Entries {
+  const isWritten = (key: string): boolean => files.some(file => 'format' in file || file.key === key)
+  return withoutKeys(
+    values,
+    Object.keys(values).filter(key => !isWritten(key)),
+  )
+}

@@ -1,0 +1,84 @@
+import { constants } from 'node:os'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../../runtime/ports/clock.ts'
+import { nodeClock } from '../../runtime/ports/node/node-clock.ts'
+import type { Snapshot } from '../sdk/snapshot.ts'
+import { cleanEnvironment } from './entries-as-environment.ts'
+import { observeGroup } from './read-group.ts'
+import { deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
+import { processSignals } from './run-signals.ts'
+import { exitCodeOf } from './running-command.ts'
+import { SignalRelay } from './signal-relay.ts'
+import { SupervisedCommand } from './supervised-command.ts'
+
+const CONNECT_TIMEOUT_MS = 10_000
+const POLL_MS = 250
+
+/**
+ * `konor run --once` with a command: runs it once with the values that the node serves now, and resolves with its exit
+ * code. It reads as an observer, so no rollout waits for it. Throws what `runCommand` throws.
+ */
+export async function runOnce(options: RunCommandOptions): Promise<number> {
+  const { clock = nodeClock, environment = process.env, say = printRunNote } = options
+  const delivery = deliveryOf(options)
+  const stopping = new AbortController()
+  let finish: (code: number) => void = () => undefined
+  const finished = new Promise<number>(resolve => (finish = resolve))
+  const command = new SupervisedCommand({
+    ...delivery,
+    command: options.command,
+    environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,
+    check: options.check,
+    clock,
+    onEnded: exit => finish(exitCodeOf(exit)),
+    warn: say,
+  })
+  const relay = new SignalRelay({
+    source: options.signals ?? processSignals(),
+    commandLine: options.command,
+    command,
+    stopSignal: delivery.stopSignal,
+    clock,
+    onStop: signal => {
+      stopping.abort()
+      if (!command.running) finish(128 + constants.signals[signal])
+    },
+  })
+  try {
+    const snapshot = await firstRevision(options, clock, stopping.signal)
+    if (snapshot !== undefined) await command.startOnce(snapshot)
+    const code = await finished
+    // Waits until the last output of the command has been passed on.
+    await command.lastWords()
+    return code
+  } finally {
+    await relay.close()
+  }
+}
+
+/** Waits for the agent and for the first revision of the group. Resolves with undefined when it is stopped first. */
+async function firstRevision(
+  { group, socket, startTimeoutMs = 60_000, say = printRunNote }: RunCommandOptions,
+  clock: Clock,
+  stopping: AbortSignal,
+): Promise<Snapshot | undefined> {
+  const beganMs = clock.monotonicMs()
+  for (let attempt = 1; !stopping.aborted; attempt++) {
+    const waitedMs = clock.monotonicMs() - beganMs
+    try {
+      for await (const reading of observeGroup({ group, socket, clock, signal: stopping })) {
+        if (reading.activation > 0) return reading
+        break
+      }
+      if (waitedMs >= startTimeoutMs)
+        throw new KonorError('KONOR_RUN_NO_REVISION', `group ${group} held nothing for ${startTimeoutMs} ms`)
+    } catch (thrown) {
+      const isTemporary =
+        isKonorError(thrown) && thrown.spec.retryable && thrown.code.startsWith('KONOR_SOCKET')
+      if (!isTemporary || waitedMs >= CONNECT_TIMEOUT_MS) throw thrown
+    }
+    if (attempt * POLL_MS === 1_000) say(`waiting for an agent that serves a revision of group ${group}`)
+    await new Promise<void>(resolve => clock.startTimer(POLL_MS, resolve))
+  }
+  return undefined
+}

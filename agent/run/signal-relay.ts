@@ -1,0 +1,84 @@
+import type { Clock } from '../../runtime/ports/clock.ts'
+import { ENDING_SIGNALS, listenForSignals, type SignalSource, SignalWitness } from './run-signals.ts'
+import type { CommandExit } from './running-command.ts'
+import type { SupervisedCommand } from './supervised-command.ts'
+
+/** Two stop requests within this time count as one: a service manager and `npm` may both send it. */
+const ONE_REQUEST_MS = 200
+/** A program that exits within this time after SIGQUIT has exited because of it. */
+const QUIT_MS = 5_000
+
+export interface SignalRelayOptions {
+  readonly source: SignalSource
+  readonly commandLine: readonly string[]
+  readonly command: SupervisedCommand
+  /** Replaces the signal of a stop request. */
+  readonly stopSignal: NodeJS.Signals | undefined
+  readonly clock: Clock
+  /** Called once, at the first stop request. */
+  readonly onStop: (signal: NodeJS.Signals) => void
+}
+
+/** Forwards the signals that `konor run` receives to its command, and stops the command on a stop request. */
+export class SignalRelay {
+  readonly #options: SignalRelayOptions
+  readonly #witness: SignalWitness
+  readonly #stopListening: () => void
+  #stopRequestedMs: number | undefined
+  #stopped: Promise<void> | undefined
+  /** The start of the command that received SIGQUIT last, and when. */
+  #quit = { start: 0, atMs: 0 }
+
+  constructor(options: SignalRelayOptions) {
+    this.#options = options
+    this.#witness = new SignalWitness(options.commandLine)
+    this.#stopListening = listenForSignals(options.source, signal => void this.#take(signal))
+  }
+
+  get isStopping(): boolean {
+    return this.#stopRequestedMs !== undefined
+  }
+
+  /** SIGQUIT ends some programs and makes others print diagnostics. Only the exit that follows shows which. */
+  causedByQuit({ signal }: CommandExit): boolean {
+    const { command, clock } = this.#options
+    if (this.#quit.start !== command.starts) return false
+    return signal === 'SIGQUIT' || clock.monotonicMs() - this.#quit.atMs < QUIT_MS
+  }
+
+  /** Stops the command. `delivered` resolves with whether it has already received the signal from another sender. */
+  stop(signal: NodeJS.Signals, delivered = Promise.resolve(false)): void {
+    const { command, stopSignal = signal, clock, onStop } = this.#options
+    this.#stopRequestedMs = clock.monotonicMs()
+    command.stopStarting()
+    this.#stopped = delivered.then(isDelivered =>
+      command.end(stopSignal, isDelivered && stopSignal === signal),
+    )
+    onStop(signal)
+  }
+
+  /** Waits until a requested stop has ended every process of the command, then stops listening. */
+  async close(): Promise<void> {
+    await this.#stopped
+    this.#witness.close()
+    this.#stopListening()
+  }
+
+  async #take(signal: NodeJS.Signals): Promise<void> {
+    const { source, command, clock } = this.#options
+    const isTerminal = source.terminalSendsInterrupt
+    const delivered = this.#witness.wasHit(clock).then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
+    const isStopRequest =
+      ENDING_SIGNALS.has(signal) ||
+      // The terminal was closed, so a restarted program would have no reader for its output.
+      (signal === 'SIGHUP' && isTerminal) ||
+      // No program is running that the signal could be meant for.
+      (signal === 'SIGQUIT' && !command.isThere)
+    if (signal === 'SIGQUIT') this.#quit = { start: command.starts, atMs: clock.monotonicMs() }
+    const requestedMs = this.#stopRequestedMs
+    if (isStopRequest && requestedMs === undefined) return this.stop(signal, delivered)
+    if (requestedMs === undefined || signal !== 'SIGTERM') {
+      if (!(await delivered)) command.signal(signal)
+    } else if (clock.monotonicMs() - requestedMs > ONE_REQUEST_MS) command.kill()
+  }
+}

@@ -1,0 +1,107 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { outcomes, prepared, SERVICE, SETTLE_MS, settlingClock, until } from './command-run.test.kit.ts'
+import { keepFiles } from './keep-files.ts'
+
+const LOOP = 'echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done'
+
+function isAlive(pid: number): boolean {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  } catch {
+    return false
+  }
+}
+
+test('the stop signal is used for a restart and in place of SIGTERM', async t => {
+  const run = await prepared(t)
+  run.groups.activate('g', { 'rate-limit': 1 })
+  const done = run.start(`trap 'echo usr1 >> "$OUT"; exit 0' USR1; ${LOOP}`, { stopSignal: 'USR1' })
+  await until(() => run.lines().length === 1)
+  run.groups.activate('g', { 'rate-limit': 2 })
+  await until(() => run.lines().includes('2'))
+  run.signals.emit('SIGTERM')
+  t.is(await done, 0)
+  t.deepEqual(run.lines(), ['1', 'usr1', '2', 'usr1'])
+})
+
+test('a kill after the grace period is reported to the operator and to the agent', async t => {
+  const run = await prepared(t)
+  const notes: string[] = []
+  run.groups.activate('g', { 'rate-limit': 1 })
+  const script = `[ "$RATE_LIMIT" = 1 ] && trap "" TERM; ${LOOP}`
+  const done = run.start(script, { graceMs: 50, say: line => notes.push(line) })
+  await until(() => run.lines().length === 1)
+  run.groups.activate('g', { 'rate-limit': 2 })
+  await until(() => outcomes(run).includes('2 ok'))
+  t.regex(notes[0] ?? '', /^sh did not stop within 0.05 s of SIGTERM and was killed with SIGKILL/)
+  const statuses = run.groups.happenings.flatMap(one => (one.what === 'status' ? [one.status] : []))
+  t.deepEqual(statuses, [{ state: 'running', said: notes[0] }])
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('a daemon is reported even if it has cleared its environment', async t => {
+  const run = await prepared(t)
+  const notes: string[] = []
+  run.groups.activate('g', { a: 1 })
+  const script = 'env -i sleep 600 >/dev/null 2>&1 & echo $! >> "$OUT"'
+  t.is(await run.start(script, { say: line => notes.push(line) }), 0)
+  const pid = Number(run.lines()[0])
+  t.teardown(() => void process.kill(pid))
+  t.regex(notes.join('\n'), new RegExp(`sh daemonized: .* left process ${pid} in the background`))
+})
+
+test('a change that makes the program daemonize is rejected, and the daemon is stopped', async t => {
+  const run = await prepared(t)
+  run.groups.activate('g', { 'rate-limit': 1 })
+  const script = `[ "$RATE_LIMIT" = 2 ] && { sleep 600 & echo $! >> "$OUT"; exit 0; }; ${SERVICE}`
+  let lives = 1
+  const done = run.start(script, { clock: settlingClock(run, () => lives), settleMs: SETTLE_MS })
+  await until(() => outcomes(run).length === 1)
+  lives = -1
+  run.groups.activate('g', { 'rate-limit': 2 })
+  await until(() => outcomes(run).length === 2 && run.lines().length === 3)
+  t.regex(outcomes(run)[1] ?? '', /^2 rejected sh daemonized/)
+  t.false(isAlive(Number(run.lines()[1])))
+  t.is(run.lines()[2], '1')
+  run.signals.emit('SIGTERM')
+  t.is(await done, 128 + 15)
+})
+
+test('no variable hides a list of a .properties file from Spring Boot', async t => {
+  const run = await prepared(t)
+  run.groups.activate('g', { hosts: ['a'], none: null, port: 1 })
+  const file = join(run.folder, 'application.properties')
+  await run.start('echo "${HOSTS-unset} ${NONE-unset} $PORT" >> "$OUT"', { file })
+  t.deepEqual(run.lines(), ['unset unset 1'])
+})
+
+test('a mistyped first start outside a rollout leaves with bye and rejects nothing', async t => {
+  const run = await prepared(t, { mayWithdraw: () => true })
+  run.groups.activate('g', { a: 1 })
+  t.is(await run.start('exit 7', { settleMs: 60_000 }), 7)
+  for (const [options, code] of [
+    [{ check: 'exit 1' }, 'KONOR_RUN_CHECK_FAILED'],
+    [{ verify: 'exit 127' }, 'KONOR_RUN_VERIFY_FAILED'],
+    [{ file: `typo=${join(run.folder, 'a')}` }, 'KONOR_SOCKET_KEY_UNKNOWN'],
+  ] as const)
+    await t.throwsAsync(run.start(SERVICE, options), { code })
+  const { signal } = new AbortController()
+  const reloading = keepFiles({ group: 'g', socket: run.path, files: [], reload: 'exit 1', signal })
+  await t.throwsAsync(reloading, { code: 'KONOR_RUN_RELOAD_FAILED' })
+  t.deepEqual([outcomes(run), run.groups.count('bye'), run.groups.count('disconnected')], [[], 5, 0])
+})
+
+test('a crash after a proper start is a disconnect, even outside a rollout', async t => {
+  const run = await prepared(t, { mayWithdraw: () => true })
+  run.groups.activate('g', { a: 1 })
+  const done = run.start('echo $$ >> "$OUT"; exec sleep 600')
+  await until(() => outcomes(run).length === 1 && run.lines().length === 1)
+  process.kill(Number(run.lines()[0]), 'SIGKILL')
+  await until(() => run.groups.count('disconnected') === 1)
+  t.is(run.groups.count('bye'), 0)
+  run.signals.emit('SIGTERM')
+  await done
+})
