@@ -57,10 +57,10 @@ export const rolloutChart = defineChart<RolloutContext>({
         entry: ['announceStarted', 'spawnPolicyRun'],
         on: {
           SUB_CHANGED: { actions: ['count', 'choose', 'tellPolicy'] },
-          OFFER: { actions: ['noteOffer', 'choose'] },
+          OFFER: { actions: ['noteOffer', 'announceWave', 'choose'] },
           CHOSEN: { actions: ['noteChosen', 'tellPolicy'] },
           LABELLED: { guard: 'choosesByLabel', actions: ['noteAsking', 'choose'] },
-          PROCEED: { actions: ['noteNextPolicy', 'spawnPolicyRun'] },
+          PROCEED: { actions: ['noteNextPolicy', 'announceHandover', 'spawnPolicyRun'] },
           STAGE: { actions: 'noteStage' },
           ACTIVATE: { actions: 'noteActivate' },
           COMMIT: { target: 'committed', actions: 'noteCommit' },
@@ -198,6 +198,12 @@ export const rolloutChart = defineChart<RolloutContext>({
   instructions: {
     announceStarted: ({ group, revision, job, policy }) =>
       emit('rollout.started', { group, revision, job, policy: policy?.name ?? '' }),
+    announceWave: ({ group, revision }, { wave, of, at }: On<RolloutEvent, 'OFFER'>) =>
+      (at.fold ?? 0) < SINCE.processHealth ? [] : emit('rollout.wave', { group, revision, wave, of }),
+    announceHandover: ({ group, revision, policy }, { at }: On<RolloutEvent, 'PROCEED'>) =>
+      (at.fold ?? 0) < SINCE.processHealth
+        ? []
+        : emit('rollout.handed-over', { group, revision, policy: policy?.name ?? '' }),
     spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort }) =>
       policy === null
         ? []

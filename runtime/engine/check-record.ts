@@ -145,13 +145,17 @@ function checkCounters(state: KernelState): void {
   }
 }
 
-/** How far a node is with what a rollout brings. The same number with another content is another revision. */
+/**
+ * How far a node is with what a rollout brings. The same number with another content is another revision. A node with
+ * a missing process has not applied it.
+ */
 function phaseIn(
-  { active, digest, progress }: SubscriptionContext,
+  { active, digest, progress, programs }: SubscriptionContext,
   { revision, digest: wanted }: RolloutContext,
 ): string | undefined {
   const isForeign = active === revision && digest !== null && digest !== wanted
-  return progress?.revision === revision && !isForeign ? progress.phase : undefined
+  if (progress?.revision !== revision || isForeign) return undefined
+  return progress.phase === 'applied' && programs === 'missing' ? 'activated' : progress.phase
 }
 
 /** What a rollout counts of the nodes that it went to first. */

@@ -28,7 +28,7 @@ const SELECTORS_MAX = 8
 /**
  * Groups in which each thing that a policy can ask of a node is true of some and false of others. For each `where`
  * that it names there is a group with one such node, one with two, and one with none; each `perLabel` gets two values.
- * Beside those, small groups: no node, one node, no programs, some programs, programs that end, and programs that hang or restart.
+ * Beside those, small groups: no node, one node, no programs, some programs, and programs that end, hang or restart.
  *
  * @param asked the machine and the options.
  */

@@ -152,7 +152,7 @@ class Judge {
     }
   }
 
-  /** A policy that never asks for `offered-baked` promises no bake. One that only waits for a deadline gets a warning. */
+  /** A policy without `offered-baked` promises no bake. It gets a warning when it advances on a deadline. */
   #judgeBake(step: Reached): void {
     const { cutShort } = step.play
     if (cutShort === undefined) return

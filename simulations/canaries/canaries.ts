@@ -188,6 +188,15 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'agent/store/agent-store',
   },
   {
+    name: 'a bake ends by time',
+    harm: 'a slow crash loop passes its wave and reaches every node',
+    promise: 13,
+    file: 'policies/vocabulary/guards',
+    before: 'return (counts.baking ?? 0) === 0',
+    after: 'return true',
+    noticedBy: 'simulations/checkers/whole-bakes',
+  },
+  {
     name: 'a deposed central is obeyed',
     harm: 'a node follows who does not lead any more',
     promise: 8,

@@ -11,6 +11,7 @@ import { lawfulCommits } from './lawful-commits.ts'
 import { liveNodes } from './live-nodes.ts'
 import { oneWriter } from './one-writer.ts'
 import { sameFold } from './same-fold.ts'
+import { wholeBakes } from './whole-bakes.ts'
 
 type Promised = (evidence: Evidence) => Violation[]
 
@@ -33,6 +34,7 @@ const FROM_OUTSIDE: readonly Promised[] = [
   noDamageUsed,
   liveNodes,
   freshReads,
+  wholeBakes,
 ]
 
 /**

@@ -7,7 +7,8 @@ import { SOCKET_PATH } from './simulated-agent.ts'
 /**
  * What a process makes of a change; decided by what it reads, as a real program would. `crash`: when it is told of
  * the change. `crash-loop`: also whenever it starts with it. `crash-later`: takes it, and dies of it a while later, and
- * so does each of its next lives.
+ * so does each of its next lives. `crash-slowly`: the same under a supervisor with backoff, which is too slow for the
+ * boot-loop guard. `fail-probe`: that supervisor stops it cleanly each time, as for a failed liveness probe.
  */
 export type Behaviour =
   | 'accept'
@@ -19,6 +20,8 @@ export type Behaviour =
   | 'slow'
   | 'slow-to-prepare'
   | 'crash-later'
+  | 'crash-slowly'
+  | 'fail-probe'
 
 /** One look of a process at its group. */
 export interface Sighting {
@@ -61,6 +64,8 @@ export class SimulatedProcess {
   #program: Program | undefined
   #client: SocketClient | undefined
   #isWanted = false
+  /** Set when the supervisor waits for its backoff before the next start. */
+  #isBackingOff = false
 
   constructor(machine: Machine, options: ProcessOptions) {
     this.machine = machine
@@ -83,9 +88,11 @@ export class SimulatedProcess {
     const program = new Program(this.machine, `${this.machine.name}/${name}`, ++this.#lives)
     this.#program = program
     this.#client = undefined
+    this.#isBackingOff = false
     program.onEnd(end => {
-      if (end === 'crash')
-        program.machine.world.after(restartMs, () => this.#isWanted && this.machine.isUp && this.start())
+      const delayMs = this.#isBackingOff ? BACKOFF_MS : restartMs
+      if (end === 'crash' || this.#isBackingOff)
+        program.machine.world.after(delayMs, () => this.#isWanted && this.machine.isUp && this.start())
     })
     void this.#run(program, this.#lives)
   }
@@ -172,13 +179,16 @@ export class SimulatedProcess {
   /** Something else that comes before its time saves it. */
   #mayDieLater(program: Program, client: SocketClient, snapshot: Snapshot): void {
     const { clock, random } = program
-    if (this.options.behaviour(snapshot) !== 'crash-later') return
+    const behaviour = this.options.behaviour(snapshot)
+    if (!ENDS_LATER.has(behaviour)) return
     const { activation } = snapshot
     const lifetime = random.fork(`lifetime ${clock.monotonicMs()}`).fraction()
     clock.startTimer(Math.min(LIFETIME_MS_MAX, -Math.log(1 - lifetime) * LIFETIME_MS_MEAN), () => {
       if (client.snapshot.activation !== activation) return
-      this.#tell(program, snapshot, 'crash-later')
-      program.kill('crash')
+      this.#tell(program, snapshot, behaviour)
+      this.#isBackingOff = behaviour !== 'crash-later'
+      if (behaviour === 'fail-probe') void client.close().then(() => program.kill('exit'))
+      else program.kill('crash')
     })
   }
 
@@ -198,10 +208,13 @@ export class SimulatedProcess {
 /** Often short enough for three deaths within the time in which an agent counts them, sometimes not. */
 const LIFETIME_MS_MEAN = 1_200
 const LIFETIME_MS_MAX = 30_000
+/** At most two restarts fit into the window of the boot-loop guard. */
+const BACKOFF_MS = 15_000
+const ENDS_LATER: ReadonlySet<Behaviour> = new Set(['crash-later', 'crash-slowly', 'fail-probe'])
 
 /** What it makes of a change at first. */
 function nowOf(behaviour: Behaviour): Behaviour {
-  return behaviour === 'crash-later' ? 'accept' : behaviour
+  return ENDS_LATER.has(behaviour) ? 'accept' : behaviour
 }
 
 /** Mostly a moment, sometimes longer than anybody waits. */

@@ -17,6 +17,7 @@ import { runStory } from '../story/run-story.ts'
 import type { StoryLine } from '../world/story.ts'
 import { NeverRests } from '../world/event-budget.ts'
 import { World } from '../world/world.ts'
+import { isSupervisedLoop } from '../workload/draw-deeds.ts'
 import { awaitCalm } from './calm.ts'
 import { drawPlan, type RunPlan } from './run-plan.ts'
 import type { SimulationOptions } from './simulation-options.ts'
@@ -187,6 +188,7 @@ class Simulation {
     await this.#untilAnswered(this.#ask('thaw', control => control.thaw(adminCaller('calm'))))
     // A cluster that went on from a journal is asked which jobs wait for a person.
     if (this.#plan.origin === undefined) await this.#resumeAll()
+    if (this.#plan.deeds.some(isSupervisedLoop)) this.#abortTimedOutLater()
     const first = await awaitCalm(this.#cluster, lost, this.#plan.patienceMs)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
     this.#world.tell('world', 'one more change, everywhere', 'turn')
@@ -239,6 +241,19 @@ class Simulation {
         await this.#untilAnswered(
           this.#ask(name, control => control.rollout(name, 'resume', adminCaller('calm'))),
         )
+  }
+
+  /** A restart loop pauses its rollout by design. An admin aborts that rollout when another job waits behind it. */
+  #abortTimedOutLater(): void {
+    this.#world.after(STATES_MS, () => {
+      const { control } = this.#cluster.central
+      const isBlocking =
+        control?.jobs({ limit: 1_000 }).items.some(({ state }) => state === 'queued') === true
+      for (const { name, reason } of isBlocking ? control.groups({ limit: 100 }).items : [])
+        if (reason === 'progress-timeout')
+          void this.#ask(name, leader => leader.rollout(name, 'abort', adminCaller('calm')))
+      this.#abortTimedOutLater()
+    })
   }
 
   /** What is refused by now had its reasons. */

@@ -1,5 +1,7 @@
 import { change, deed, EVENTUAL, fault, type Scenario, STRONG, webCluster } from './scenario.ts'
 
+const WAVES = { uses: 'gradual', with: { waves: [1, '100%'], bake: '10s', progressTimeout: '20s' } } as const
+
 /** How changes go their way, and how they come back. */
 export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
   {
@@ -81,6 +83,26 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
       deed(16, 'bob', { kind: 'rollback', group: 'web', back: 0 }),
     ],
     lastsS: 20,
+  },
+  {
+    name: 'slow-crash-loop',
+    shows: 'a value that crashes its process slowly stops at the first node',
+    about:
+      'The process accepts the value and crashes later. Its supervisor restarts it after 15 seconds. The bake starts ' +
+      'again each time. The second crash exceeds `maxRestarts`, so the node fails and the rollout rolls back.',
+    topology: webCluster(3, WAVES),
+    events: [change(2, 'alice', 1, 'crash-slowly')],
+    lastsS: 40,
+  },
+  {
+    name: 'failed-liveness-probe',
+    shows: 'a wave that never stays up for a whole bake pauses',
+    about:
+      'The supervisor stops the process cleanly, again and again. That is no crash, so nothing rolls back. No bake ' +
+      'completes, so the rollout pauses at its timeout with one node affected.',
+    topology: webCluster(3, WAVES),
+    events: [change(2, 'alice', 1, 'fail-probe')],
+    lastsS: 50,
   },
   {
     name: 'undo',

@@ -10,6 +10,8 @@ const BEHAVED: Readonly<Partial<Record<Reaction['behaviour'], string>>> = {
   crash: 'died of',
   'crash-loop': 'died of',
   'crash-later': 'died of',
+  'crash-slowly': 'died of',
+  'fail-probe': 'failed its probe on',
 }
 
 /** What a story is made of. */

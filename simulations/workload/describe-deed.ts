@@ -47,6 +47,8 @@ const TAKEN: Readonly<Record<string, string>> = {
   crash: 'crash on',
   'crash-loop': 'crash on whenever they read it',
   'crash-later': 'take and die of a while later, again and again',
+  'crash-slowly': 'accept and crash on later, under a supervisor with backoff',
+  'fail-probe': 'accept and then fail their liveness probe on',
 }
 
 /** A deed as a story tells it: what the admin does. */

@@ -65,6 +65,11 @@ const FRAIL_ONE_IN = 6
 /** One admin in so many asks for something without a look at whether it can be done. */
 const BLIND_ONE_IN = 4
 const FRAIL: readonly Behaviour[] = ['crash-later', 'crash-later', 'crash-loop']
+const SUPERVISED: readonly Behaviour[] = ['crash-slowly', 'fail-probe']
+
+export function isSupervisedLoop(deed: Deed): boolean {
+  return deed.kind === 'change' && SUPERVISED.some(behaviour => deed.behave.startsWith(behaviour))
+}
 
 /** The deeds of one run, earliest first. Each is drawn from a stream of its own: none moves another. */
 export function drawDeeds(
@@ -89,7 +94,8 @@ export function drawDeeds(
     const atMs = own.integer(withinMs)
     const kind = pick(own, phases[Math.floor((atMs * phases.length) / withinMs)] ?? kinds)
     const patience = own.fraction() < 0.7 ? 'asks-again' : 'asks-once'
-    const drawn = mayCrashLater(own.fork('frail'), drawDetail(own, kind, topology, index), topology)
+    const frail = mayCrashLater(own.fork('frail'), drawDetail(own, kind, topology, index), topology, FRAIL)
+    const drawn = mayCrashLater(own.fork('supervised'), frail, topology, SUPERVISED)
     const detail = mayTakeCare(own.fork('care'), drawn, topology)
     const sizeBytes = detail.kind === 'change' ? sizeOf(index) : undefined
     return { id: `d${index + 1}`, atMs, patience, ...detail, ...(sizeBytes && { sizeBytes }) }
@@ -215,10 +221,15 @@ function forSomebody(random: SeededRandom, behaviour: Behaviour, topology: Topol
 }
 
 /** Drawn by itself: it came later than the other ways to misbehave, and must not move them. */
-function mayCrashLater(random: SeededRandom, detail: DeedDetail, topology: Topology): DeedDetail {
+function mayCrashLater(
+  random: SeededRandom,
+  detail: DeedDetail,
+  topology: Topology,
+  ways: readonly Behaviour[],
+): DeedDetail {
   if (detail.kind !== 'change' || detail.behave !== 'accept' || random.integer(FRAIL_ONE_IN) > 0)
     return detail
-  return { ...detail, behave: forSomebody(random, pick(random, FRAIL), topology) }
+  return { ...detail, behave: forSomebody(random, pick(random, ways), topology) }
 }
 
 /** Drawn by itself as well: most admins look before they act, and half of all files are wanted whole or not at all. */

@@ -19,7 +19,6 @@ const forgetBody = closed({
 })
 
 export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { control } = context
   app.get<{ Querystring: PageQuery }>(
     '/api/v1/nodes',
     {
@@ -50,6 +49,10 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     async (request, reply) => (await readsAt(context, request, reply)).node(request.params.name),
   )
 
+  nodeWriteRoutes(app, context)
+}
+
+function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.post<ByName>(
     '/api/v1/nodes/:name/drain',
     {

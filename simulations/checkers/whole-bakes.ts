@@ -1,0 +1,139 @@
+import { durationMs } from '../../actors/vocabulary/duration.ts'
+import type { GroupPlan } from '../cluster/topology.ts'
+import type { Evidence, ReadRecord, Violation } from './evidence.ts'
+
+/** A restart this close to a decision may not have reached central, even without faults. */
+const REPORT_LAG_MS = 500
+/** Machine clocks drift, so an agent may measure a bake as slightly longer than it was. */
+const CLOCK_TOLERANCE = 0.9
+
+/** The moment at which a policy decided that the nodes so far had baked a revision. */
+interface Advance {
+  readonly group: string
+  readonly revision: number
+  readonly bakeMs: number
+  readonly startedMs: number
+  readonly atMs: number
+  /** Records from the start of the rollout to the advance. */
+  readonly records: readonly ReadRecord[]
+}
+
+/**
+ * Promise 13: no wave starts and nothing commits while a process on the candidate has been up for less than the bake.
+ * Without faults, the bake is the time just before the advance. A fault can delay the report of a later restart, so
+ * under faults any earlier whole bake counts.
+ */
+export function wholeBakes(evidence: Evidence): Violation[] {
+  return advancesOf(evidence).flatMap(advance => {
+    const { group, revision, bakeMs, startedMs, atMs } = advance
+    const hasFaults = evidence.spans.some(
+      ({ fromMs, toMs = Infinity }) => fromMs <= atMs && toMs >= startedMs,
+    )
+    return [...uptimesOf(evidence, advance)].flatMap(([process, runs]) => {
+      const counted = hasFaults ? runs : runs.filter(({ toMs }) => toMs >= atMs - REPORT_LAG_MS)
+      if (counted.some(({ fromMs, toMs }) => toMs - fromMs >= bakeMs * CLOCK_TOLERANCE)) return []
+      return [
+        { promise: 13, what: `${group}@${revision} advanced at ${atMs} ms before ${process} had baked` },
+      ]
+    })
+  })
+}
+
+function advancesOf({ topology, records }: Evidence): Advance[] {
+  const starts = new Map<string, number>()
+  return records.flatMap(({ outputs, atMs }, index) =>
+    outputs.flatMap(({ type, data }): Advance[] => {
+      const [group, revision] = [String(data['group']), Number(data['revision'])]
+      if (type === 'rollout.started') starts.set(`${group}@${revision}`, index)
+      const start = starts.get(`${group}@${revision}`)
+      const policy = bakingPolicy(topology.groups.find(({ name }) => name === group)?.policy)
+      if (start === undefined || policy === undefined) return []
+      const isGradualStep =
+        type === 'group.committed' || (type === 'rollout.wave' && Number(data['wave']) > 1)
+      if (!(policy.uses === 'canary' ? type === 'rollout.handed-over' : isGradualStep)) return []
+      const during = records.slice(start, index + 1)
+      if (during.some(one => isPromotion(one, group))) return []
+      const bakeMs = durationMs(String(policy.with['bake']))
+      return [{ group, revision, bakeMs, startedMs: during[0]?.atMs ?? 0, atMs, records: during }]
+    }),
+  )
+}
+
+function bakingPolicy(policy: GroupPlan['policy'] | undefined): GroupPlan['policy'] | undefined {
+  if (policy?.uses === 'constrained')
+    return bakingPolicy(policy.with['then'] as GroupPlan['policy'] | undefined)
+  return policy?.uses === 'gradual' || policy?.uses === 'canary' ? policy : undefined
+}
+
+/** A person may end a bake early. */
+function isPromotion({ inputs }: ReadRecord, group: string): boolean {
+  return inputs.some(
+    ({ route, body }) => route === 'control' && body['group'] === group && body['action'] === 'promote',
+  )
+}
+
+interface Run {
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+/** The uninterrupted runs on the candidate of each `NODE/PROCESS` that the advance has to wait for. */
+function uptimesOf({ topology, sightings, programs }: Evidence, advance: Advance): Map<string, Run[]> {
+  const { group, revision, atMs } = advance
+  const awaited = awaitedProcesses(advance)
+  const runs = new Map<string, Run[]>()
+  for (const { node, process: copy, snapshot, atMs: fromMs } of sightings) {
+    if (snapshot.group !== group || snapshot.revision !== revision || fromMs > atMs) continue
+    const plan = topology.nodes.find(({ name }) => name === node)?.processes.find(({ name }) => name === copy)
+    const name = `${node}/${plan?.process ?? copy}`
+    const life = programs.findLast(one => one.name === `${node}/${copy}` && one.fromMs <= fromMs)
+    if (!awaited.has(name) || life === undefined) continue
+    runs.set(name, joined(runs.get(name) ?? [], { fromMs, toMs: Math.min(life.toMs ?? atMs, atMs) }))
+  }
+  return runs
+}
+
+/** Copies of a process that overlap are one run. Sightings come in the order of time. */
+function joined(runs: readonly Run[], run: Run): Run[] {
+  const last = runs.at(-1)
+  if (last === undefined || last.toMs < run.fromMs) return [...runs, run]
+  return [...runs.slice(0, -1), { fromMs: last.fromMs, toMs: Math.max(last.toMs, run.toMs) }]
+}
+
+interface Reported {
+  readonly group: string
+  readonly progress: { readonly revision: number; readonly phase: string } | null
+  readonly programs?: readonly { readonly process: string; readonly revision: number | null }[]
+}
+
+/** Processes that central knew to run the candidate, except on nodes that count against the failure budget or left. */
+function awaitedProcesses({ group, revision, records }: Advance): ReadonlySet<string> {
+  const excused = new Set(
+    records
+      .flatMap(({ outputs }) => outputs)
+      .filter(({ type }) => EXCUSES.has(type))
+      .map(({ data }) => String(data['node'])),
+  )
+  const reported = records
+    .flatMap(({ inputs }) => inputs)
+    .filter(({ route, body }) => route === 'report' && !excused.has(String(body['node'])))
+    .flatMap(({ body }) =>
+      (body['groups'] as unknown as readonly Reported[])
+        .filter(
+          one =>
+            one.group === group && one.progress?.revision === revision && one.progress.phase === 'applied',
+        )
+        .flatMap(({ programs = [] }) => programs.filter(one => one.revision === revision))
+        .map(({ process }) => `${String(body['node'])}/${process}`),
+    )
+  return new Set(reported)
+}
+
+const EXCUSES: ReadonlySet<string> = new Set([
+  'subscription.rejected',
+  'subscription.left',
+  'subscription.absent',
+  'node.draining',
+  'node.removed',
+  'node.liveness',
+])
