@@ -20,13 +20,15 @@ export const SLOW_P99_MS_DEFAULT = 500
 export const FAULT_PROFILES = ['none', 'light', 'heavy', 'swarm'] as const
 export type FaultProfile = (typeof FAULT_PROFILES)[number]
 
-/** All but `central-crash` strike one node. */
+/** `central-crash` takes no node. A loop without a node strikes every node. The others strike one node. */
 export const STRIKE_KINDS = [
   'agent-restart',
   'process-crash',
   'node-lost',
   'partition',
   'central-crash',
+  'crash-loop',
+  'restart-loop',
 ] as const
 
 /** Strikes of one rehearsal. */
@@ -38,6 +40,16 @@ export interface Strike {
   readonly node?: string
   readonly atMs: number
   readonly forMs: number
+}
+
+/**
+ * A loop that the change causes. A process ends `atMs` after it loads the change, and its supervisor restarts it
+ * `forMs` later. It crashes in a `crash-loop`, and is stopped cleanly in a `restart-loop`.
+ */
+export type LoopStrike = Strike & { readonly kind: 'crash-loop' | 'restart-loop' }
+
+export function isLoop(strike: Strike): strike is LoopStrike {
+  return strike.kind === 'crash-loop' || strike.kind === 'restart-loop'
 }
 
 export interface PolicyShape {

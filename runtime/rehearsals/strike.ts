@@ -1,6 +1,8 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import {
   type FaultProfile,
+  isLoop,
+  type NodeShape,
   type RehearsalSpec,
   type RehearsalTopology,
   SLOW_P99_MS_DEFAULT,
@@ -27,14 +29,25 @@ export function refuseStrayStrikes(strikes: readonly Strike[], topology: Rehears
   }
 }
 
-function problemOf({ kind, node }: Strike, { nodes }: RehearsalTopology): string | undefined {
+/** A faster loop would cost millions of events in an hour of virtual time. */
+const LOOP_MS_MIN = 1_000
+
+function problemOf(strike: Strike, { nodes }: RehearsalTopology): string | undefined {
+  const { kind, node, atMs, forMs } = strike
+  const hasProcess = ({ groups, liveness }: NodeShape): boolean =>
+    liveness === 'alive' && Object.values(groups).some(count => count > 0)
+  if (isLoop(strike) && atMs + forMs < LOOP_MS_MIN)
+    return '`at` and `for` of a loop must add up to 1s or more'
+  if (isLoop(strike) && node === undefined)
+    return nodes.some(hasProcess) ? undefined : 'no node reports a process'
   if (kind === 'central-crash') return node === undefined ? undefined : 'a crash of central takes no node'
   if (node === undefined) return `name the node, as in ${kind}=${nodes[0]?.name ?? 'n1'}`
   const shape = nodes.find(({ name }) => name === node)
   if (shape === undefined) return `no group that the change moves has a node ${node}`
   if (shape.liveness !== 'alive') return `${node} is ${shape.liveness} already, and stays away in every run`
-  const hasProcess = Object.values(shape.groups).some(count => count > 0)
-  return kind === 'process-crash' && !hasProcess ? `no process reports on ${node}` : undefined
+  return (kind === 'process-crash' || isLoop(strike)) && !hasProcess(shape)
+    ? `no process reports on ${node}`
+    : undefined
 }
 
 const NOT_THERE = '--reject and --slow cannot strike there'

@@ -54,10 +54,11 @@ export function drawMishaps(
   return mishaps.toSorted((a, b) => a.atMs - b.atMs)
 }
 
-/** What a user has named, as a mishap. */
-export function mishapOf({ kind, node = '', atMs, forMs }: Strike): Mishap {
-  if (kind === 'central-crash') return { kind, atMs, forMs }
-  return kind === 'partition' ? { kind, atMs, forMs, nodes: [node] } : { kind, atMs, forMs, node }
+/** What a user has named, as a mishap. A loop is none: the processes play it. */
+export function mishapsOf({ kind, node = '', atMs, forMs }: Strike): readonly Mishap[] {
+  if (kind === 'crash-loop' || kind === 'restart-loop') return []
+  if (kind === 'central-crash') return [{ kind, atMs, forMs }]
+  return [kind === 'partition' ? { kind, atMs, forMs, nodes: [node] } : { kind, atMs, forMs, node }]
 }
 
 /** A mishap as a story tells it. */

@@ -53,7 +53,16 @@ export class ModelledNode {
       this.#records.set(group, record)
       const cell = (): GroupCell | undefined => this.#cells.get(group)
       const known = committed.get(group)?.digest
-      const shared = { world, random: this.#random, group, cell, model, known, slowness: () => this.slowness }
+      const shared = {
+        world,
+        random: this.#random,
+        node: this.name,
+        group,
+        cell,
+        model,
+        known,
+        slowness: () => this.slowness,
+      }
       for (const { process: name, state } of record.programs)
         if (state === 'running') this.#processes.push(new ModelledProcess({ ...shared, name }))
     }

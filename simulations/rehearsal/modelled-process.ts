@@ -6,6 +6,7 @@ import { SETTLE_MS } from '../../agent/sdk/connect.ts'
 import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { SeededRandom } from '../../runtime/ports/seeded-random.ts'
+import type { LoopStrike } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import type { World } from '../world/world.ts'
 import { type Backoff, backoffMs } from '../../runtime/ports/backoff.ts'
 
@@ -18,11 +19,13 @@ export interface ProcessModel {
   /** Chance that one process rejects content that was not committed when the rehearsal began. */
   readonly rejectShare: number
   readonly slowP99Ms: number
+  readonly loop?: LoopStrike | undefined
 }
 
 export interface ProcessOptions {
   readonly world: World
   readonly random: SeededRandom
+  readonly node: string
   readonly group: string
   /** Its group in the agent; undefined while the agent is down. */
   readonly cell: () => GroupCell | undefined
@@ -74,19 +77,40 @@ export class ModelledProcess {
         life.cell?.take({ type: 'ACKNOWLEDGED', registration, acknowledgement }),
       warn: () => {},
     })
-    core.onChange(({ next }) => this.#apply(next))
+    core.onChange(({ next }) => {
+      this.#loop(life, next)
+      return this.#apply(next)
+    })
     const life: Life = { registration, core, cell: undefined, aloneSinceMs: world.nowMs }
     this.#life = life
     this.#connect(life)
   }
 
   crash(): void {
+    this.#end('DISCONNECTED')
+  }
+
+  #end(type: 'DISCONNECTED' | 'BYE'): void {
     if (this.#life === undefined) return
     const { core, cell, registration } = this.#life
     this.#life = undefined
     core.close()
     cell?.unlisten(registration)
-    cell?.take({ type: 'DISCONNECTED', registration })
+    cell?.take({ type, registration })
+  }
+
+  /** The change ends this instance after a while, unless a rollback comes first. */
+  #loop(life: Life, { digest }: Pick<Snapshot, 'digest'>): void {
+    const { world, model, known, node, name } = this.#options
+    const { loop } = model
+    if (loop === undefined || digest === known) return
+    world.after(loop.atMs, () => {
+      if (this.#life !== life || life.core.snapshot.digest !== digest) return
+      const isCrash = loop.kind === 'crash-loop'
+      world.tell('fault', `${name} on ${node} ${isCrash ? 'crashes' : 'is stopped by its supervisor'}`)
+      this.#end(isCrash ? 'DISCONNECTED' : 'BYE')
+      world.after(loop.forMs, () => this.start())
+    })
   }
 
   agentGone(): void {
@@ -122,6 +146,7 @@ export class ModelledProcess {
       cell.take({ type: 'ACKNOWLEDGED', registration, acknowledgement })
     }
     core.meet(this.#snapshotOf(active), cell.owedBy(registration).owesAck, isNew)
+    if (isNew) this.#loop(life, active)
     if (isNew && this.#rejects(active.digest)) core.refuse(REFUSAL)
   }
 

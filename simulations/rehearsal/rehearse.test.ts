@@ -220,3 +220,26 @@ test('a change that is refused fails with the words of the refusal', async t => 
   t.is(outcome?.end, 'failed')
   t.regex(outcome?.reason ?? '', /nobody-declared-it/)
 })
+
+for (const [kind, end] of [
+  ['crash-loop', 'rolled-back'],
+  ['restart-loop', 'paused'],
+] as const)
+  test(`a ${kind} that is slower than the boot-loop guard ends ${end} after the first wave`, async t => {
+    const options = { waves: [1, '100%'], bake: '2m' }
+    const [outcome] = await play(
+      { uses: 'gradual', options },
+      { strikes: [{ kind, atMs: 40_000, forMs: 10_000 }] },
+    )
+    t.like(outcome, { end })
+    t.regex(outcome?.because ?? '', /crashed 2 times|did not stay up/)
+    t.notRegex(outcome?.story.join('\n') ?? '', /starts wave 2/)
+  })
+
+test('one crash during the bake delays the commit by the lost time, and fails nothing', async t => {
+  const what = { uses: 'gradual', options: { waves: ['100%'], bake: '2m' } }
+  const strikes = [{ kind: 'process-crash', node: 'n1', atMs: 100_000, forMs: 10_000 }] as const
+  const [outcome] = await play(what, { strikes })
+  t.like(outcome, { end: 'committed' })
+  t.is(Math.floor((outcome?.commitMs ?? 0) / 10_000), 23)
+})

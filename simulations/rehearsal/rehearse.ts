@@ -5,14 +5,14 @@ import { prepareApply } from '../../runtime/engine/prepare-apply.ts'
 import { PRESETS } from '../../runtime/gossip/core/config.ts'
 import { ForkedDisk } from '../../runtime/replay/forked-journal.ts'
 import { type RehearsalOutcome, STORY_LINES_KEPT_MAX } from '../../runtime/rehearsals/rehearsal-outcome.ts'
-import type { RehearsalSpec } from '../../runtime/rehearsals/rehearsal-spec.ts'
+import { isLoop, type RehearsalSpec } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
 import { World } from '../world/world.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type BaseCluster, placeholderDocuments } from './base-cluster.ts'
 import { kernelOf, ModelledCentral, slowJournal } from './modelled-central.ts'
-import { describeMishap, drawMishaps, type Mishap, mishapOf } from './mishap.ts'
+import { describeMishap, drawMishaps, type Mishap, mishapsOf } from './mishap.ts'
 import { ModelledNode } from './modelled-node.ts'
 import { laggards, RolloutWatch } from './rollout-watch.ts'
 
@@ -74,7 +74,10 @@ class Rehearsal {
           world: this.#world,
           shape,
           committed: base.committed,
-          model: spec,
+          model: {
+            ...spec,
+            loop: spec.strikes?.filter(isLoop).find(({ node = shape.name }) => node === shape.name),
+          },
           onReport: node => this.#central?.report(node),
           onActivated: (node, group, revision) => this.#activated(node.name, group, revision),
         }),
@@ -94,7 +97,10 @@ class Rehearsal {
     }
     const present = this.#nodes.map(({ name }) => name).filter(name => !this.#absent.has(name))
     const { faults, strikes = [] } = this.#spec
-    const mishaps = [...strikes.map(mishapOf), ...drawMishaps(this.#world.random('mishaps'), faults, present)]
+    const mishaps = [
+      ...strikes.flatMap(mishapsOf),
+      ...drawMishaps(this.#world.random('mishaps'), faults, present),
+    ]
     const refusal = await this.#apply()
     if (refusal !== undefined) return this.#outcome('failed', refusal, null, 0)
     for (const mishap of mishaps) this.#world.after(mishap.atMs, () => this.#strike(mishap, disk))
@@ -341,6 +347,7 @@ type Data = Readonly<Record<string, CborValue>>
 const LINES: Readonly<Record<string, (data: Data) => string>> = {
   'rollout.started': ({ group, revision, policy }) =>
     `begins to roll out revision ${text(revision)} of ${text(group)} by ${text(policy)}`,
+  'rollout.wave': ({ group, wave, of }) => `starts wave ${text(wave)} of ${text(of)} in ${text(group)}`,
   'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
   'rollout.undone': ({ group, revision, reason }) =>
     `takes revision ${text(revision)} of ${text(group)} back: ${text(reason)}`,

@@ -146,6 +146,8 @@ export function laggards(view: StateView, group: string, revision: number | unde
   )
   const offline = behind.filter(one => one.offline).map(({ node }) => node)
   if (offline.length > 0) return `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`
+  const restarted = subscriptions.filter(({ owes }) => owes === 'uptime').map(({ node }) => node)
+  if (restarted.length > 0) return `a process did not stay up for the bake on ${namesOf(restarted)}`
   const missing = subscriptions.filter(({ programs }) => programs === 'missing').map(({ node }) => node)
   if (missing.length > 0) return `a program is gone on ${namesOf(missing)}`
   const slow = behind.map(({ node }) => node)

@@ -1820,9 +1820,11 @@ func (e PostRehearsalsBodyFaults) Valid() bool {
 const (
 	PostRehearsalsBodyStrikesKindAgentRestart PostRehearsalsBodyStrikesKind = "agent-restart"
 	PostRehearsalsBodyStrikesKindCentralCrash PostRehearsalsBodyStrikesKind = "central-crash"
+	PostRehearsalsBodyStrikesKindCrashLoop    PostRehearsalsBodyStrikesKind = "crash-loop"
 	PostRehearsalsBodyStrikesKindNodeLost     PostRehearsalsBodyStrikesKind = "node-lost"
 	PostRehearsalsBodyStrikesKindPartition    PostRehearsalsBodyStrikesKind = "partition"
 	PostRehearsalsBodyStrikesKindProcessCrash PostRehearsalsBodyStrikesKind = "process-crash"
+	PostRehearsalsBodyStrikesKindRestartLoop  PostRehearsalsBodyStrikesKind = "restart-loop"
 )
 
 // Valid indicates whether the value is a known member of the PostRehearsalsBodyStrikesKind enum.
@@ -1832,11 +1834,15 @@ func (e PostRehearsalsBodyStrikesKind) Valid() bool {
 		return true
 	case PostRehearsalsBodyStrikesKindCentralCrash:
 		return true
+	case PostRehearsalsBodyStrikesKindCrashLoop:
+		return true
 	case PostRehearsalsBodyStrikesKindNodeLost:
 		return true
 	case PostRehearsalsBodyStrikesKindPartition:
 		return true
 	case PostRehearsalsBodyStrikesKindProcessCrash:
+		return true
+	case PostRehearsalsBodyStrikesKindRestartLoop:
 		return true
 	default:
 		return false
