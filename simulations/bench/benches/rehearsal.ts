@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto'
 import { loadavg } from 'node:os'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
@@ -5,20 +6,23 @@ import { quantile } from '../../kit/statistics.ts'
 import { contains, isTypical, runsAlike, SLACK_MS } from '../rehearsal/contains.ts'
 import { type Played, playTrial, SEEDS } from '../rehearsal/play-trial.ts'
 import { startRealCluster } from '../rehearsal/real-cluster.ts'
-import { TRIALS } from '../rehearsal/trials.ts'
+import { drawTrials } from '../rehearsal/trials.ts'
 
+const TRIALS = 20
 const CONTAINED_MIN = 19
 
 /** Whether `konor rehearse` is right: each change is rehearsed, and then rolled out with the same faults. */
 export const rehearsalBench: Bench = {
   name: 'rehearsal',
-  about: 'twenty real rollouts with faults, beside what konor rehearse said beforehand',
+  about: 'twenty real rollouts with faults drawn from a seed, compared with what konor rehearse predicted',
   isOnlyByName: true,
   async run(context) {
+    const seed = process.env['KONOR_BENCH_SEED'] ?? String(randomInt(1_000_000))
+    context.say(`KONOR_BENCH_SEED=${seed}`)
     const cluster = await startRealCluster(context)
     const all: Played[] = []
     const loads: number[] = []
-    for (const [round, trial] of TRIALS.entries()) {
+    for (const [round, trial] of drawTrials(seed, TRIALS).entries()) {
       const played = await playTrial(context, cluster, trial, round)
       all.push(played)
       loads.push(loadavg()[0] ?? 0)

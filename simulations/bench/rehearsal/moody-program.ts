@@ -11,6 +11,8 @@ interface Moods {
   readonly round: number
   readonly slowP99Ms: number
   readonly rejectPercent: number
+  /** The program ends this long after it loads the values. */
+  readonly loop: { readonly kind: string; readonly atMs: number }
 }
 
 const [group = '', socket = ''] = process.argv.slice(2)
@@ -19,8 +21,20 @@ await once(process.stdin, 'data')
 const client = await connect<Moods>({ group, socket, process: 'moody' })
 const refuses = ({ rejectPercent = 0 }: Partial<Moods>): boolean => Math.random() * 100 < rejectPercent
 
+let ending: NodeJS.Timeout | undefined
+function endLater({ loop }: Partial<Moods>): void {
+  clearTimeout(ending)
+  if (loop === undefined) return
+  ending = setTimeout(() => {
+    if (loop.kind === 'crash-loop') process.kill(process.pid, 'SIGKILL')
+    else void client.close().then(() => process.exit(0))
+  }, loop.atMs)
+}
+
+endLater(client.snapshot.values)
 if (refuses(client.snapshot.values)) client.refuse('not in the mood')
 client.onChange(async ({ previous, next }) => {
+  endLater(next.values)
   const { round, slowP99Ms = 0 } = next.values
   // Exponential, as `--slow` says. The step from one round to the next is not measured, and so not slowed.
   if (round === previous.values.round) await pause((-Math.log(1 - Math.random()) * slowP99Ms) / Math.log(100))

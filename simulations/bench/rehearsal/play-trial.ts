@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { GossipView } from '../../../runtime/control/fleet-views.ts'
 import type { EventView, GroupNodeView, GroupView } from '../../../runtime/control/views.ts'
 import type { RehearsalReport } from '../../../runtime/rehearsals/rehearsal-report.ts'
-import { SLOW_P99_MS_DEFAULT, type Strike } from '../../../runtime/rehearsals/rehearsal-spec.ts'
+import { isLoop, SLOW_P99_MS_DEFAULT, type Strike } from '../../../runtime/rehearsals/rehearsal-spec.ts'
 import { strikeText } from '../../../runtime/rehearsals/strike.ts'
 import { pollUntil } from '../../kit/poll-until.ts'
 import { spawnKonor } from '../../kit/spawn-konor.ts'
@@ -44,9 +44,10 @@ export async function playTrial(
     await cluster.programs.get(deadProgram)?.kill()
     await untilNodes(cluster, 'a program is missed', nodes => nodes.some(one => one.programs === 'missing'))
   }
-  const change = { apiVersion: 'konorkestra/v1', ...setOf({ ...calm, rejectPercent, isChanged: true }) }
-  const flags = ['--slow', `p99=${slowP99Ms}ms`, '--reject', `${rejectPercent}%`, '--faults', 'none']
   const strikes = trial.strikes ?? []
+  const entries = { ...calm, rejectPercent, loop: strikes.find(isLoop), isChanged: true }
+  const change = { apiVersion: 'konorkestra/v1', ...setOf(entries) }
+  const flags = ['--slow', `p99=${slowP99Ms}ms`, '--reject', `${rejectPercent}%`, '--faults', 'none']
   const struck = strikes.flatMap(strike => ['--strike', strikeText(strike)])
   const report = await rehearse(context, cluster, change, [...flags, ...struck])
   // A rehearsal begins with a central that has led for long. One that has just started lets no deadline pass.
@@ -80,7 +81,12 @@ async function rollOut(
   // In a rehearsal a strike at 0 s comes before any node hears of the change, so here it comes before the apply.
   for (const strike of strikes) if (strike.atMs === 0) await victimOf(cluster, strike).kill()
   const accepted = expectStatus(await cluster.http.send('POST', '/api/v1/apply', change), 202)
-  const injected = strikes.map(strike => inject(victimOf(cluster, strike), strike, over.signal))
+  const injected = strikes
+    .filter(one => !isLoop(one))
+    .map(one => inject(victimOf(cluster, one), one, over.signal))
+  const loop = strikes.find(isLoop)
+  if (loop !== undefined)
+    for (const program of cluster.programs.values()) void supervise(program, loop.forMs, over.signal)
   try {
     return await until('the rollout has ended', async () => {
       const isRolling = (await groupOf(cluster)).state === 'rolling'
@@ -91,6 +97,8 @@ async function rollOut(
   } finally {
     over.abort()
     await Promise.all(injected)
+    // A looping process may be down, or about to end. The next trial must not inherit that.
+    if (loop !== undefined) await endLoop(cluster)
   }
 }
 
@@ -103,14 +111,37 @@ async function inject(victim: Mortal, { atMs, forMs }: Strike, over: AbortSignal
   if (await isBack) await victim.start()
 }
 
+/** Restarts a process `forMs` after each of its ends. */
+async function supervise(program: Mortal, forMs: number, over: AbortSignal): Promise<void> {
+  while (!over.aborted) {
+    await program.exited()
+    if (await pause(forMs, true, { signal: over }).catch(() => false)) await program.start()
+  }
+}
+
+async function endLoop(cluster: RealCluster): Promise<void> {
+  await Promise.all([...cluster.programs.values()].map(program => program.kill()))
+  const { state, candidate } = await groupOf(cluster)
+  if (candidate !== undefined) await cluster.http.send('POST', `/api/v1/groups/${GROUP}/rollout/abort`)
+  else if (state !== 'rolling' && (await isLooping(cluster)))
+    await cluster.http.send('POST', `/api/v1/groups/${GROUP}/rollback`)
+  await until('the loop is rolled back', async () => (await groupOf(cluster)).rollout === undefined)
+}
+
+async function isLooping({ http }: RealCluster): Promise<boolean> {
+  return JSON.stringify(
+    expectStatus(await http.send('GET', `/api/v1/groups/${GROUP}/effective`), 200),
+  ).includes('-loop')
+}
+
 function victimOf({ central, agents, programs }: RealCluster, strike: Strike): Mortal {
   const { kind, node = '' } = strike
-  const victims = {
+  const victims: Partial<Record<Strike['kind'], Mortal | undefined>> = {
     'central-crash': central,
     'agent-restart': agents.get(node),
     'process-crash': programs.get(node),
   }
-  const victim = kind === 'node-lost' || kind === 'partition' ? undefined : victims[kind]
+  const victim = victims[kind]
   if (victim === undefined)
     throw new Error(`${strikeText(strike)} cannot be done to processes of one machine`)
   return victim

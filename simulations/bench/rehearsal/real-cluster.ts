@@ -56,6 +56,15 @@ export class Mortal {
     await this.#running
   }
 
+  /** Resolves when the running process has ended. The next `start` begins a new one. */
+  async exited(): Promise<void> {
+    const running = this.#running
+    await (
+      await running
+    )?.exited
+    if (this.#running === running) this.#running = undefined
+  }
+
   async kill(): Promise<void> {
     const running = this.#running
     this.#running = undefined

@@ -1,65 +1,115 @@
+import { SeededRandom } from '../../../runtime/ports/seeded-random.ts'
 import type { Strike } from '../../../runtime/rehearsals/rehearsal-spec.ts'
+import { strikeText } from '../../../runtime/rehearsals/strike.ts'
 
 export const NODES = ['n1', 'n2', 'n3', 'n4'] as const
 
-/** What goes wrong in one rollout. `konor rehearse` is told the same as is done to the real cluster. */
-export interface Trouble {
+/** One rollout. `konor rehearse` gets the same faults as the real cluster. */
+export interface Trial {
   readonly name: string
+  readonly policy: { readonly uses: string; readonly with: object }
   readonly slowP99Ms?: number
   readonly rejectPercent?: number
   readonly strikes?: readonly Strike[]
-  /** The program of this node is dead before the rehearsal begins: central has to know that by itself. */
+  /** The process of this node is dead before the rehearsal begins. Central has to find that out. */
   readonly deadProgram?: string
 }
 
-export interface Trial extends Trouble {
-  readonly policy: { readonly uses: string; readonly with: object }
-}
+type Trouble = Omit<Trial, 'policy'>
+type Draw<T> = (random: SeededRandom) => T
 
-function strike(kind: Strike['kind'], node: string | undefined, atS: number, forS: number): Strike {
-  return { kind, ...(node === undefined ? {} : { node }), atMs: atS * 1_000, forMs: forS * 1_000 }
-}
+/** Longer than any trial. */
+const FOR_GOOD_MS = 120_000
 
-const agent = (node: string, atS: number, forS: number): Strike => strike('agent-restart', node, atS, forS)
-const program = (node: string, atS: number, forS: number): Strike => strike('process-crash', node, atS, forS)
-const central = (atS: number, forS: number): Strike => strike('central-crash', undefined, atS, forS)
+/** Times are whole seconds, so that they outweigh the delays of the machine. */
+const ms = (random: SeededRandom, leastS: number, mostS: number): number =>
+  1_000 * (leastS + random.integer(mostS - leastS + 1))
+const seconds = (random: SeededRandom, leastS: number, mostS: number): string =>
+  `${ms(random, leastS, mostS) / 1_000}s`
 
-function under(uses: string, options: object, troubles: readonly Trouble[]): readonly Trial[] {
-  return troubles.map(trouble => ({ ...trouble, policy: { uses, with: options } }))
-}
-
-/** Five troubles under each of four policies, whose times are seconds so that they outweigh those of the machine. */
-export const TRIALS: readonly Trial[] = [
-  ...under('strong', { stageTimeout: '8s', applyTimeout: '10s' }, [
-    { name: 'an agent is killed for 4 s', strikes: [agent('n1', 0, 4)] },
-    { name: 'programs refuse', rejectPercent: 60 },
-    { name: 'an agent is killed for good', strikes: [agent('n2', 0, 120)] },
-    { name: 'programs are slower than allowed', slowP99Ms: 60_000 },
-    { name: 'an agent is killed, central is lost', strikes: [agent('n3', 0, 120), central(1, 4)] },
-  ]),
-  ...under('eventual', { progressTimeout: '14s' }, [
-    { name: 'programs are slow', slowP99Ms: 10_000 },
-    { name: 'two agents are killed for good', strikes: [agent('n1', 0, 120), agent('n4', 0, 120)] },
-    { name: 'programs refuse', rejectPercent: 60 },
-    { name: 'two programs are killed for 5 s', strikes: [program('n2', 0, 5), program('n3', 0, 5)] },
-    { name: 'programs are slow, central is lost', slowP99Ms: 10_000, strikes: [central(0.5, 6)] },
-  ]),
-  ...under('gradual', { waves: [1, '100%'], bake: '2s', progressTimeout: '14s' }, [
-    { name: 'programs are slow', slowP99Ms: 6_000 },
-    { name: 'an agent is killed for good', strikes: [agent('n2', 1, 120)] },
-    { name: 'programs refuse', rejectPercent: 60 },
-    { name: 'a program is dead already', deadProgram: 'n3' },
-    { name: 'central is lost', strikes: [central(1, 4)] },
-  ]),
-  ...under(
-    'canary',
-    { cohort: 1, control: 1, bake: '3s', then: { uses: 'eventual', with: { quorum: '100%' } } },
-    [
-      { name: 'programs are slow', slowP99Ms: 6_000 },
-      { name: 'an agent is killed for 4 s', strikes: [agent('n4', 2, 4)] },
-      { name: 'programs refuse', rejectPercent: 60 },
-      { name: 'a program is killed for 7 s', strikes: [program('n1', 2, 7)] },
-      { name: 'central is lost', strikes: [central(1, 4)] },
-    ],
-  ),
+const POLICIES: readonly Draw<Trial['policy']>[] = [
+  random => ({ uses: 'strong', with: { stageTimeout: seconds(random, 6, 10), applyTimeout: '10s' } }),
+  random => ({
+    uses: 'eventual',
+    with: { quorum: pick(random, ['majority', '100%']), progressTimeout: seconds(random, 10, 16) },
+  }),
+  random => ({
+    uses: 'gradual',
+    with: {
+      ...bake(random),
+      waves: pick(random, [
+        [1, '100%'],
+        [1, 2, '100%'],
+      ]),
+    },
+  }),
+  random => ({
+    uses: 'canary',
+    with: {
+      ...bake(random),
+      cohort: 1,
+      control: 1,
+      then: { uses: 'eventual', with: { progressTimeout: '14s' } },
+    },
+  }),
 ]
+
+function bake(random: SeededRandom): object {
+  return {
+    bake: seconds(random, 3, 6),
+    maxRestarts: random.integer(3),
+    progressTimeout: seconds(random, 10, 16),
+  }
+}
+
+function outage(kind: Strike['kind']): Draw<Trouble> {
+  return random => {
+    const isCentral = kind === 'central-crash'
+    const forMs = !isCentral && random.integer(3) === 0 ? FOR_GOOD_MS : ms(random, 4, 8)
+    return struck({ kind, ...(!isCentral && { node: pick(random, NODES) }), atMs: ms(random, 0, 2), forMs })
+  }
+}
+
+/** The process lives for half a second more than a whole number, so that no trial is a tie with the bake. */
+function loop(kind: Strike['kind']): Draw<Trouble> {
+  return random => struck({ kind, atMs: ms(random, 1, 3) + 500, forMs: ms(random, 2, 8) })
+}
+
+const TROUBLES: readonly Draw<Trouble>[] = [
+  outage('agent-restart'),
+  outage('process-crash'),
+  outage('central-crash'),
+  loop('crash-loop'),
+  loop('restart-loop'),
+  random => {
+    const slowP99Ms = ms(random, 4, 30)
+    return { name: `--slow p99=${slowP99Ms / 1_000}s`, slowP99Ms }
+  },
+  random => {
+    const rejectPercent = 30 + 10 * random.integer(6)
+    return { name: `--reject ${rejectPercent}%`, rejectPercent }
+  },
+  random => {
+    const deadProgram = pick(random, NODES)
+    return { name: `the process on ${deadProgram} is dead already`, deadProgram }
+  },
+]
+
+/** The policies take turns. Each trial draws its options and one trouble from the seed. */
+export function drawTrials(seed: string, count: number): readonly Trial[] {
+  return Array.from({ length: count }, (_, index) => {
+    const random = new SeededRandom(seed).fork(`trial ${index}`)
+    const policy = (POLICIES[index % POLICIES.length] ?? pick(random, POLICIES))(random)
+    return { ...pick(random, TROUBLES)(random), policy }
+  })
+}
+
+function struck(strike: Strike): Trouble {
+  return { name: `--strike ${strikeText(strike)}`, strikes: [strike] }
+}
+
+function pick<T>(random: SeededRandom, list: readonly T[]): T {
+  const one = list[random.integer(list.length)]
+  if (one === undefined) throw new RangeError('nothing to pick from')
+  return one
+}
