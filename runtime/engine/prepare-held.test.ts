@@ -1,6 +1,7 @@
 import test from 'ava'
 import { createReads } from '../central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../central/writes/writes.test.kit.ts'
+import { governed, manifests } from '../governance/central.test.kit.ts'
 import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
 import { NODES, PolicyStory } from './policies.test.kit.ts'
 
@@ -46,4 +47,17 @@ test('keeping the running version is refused when it would change the values of 
     message: /group api runs other values of \/a.*konor config undo \/a --to 1/,
   })
   await engine.stop()
+})
+
+test('keeping the running version needs the right to control the group', async t => {
+  const { first, person } = await governed(t)
+  const [editor, publisher] = [await person('ana', 'devs'), await person('bo', 'leads')]
+  const declared = manifests(
+    'Namespace /shop { roles: { editor: [devs], publisher: [leads] } }',
+    'ConfigSet /shop/app { entries: { a: 1 } }',
+    'Group shop { sets: [/shop/app], policy: eventual }',
+  )
+  t.true((await first('POST', 'apply', declared)).status < 300)
+  t.is((await editor('POST', 'groups/shop/rollout/keep')).status, 403)
+  t.is((await publisher('POST', 'groups/shop/rollout/keep')).body.code, NOT_POSSIBLE)
 })

@@ -6,6 +6,7 @@ import { entriesAt, jobBringingHead, pathsHeld } from './baseline.ts'
 import { type CompiledJob, compileJob } from './compile-job.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
+import { hindranceAt } from './hindrances.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import type { Preparation, Prepared } from './leader.ts'
 import { groupNamed, groupsLayering } from './lookups.ts'
@@ -67,6 +68,9 @@ export function prepareKeep(
 ): Prepared {
   const { view } = preparation
   const group = existingGroup(view, name)
+  // Checked first, because the refusals below describe the group's paths. The fold checks the rights at each path.
+  const denied = hindranceAt(view, request.caller.principal, `group/${name}`)
+  if (denied !== undefined) throw new KonorError('KONOR_ENGINE_DENIED', denied, { details: { group: name } })
   const found = group.candidate?.revision ?? group.committed?.revision ?? 0
   if (seen !== undefined && seen !== found)
     throw new KonorError(
