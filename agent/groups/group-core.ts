@@ -66,14 +66,9 @@ export function wakeAtMs(state: GroupState): number | undefined {
     bundle.at === 'waiting' && bundle.retryAtMs !== OVERDUE_MS ? bundle.retryAtMs : Infinity,
   )
   // A write postpones every decision. Its end is the next input, so no timer is needed meanwhile.
-  const baking = state.bake === null || state.writing !== null ? Infinity : bakeDueAtMs(state.bake)
-  const soonest = Math.min(
-    ...deadlines,
-    ...retries,
-    programsDueAtMs(state.programs),
-    state.namesDueMs,
-    baking,
-  )
+  const postponed =
+    state.writing === null ? [state.namesDueMs, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
+  const soonest = Math.min(...deadlines, ...retries, programsDueAtMs(state.programs), ...postponed)
   return soonest === Infinity ? undefined : soonest
 }
 
