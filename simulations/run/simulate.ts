@@ -188,7 +188,7 @@ class Simulation {
     await this.#untilAnswered(this.#ask('thaw', control => control.thaw(adminCaller('calm'))))
     // A cluster that went on from a journal is asked which jobs wait for a person.
     if (this.#plan.origin === undefined) await this.#resumeAll()
-    if (this.#plan.deeds.some(isSupervisedLoop)) this.#abortTimedOutLater()
+    if (lost.size > 0 || this.#plan.deeds.some(isSupervisedLoop)) this.#abortTimedOutLater()
     const first = await awaitCalm(this.#cluster, lost, this.#plan.patienceMs)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
     this.#world.tell('world', 'one more change, everywhere', 'turn')
@@ -243,7 +243,7 @@ class Simulation {
         )
   }
 
-  /** A restart loop pauses its rollout by design. An admin aborts that rollout when another job waits behind it. */
+  /** A lost node or a restart loop pauses a rollout by design. An admin aborts it when a job waits behind it. */
   #abortTimedOutLater(): void {
     this.#world.after(STATES_MS, () => {
       const { control } = this.#cluster.central

@@ -1,0 +1,97 @@
+import test from 'ava'
+import { RawClient } from '../../agent/socket/testing/raw-client.ts'
+import { CrashCluster } from '../crash/crash-cluster.ts'
+import { pollUntil } from '../kit/poll-until.ts'
+
+/** Registers `shop` on the socket of n1. The test decides what it acknowledges and how it ends. */
+async function startShop(cluster: CrashCluster, instance: string): Promise<RawClient> {
+  const client = await RawClient.open(cluster.socketOf('n1'))
+  client.hello([{ group: 'web' }], { process: 'shop', instance })
+  const { groups } = (await client.next()) as { groups: { web: { activation: number } } }
+  await acknowledge(client, groups.web.activation)
+  return client
+}
+
+/** The next frame that is not a ping. */
+async function next(client: RawClient): ReturnType<RawClient['next']> {
+  const frame = await client.next()
+  return frame['event'] === 'ping' ? next(client) : frame
+}
+
+async function acknowledge(client: RawClient, activation: unknown): Promise<void> {
+  client.send({ id: 2, op: 'ack', group: 'web', activation, phase: 'applied', outcome: 'ok' } as never)
+  await client.next()
+}
+
+async function clusterWith(
+  t: Parameters<typeof CrashCluster.start>[0],
+  options: object,
+): Promise<CrashCluster> {
+  const groups = [{ name: 'web', uses: 'gradual', with: { waves: ['100%'], ...options } }]
+  const cluster = await CrashCluster.start(t, { groups, nodes: 1, processesPerNode: 0 })
+  await cluster.converged()
+  return cluster
+}
+
+const change = ({ control }: CrashCluster) =>
+  control.submit({ method: 'PUT', path: '/api/v1/config/web/limit', body: { value: 1 } })
+
+const rolledBack = ({ control }: CrashCluster) =>
+  pollUntil('the change is rolled back', async () => (await control.group('web')).wentBack?.reason)
+
+test('a process that hangs on a change rolls it back at the progress timeout', async t => {
+  t.timeout(120_000)
+  const cluster = await clusterWith(t, { progressTimeout: '2s' })
+  const shop = await startShop(cluster, '1')
+  await change(cluster)
+  t.like(await next(shop), { event: 'change', revision: 2 })
+  const restored = await next(shop)
+  t.like(restored, { event: 'change', revision: 3 })
+  await acknowledge(shop, restored['activation'])
+  t.regex(await rolledBack(cluster), /did not acknowledge/)
+  shop.socket.destroy()
+})
+
+test('crashes on both sides of a kill -9 of the agent add up, and roll the change back', async t => {
+  t.timeout(120_000)
+  const cluster = await clusterWith(t, { bake: '1h' })
+  const first = await startShop(cluster, '1')
+  await change(cluster)
+  await acknowledge(first, (await next(first))['activation'])
+  first.socket.destroy()
+  const waitsFor = (pattern: RegExp) =>
+    pollUntil(String(pattern), async () =>
+      pattern.test((await cluster.control.group('web')).rollout?.waitsFor ?? ''),
+    )
+  await waitsFor(/konor node forget n1 shop/)
+  const second = await startShop(cluster, '2')
+  await waitsFor(/shop on n1 restarted once/)
+  await cluster.agents[0]?.restart()
+  second.socket.destroy()
+  const third = await pollUntil('the agent serves again', () =>
+    startShop(cluster, '3').catch(() => undefined),
+  )
+  await waitsFor(/shop on n1 restarted 2 times/)
+  third.socket.destroy()
+  const { revision } = await pollUntil('the content is restored', async () => {
+    const { committed } = await cluster.control.group('web')
+    return committed?.kind === 'restore' && committed
+  })
+  t.is(revision, 3)
+})
+
+test('konor node forget lets a wave commit without a process that was stopped for good', async t => {
+  t.timeout(120_000)
+  const cluster = await clusterWith(t, { bake: '3s' })
+  const shop = await startShop(cluster, '1')
+  await change(cluster)
+  await next(shop)
+  shop.send({ id: 3, op: 'bye' })
+  const { control } = cluster
+  await pollUntil('the wait is explained', async () =>
+    (await control.group('web')).rollout?.waitsFor?.includes('forget'),
+  )
+  t.like(await cluster.konor('node', 'forget', 'n1', 'typo'), { code: 3 })
+  t.like(await cluster.konor('node', 'forget', 'n1', 'shop'), { code: 0 })
+  await pollUntil('it commits', async () => (await control.group('web')).committed?.revision === 2)
+})
