@@ -127,17 +127,21 @@ withPods('the backup procedure of the guide restores central after the loss of i
   const untilStarts = (count: number, value: string) =>
     until(`[ $(kubectl logs -l app=shop-run -c shop --tail=50 | grep -cx ${value}) = ${count} ]`)
   await shell(`kubectl apply -f ${EXAMPLES}/run.yaml; kubectl rollout status deployment/shop-run ${WAIT}`)
-  await shell(`kubectl exec konor-0 -- konor backup - > konor.backup
-    konor config set /shop greeting=after-backup --wait`)
-  await untilStarts(2, 'after-backup')
+  await shell(`konor config set /vault password=correct-horse --seal
+    kubectl exec konor-0 -- konor backup - > konor.backup
+    konor config set /shop greeting=after-backup --wait
+    kubectl scale deployment/shop-run --replicas=3`)
+  await untilStarts(3, 'after-backup')
 
   await shell(`helm uninstall konor --wait; kubectl delete pvc data-konor-0
     helm install konor ${CHART} --wait ${WAIT}`)
   await shell(`kubectl exec -i konor-0 -- konor restore - --data /data/restored --take-over < konor.backup
     helm upgrade konor ${CHART} --reuse-values --set central.dataDir=/data/restored --wait ${WAIT}`)
-  await untilStarts(4, 'hello')
+  // The two pods that the backup knows started with this value once before.
+  await untilStarts(5, 'hello')
+  t.is(await shell('konor config get /vault/password --reveal'), 'correct-horse\n')
   await shell('konor config set /shop greeting=after-restore --wait')
-  await untilStarts(2, 'after-restore')
+  await untilStarts(3, 'after-restore')
   await shell(
     `kubectl rollout restart deployment/shop-run; kubectl rollout status deployment/shop-run ${WAIT}`,
   )
