@@ -103,6 +103,7 @@ withPods('a value that fails a liveness probe reaches one of three pods, and the
     `grep -lx ${value} /var/lib/kubelet/pods/*/volumes/kubernetes.io~empty-dir/*/seen | wc -l`
   await until(`[ $(${podsWith('hello')}) = 3 ]`)
 
+  const before = await json<GroupView>('konor describe group shop')
   const { id } = await json<JobView>('konor config set /shop greeting=hang')
   const outcome = await pollUntil(
     'the job ends or pauses',
@@ -117,7 +118,8 @@ withPods('a value that fails a liveness probe reaches one of three pods, and the
   t.is(Number(await shell(podsWith('hang'))), 1)
   t.not(outcome.state, 'succeeded')
   t.true(group.state === 'paused' || group.wentBack !== undefined, JSON.stringify(group))
-  t.is(group.committed?.revision, 1)
+  // A rollback is a new revision with the earlier content.
+  t.is(group.committed?.digest, before.committed?.digest ?? 'a committed revision')
   t.regex(await shell('kubectl get events'), /failed liveness probe, will be restarted/)
 })
 
