@@ -8871,9 +8871,6 @@ type PostGitopsSyncJSONRequestBody = PostGitopsSyncBody
 // PostGroupsNameRollbackJSONRequestBody defines body for PostGroupsNameRollback for application/json ContentType.
 type PostGroupsNameRollbackJSONRequestBody = PostGroupsNameRollbackBody
 
-// PostGroupsNameRolloutPromoteJSONRequestBody defines body for PostGroupsNameRolloutPromote for application/json ContentType.
-type PostGroupsNameRolloutPromoteJSONRequestBody = PostGroupsNameRolloutPromoteBody
-
 // PostGroupsNameTokensJSONRequestBody defines body for PostGroupsNameTokens for application/json ContentType.
 type PostGroupsNameTokensJSONRequestBody = PostGroupsNameTokensBody
 
@@ -10624,19 +10621,10 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
 	PostGroupsNameRolloutPause(ctx context.Context, name string, params *PostGroupsNameRolloutPauseParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostGroupsNameRolloutPromoteWithBody Let the rollout go on where its policy waits for a person
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-	PostGroupsNameRolloutPromoteWithBody(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
 	//
-	// Takes a body of the `application/json` content type.
-	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-	PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostGroupsNameRolloutResume Resume a paused rollout
 	//
@@ -12910,30 +12898,11 @@ func (c *Client) PostGroupsNameRolloutPause(ctx context.Context, name string, pa
 	return c.Client.Do(req)
 }
 
-// PostGroupsNameRolloutPromoteWithBody Let the rollout go on where its policy waits for a person
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-func (c *Client) PostGroupsNameRolloutPromoteWithBody(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPostGroupsNameRolloutPromoteRequestWithBody(c.Server, name, params, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
 // PostGroupsNameRolloutPromote Let the rollout go on where its policy waits for a person
 //
-// Takes a body of the `application/json` content type.
-//
 // Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-func (c *Client) PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPostGroupsNameRolloutPromoteRequest(c.Server, name, params, body)
+func (c *Client) PostGroupsNameRolloutPromote(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostGroupsNameRolloutPromoteRequest(c.Server, name, params)
 	if err != nil {
 		return nil, err
 	}
@@ -23191,19 +23160,8 @@ func NewPostGroupsNameRolloutPauseRequest(server string, name string, params *Po
 	return req, nil
 }
 
-// NewPostGroupsNameRolloutPromoteRequest calls the generic PostGroupsNameRolloutPromote builder with application/json body
-func NewPostGroupsNameRolloutPromoteRequest(server string, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := runtime.JSONMarshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewPostGroupsNameRolloutPromoteRequestWithBody(server, name, params, "application/json", bodyReader)
-}
-
-// NewPostGroupsNameRolloutPromoteRequestWithBody constructs an http.Request for the PostGroupsNameRolloutPromote method, with any body, and a specified content type
-func NewPostGroupsNameRolloutPromoteRequestWithBody(server string, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader) (*http.Request, error) {
+// NewPostGroupsNameRolloutPromoteRequest constructs an http.Request for the PostGroupsNameRolloutPromote method
+func NewPostGroupsNameRolloutPromoteRequest(server string, name string, params *PostGroupsNameRolloutPromoteParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -23267,12 +23225,10 @@ func NewPostGroupsNameRolloutPromoteRequestWithBody(server string, name string, 
 		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
-
-	req.Header.Add("Content-Type", contentType)
 
 	if params != nil {
 
@@ -33442,19 +33398,12 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/pause (the `PostGroupsNameRolloutPause` operationId).
 	PostGroupsNameRolloutPauseWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPauseParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPauseResponse, error)
 
-	// PostGroupsNameRolloutPromoteWithBodyWithResponse Let the rollout go on where its policy waits for a person
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-	PostGroupsNameRolloutPromoteWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error)
-
 	// PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
 	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-	PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error)
+	PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error)
 
 	// PostGroupsNameRolloutResumeWithResponse Resume a paused rollout
 	//
@@ -43305,26 +43254,13 @@ func (c *ClientWithResponses) PostGroupsNameRolloutPauseWithResponse(ctx context
 	return ParsePostGroupsNameRolloutPauseResponse(rsp)
 }
 
-// PostGroupsNameRolloutPromoteWithBodyWithResponse Let the rollout go on where its policy waits for a person
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-func (c *ClientWithResponses) PostGroupsNameRolloutPromoteWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error) {
-	rsp, err := c.PostGroupsNameRolloutPromoteWithBody(ctx, name, params, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParsePostGroupsNameRolloutPromoteResponse(rsp)
-}
-
 // PostGroupsNameRolloutPromoteWithResponse Let the rollout go on where its policy waits for a person
 //
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+// Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /api/v1/groups/{name}/rollout/promote (the `PostGroupsNameRolloutPromote` operationId).
-func (c *ClientWithResponses) PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, body PostGroupsNameRolloutPromoteJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error) {
-	rsp, err := c.PostGroupsNameRolloutPromote(ctx, name, params, body, reqEditors...)
+func (c *ClientWithResponses) PostGroupsNameRolloutPromoteWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutPromoteParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutPromoteResponse, error) {
+	rsp, err := c.PostGroupsNameRolloutPromote(ctx, name, params, reqEditors...)
 	if err != nil {
 		return nil, err
 	}

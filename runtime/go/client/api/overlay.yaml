@@ -9,3 +9,6 @@ actions:
   - description: This client reads JSON, and the generator names no type for a union in YAML.
     target: $.paths.*.*.responses.*.content['application/yaml']
     remove: true
+  - description: A body would add an argument to released methods. Callers name the wave with WithWave instead.
+    target: $.paths['/api/v1/groups/{name}/rollout/promote'].post.requestBody
+    remove: true
