@@ -106,7 +106,7 @@ export const SINCE = {
   formerLayersNeedRights: 11,
 
   // Version 12: process health during a bake.
-  /** Rollouts count processes that hang or are baking, and emit an event for each wave. Policies know why they paused. */
+  /** Rollouts count hung and baking processes, and emit an event for each wave. Policies know why they paused. */
   processHealth: 12,
   /** A promotion that names a wave is refused at any other wave. */
   promotionNamesWave: 12,

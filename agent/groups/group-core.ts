@@ -68,7 +68,9 @@ export function wakeAtMs(state: GroupState): number | undefined {
   // A write postpones every decision. Its end is the next input, so no timer is needed meanwhile.
   const postponed =
     state.writing === null ? [state.namesDueMs, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
-  const soonest = Math.min(...deadlines, ...retries, programsDueAtMs(state.programs), ...postponed)
+  // `watchPrograms` ignores a group that the node has left, so its deadlines would never clear.
+  const programs = state.record.member ? programsDueAtMs(state.programs) : Infinity
+  const soonest = Math.min(...deadlines, ...retries, programs, ...postponed)
   return soonest === Infinity ? undefined : soonest
 }
 

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
+import { wakeAtMs } from './group-core.ts'
 import { RECONNECT_MS } from './round.ts'
 import { BOOT_LOOP_DEATHS } from './boot-loop-guard.ts'
 import { GONE_AFTER_MS, PROGRAM_FORGOTTEN_MS, UNHEARD_ENDS_MAX } from './programs.ts'
@@ -193,4 +194,13 @@ test('of more programs than a report holds those in trouble are told, then one o
   t.is(programs.filter(({ state }) => state === 'refused').length, lame.length)
   t.deepEqual(new Set(programs.map(one => one.process)), new Set(['lame', 'billing', 'web', 'shop']))
   t.true(JSON.stringify(programs).length < 32_768)
+})
+
+test('a process that crashes after its node left the group sets no timer that never clears', t => {
+  const driver = new GroupDriver()
+  driver.desire({ committed: generation(1) })
+  driver.register(process('shop'))
+  driver.send({ type: 'REMOVED' }, { type: 'DISCONNECTED', registration: process('shop') })
+  driver.pass(60_000)
+  t.is(wakeAtMs(driver.state), undefined)
 })

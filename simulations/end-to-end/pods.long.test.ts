@@ -119,7 +119,8 @@ withPods('a value that fails a liveness probe reaches one of three pods, and the
   t.not(outcome.state, 'succeeded')
   t.true(group.state === 'paused' || group.wentBack !== undefined, JSON.stringify(group))
   // A rollback is a new revision with the earlier content.
-  t.is(group.committed?.digest, before.committed?.digest ?? 'a committed revision')
+  t.truthy(before.committed)
+  t.is(group.committed?.digest, before.committed?.digest)
   t.regex(await shell('kubectl get events'), /failed liveness probe, will be restarted/)
 })
 
