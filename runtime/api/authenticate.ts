@@ -8,6 +8,7 @@ import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/diges
 import type { Admitted, Caller, Holder } from '../control/caller.ts'
 import { IDEMPOTENCY_KEY_LENGTH_MAX, MESSAGE_LENGTH_MAX } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
+import { recordAccessStep } from './route-access.ts'
 import { type BrowserSession, type Sessions, setSessionCookie } from './sessions/sessions.ts'
 
 /** Methods with which the page in a browser only reads. */
@@ -148,11 +149,17 @@ declare module 'fastify' {
   }
 }
 
+/** The authenticated sender of a request. */
+export function admittedOf({ principal }: FastifyRequest): Admitted {
+  if (principal === undefined) throw new KonorError('KONOR_API_UNAUTHENTICATED', 'send an API key')
+  return principal
+}
+
 /** The caller of a request, with all that tells a repetition from a second request. */
 export function callerOf(request: FastifyRequest): Caller {
-  if (request.principal === undefined) throw new KonorError('KONOR_API_UNAUTHENTICATED', 'send an API key')
+  const { principal, scopes } = admittedOf(request)
   const idempotencyKey = idempotencyKeyOf(request)
-  const { principal, scopes } = request.principal
+  recordAccessStep(request, 'caller')
   return {
     principal,
     scopes,
@@ -172,7 +179,7 @@ export function callerOfSecond(caller: Caller): Caller {
 
 /** A client: a key at an address, since many people and programs may share one key. */
 export function clientOf(request: FastifyRequest): string {
-  return `${callerOf(request).principal} ${request.ip}`
+  return `${admittedOf(request).principal} ${request.ip}`
 }
 
 function idempotencyKeyOf(request: FastifyRequest): string | undefined {

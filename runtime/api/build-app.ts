@@ -31,6 +31,7 @@ import {
 import { passOnToLeader } from './pass-on.ts'
 import { countDenied, limitRate } from './rate-limits.ts'
 import type { TlsPair } from './renew-certificate.ts'
+import { enforceAccessRules } from './route-access.ts'
 import { ADMIN_AUDIT } from './routes/admin.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
@@ -41,6 +42,7 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   const components = componentsOf(context.kinds)
   validateRequests(app, components)
   for (const [name, schema] of Object.entries(components)) app.addSchema({ ...schema, $id: name })
+  enforceAccessRules(app)
   answerProblems(app, context)
   answerUnknownRoutes(app)
   observeRequests(app, context)

@@ -6,8 +6,9 @@ import type { Reader } from '../governance/vocabulary.ts'
 import { integer, type Schema } from '../manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'
 import { sendProblem } from './error-handler.ts'
-import { callerOf } from './authenticate.ts'
+import { admittedOf } from './authenticate.ts'
 import { guardReads } from './guard-reads.ts'
+import { recordAccessStep } from './route-access.ts'
 
 interface ConsistencyQuery {
   readonly index?: string
@@ -88,7 +89,8 @@ export async function readsAt(
 
 /** What the sender of a request may look at: rights are those of now, also for what was. */
 export function readerOf({ control }: Pick<ApiContext, 'control'>, request: FastifyRequest): Reader {
-  return control.readerOf(callerOf(request).principal)
+  recordAccessStep(request, 'reader')
+  return control.readerOf(admittedOf(request).principal)
 }
 
 /** Aborts when the reader leaves or the server closes: a replay for nobody stops. */

@@ -18,6 +18,7 @@ const params = { address: text('an actor address, as `job/01J…`; its slashes n
 export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const listSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'All actors, by address',
     query: pageQuery({
@@ -39,6 +40,7 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const oneSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'One actor with its state and its machine, now or after any record',
     params,
@@ -55,6 +57,7 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const eventsSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'What the journal tells of one actor, newest first; a page may be short and still have a next',
     params,

@@ -55,6 +55,7 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
     checks: array(object({ name: text(), ok: boolean, detail: text() })),
   })
   const schema = routeSchema({
+    access: 'authenticated',
     tag,
     summary: 'Health of the cluster, and who leads it',
     answers: { 200: status },
@@ -78,6 +79,7 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
 function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const schema = routeSchema({
+    access: 'filtered-command',
     tag,
     summary: 'Bring back what a ConfigSet had: a new version, rolled out like any other',
     body: closed(
@@ -120,6 +122,7 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
     },
   )
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'Who changed what at a path and below it, with the values before and after; newest first',
     query: pageQuery(),

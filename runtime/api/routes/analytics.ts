@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify'
 import type { FleetOrder, HealthRange } from '../../control/analytics-views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
+import { readerOf } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
@@ -40,6 +41,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'How a node does, and did',
         params: nameParam,
@@ -65,6 +67,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'Every node as it is now',
         query: pageQuery({ sort }),
@@ -84,6 +87,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'Versions of agents, with their nodes counted',
         query: pageQuery(),
@@ -98,6 +102,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'Where nodes stand: cloud or on-premises, with their nodes counted',
         query: pageQuery(),
@@ -125,6 +130,7 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
       {
         config,
         schema: routeSchema({
+          access: 'filtered',
           tag,
           summary,
           query: pageQuery(filters),
@@ -133,7 +139,7 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
       },
       async request => {
         const { state, kind, ...page } = request.query
-        const reader = control.readerOf(callerOf(request).principal)
+        const reader = readerOf({ control }, request)
         const filter = { ...(state === undefined ? {} : { state }), ...(kind === undefined ? {} : { kind }) }
         return sealPage(
           list,
@@ -155,6 +161,7 @@ function testRoute(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { happensAgain: true },
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Send a test to each receiver of alerts, and tell what each answered',
         answers: { 200: object({ items: array(answer) }) },

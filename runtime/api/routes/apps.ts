@@ -28,6 +28,7 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/apps',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'Applications from Git on all servers',
         query: pageQuery(),
@@ -41,6 +42,7 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/apps/:node/:name',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'One application on one server',
         params,
@@ -55,6 +57,7 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
       `/api/v1/apps/:node/:name/${action}`,
       {
         schema: routeSchema({
+          access: 'command',
           tag,
           summary: SUMMARIES[action],
           params,

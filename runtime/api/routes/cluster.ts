@@ -15,7 +15,14 @@ const answers = { 200: object({ frozen: boolean }) }
 export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.get(
     '/api/v1/freeze',
-    { schema: routeSchema({ tag, summary: 'Whether the cluster is frozen', answers }) },
+    {
+      schema: routeSchema({
+        access: 'authenticated',
+        tag,
+        summary: 'Whether the cluster is frozen',
+        answers,
+      }),
+    },
     async () => ({ frozen: control.frozen() }),
   )
 
@@ -23,7 +30,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
     '/api/v1/freeze',
     {
       config: { hasNoRateLimit: true },
-      schema: routeSchema({ tag, summary: 'Freeze: stop all new stages', answers }),
+      schema: routeSchema({ access: 'command', tag, summary: 'Freeze: stop all new stages', answers }),
     },
     async request => {
       await control.freeze(callerOf(request))
@@ -33,7 +40,10 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
 
   app.post(
     '/api/v1/thaw',
-    { config: { hasNoRateLimit: true }, schema: routeSchema({ tag, summary: 'End a freeze', answers }) },
+    {
+      config: { hasNoRateLimit: true },
+      schema: routeSchema({ access: 'command', tag, summary: 'End a freeze', answers }),
+    },
     async request => {
       await control.thaw(callerOf(request))
       return { frozen: control.frozen() }
@@ -45,6 +55,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
 export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = centralsOf(context)
   const schema = routeSchema({
+    access: 'authenticated',
     tag: 'cluster',
     summary: 'The centrals of this cluster: who leads, who follows, how far behind',
     answers: { 200: object({ items: array(ref('Central')) }) },
@@ -60,6 +71,7 @@ const ANNOUNCED_MAX = LINK_CENTRALS_MAX / 2
 function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
   const address = { ...text('of a link, as HOST:PORT'), maxLength: LINK_TEXT_LENGTH_MAX }
   const schema = routeSchema({
+    access: 'command',
     tag: 'cluster',
     summary: 'Tell agents where central is about to move; no address takes that back',
     body: closed({ addresses: { ...array(address), maxItems: ANNOUNCED_MAX, uniqueItems: true } }),
@@ -80,6 +92,7 @@ function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
 
 function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
   const schema = routeSchema({
+    access: 'command',
     tag: 'cluster',
     summary: 'Give the lead to another central; answered when that one leads',
     body: closed({}, { to: text('the name of a central; any other one, unless given') }),
@@ -118,6 +131,7 @@ export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): voi
     '/api/v1/gossip',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag: 'gossip',
         summary: 'Members of gossip as central sees them, and how far its keys are',
         answers: { 200: ref('Gossip') },
@@ -131,6 +145,7 @@ export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): voi
     {
       config: { happensAgain: true },
       schema: routeSchema({
+        access: 'command',
         tag: 'gossip',
         summary: 'Rotate the group key of gossip; no member is dropped',
         answers: { 202: ref('Gossip') },

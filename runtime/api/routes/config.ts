@@ -61,6 +61,7 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
     sealPage('config', reads.paths(prefix, pageRequest('config', page)))
 
   const rootSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'All ConfigSets',
     query: pageQuery(atQuery),
@@ -72,6 +73,7 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
     )
 
   const pathSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'The declared head of a path, or with `recursive` the ConfigSets at and below it',
     query: pageQuery({ ...versionQuery, ...atQuery, ...revealQuery, recursive: boolean }),
@@ -102,6 +104,7 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
 
 function readKeys(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'One key of the declared head, or of `version`',
     query: query({ ...versionQuery, ...atQuery, ...revealQuery }),
@@ -154,6 +157,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     {
       config: { isVersioned: true },
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Set one key',
         query: query(fromQuery),
@@ -170,6 +174,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     {
       config: { isVersioned: true },
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Remove one key',
         query: query(fromQuery),
@@ -180,11 +185,17 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     async (request, reply) => change(request, reply, { set: {}, remove: [request.params.key] }),
   )
 
+  removePathRoute(app, context)
+}
+
+function removePathRoute(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
   app.delete<OfPath & { Querystring: { readonly force?: boolean } }>(
     '/api/v1/config/:path/',
     {
       config: { isVersioned: true },
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Remove a whole ConfigSet that no group lists',
         query: query(forceQuery),
@@ -220,6 +231,7 @@ type ChangeBody = Partial<Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'
 /** Several keys of one path in one job. */
 function changeRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'command',
     tag,
     summary: 'Set and remove several keys of a path in one job; `If-Match` is the version of the path',
     query: query(fromQuery),
@@ -248,6 +260,7 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
 
 export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'filtered',
     tag: 'config',
     summary: 'The versions of a path, newest first',
     query: pageQuery({

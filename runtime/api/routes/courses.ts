@@ -65,6 +65,7 @@ interface CourseRequest {
 /** How a rollout went, and where all nodes stand. Neither holds a value of the configuration. */
 export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
   const courseSchema = routeSchema({
+    access: 'authenticated',
     tag: 'rollouts',
     summary: 'How the rollout of a revision went: waves, nodes, checks and decisions, with their times',
     query: query({ node: text('a node whose way is told as `way`'), ...historyAtQuery }),
@@ -79,6 +80,7 @@ export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const mapSchema = routeSchema({
+    access: 'filtered',
     tag: 'nodes',
     summary: 'The names of all nodes by a label, and by where each stands with the revision of its group',
     query: query({

@@ -37,8 +37,10 @@ const made = object(
 )
 
 /** API keys of people and services. */
-export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
+export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
   const schema = routeSchema({
+    access: 'command',
     tag,
     summary: 'Create an API key; it is in this answer only',
     body: closed(
@@ -55,6 +57,7 @@ export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
   })
 
   const rotation = routeSchema({
+    access: 'command',
     tag,
     summary:
       'Replace the first key of the cluster, with which this is asked for; the new one is in this answer',
@@ -68,6 +71,7 @@ export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/keys',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'API keys, never the keys themselves',
         query: pageQuery(),
@@ -81,6 +85,7 @@ export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/keys/:id',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Revoke an API key, or with `person/NAME` lock somebody out: browsers, tokens and keys',
         params: { id: text() },
@@ -93,10 +98,15 @@ export function keyRoutes(app: FastifyInstance, { control }: ApiContext): void {
     },
   )
 
+  allowRoute(app, context)
+}
+
+function allowRoute(app: FastifyInstance, { control }: ApiContext): void {
   app.post<{ Params: { readonly id: string } }>(
     '/api/v1/keys/:id/allow',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Let `person/NAME` in again; browsers have to sign in anew',
         params: { id: text() },
@@ -153,6 +163,7 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
     return reply.status(201).header('Location', `/api/v1/tokens/${created.id}`).send(created)
   }
   const ofGroup = routeSchema({
+    access: 'command',
     tag: 'tokens',
     summary: 'Create a subscription token; its secret is in this answer only',
     params: nameParam,
@@ -165,6 +176,7 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
     (request, reply) => create({ ...request.body, group: request.params.name }, request, reply),
   )
   const schema = routeSchema({
+    access: 'command',
     tag: 'tokens',
     summary: 'Create a token that binds labels, adds a group, or both; its secret is in this answer only',
     body: closed({}, { group: nameSchema, ...fields }),
@@ -183,6 +195,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/tokens',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag: 'tokens',
         summary: 'Tokens',
         query: pageQuery(),
@@ -196,6 +209,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/tokens/:id',
     {
       schema: routeSchema({
+        access: 'command',
         tag: 'tokens',
         summary: 'Revoke a token',
         params: { id: text() },

@@ -42,6 +42,7 @@ const params = { path: text('with its slashes') }
 
 export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = routeSchema({
+    access: 'filtered',
     tag,
     summary: "The offers that the caller's teams may order",
     query: pageQuery({ search: text('words of name and description'), ...atQuery }),
@@ -59,7 +60,7 @@ export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
   const one = { tag, summary: 'One offer, with its form', query: query(atQuery), params: nameParam }
   app.get<ByName>(
     '/api/v1/catalog/:name',
-    { schema: routeSchema({ ...one, answers: { 200: ref('CatalogEntry') } }) },
+    { schema: routeSchema({ access: 'filtered', ...one, answers: { 200: ref('CatalogEntry') } }) },
     async (request, reply) => (await readsAt(context, request, reply)).offer(request.params.name),
   )
 }
@@ -72,6 +73,7 @@ const SEARCH_LENGTH_MAX = 200
 
 function listRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'Deployments, and how many there are in each state',
     query: pageQuery({
@@ -119,12 +121,20 @@ function filterIn({ state, ...rest }: ListQuery): DeploymentFilter {
   return { ...rest, ...(states && { state: states }) }
 }
 
+const url = '/api/v1/deployments'
+const pathOf = (request: FastifyRequest<ByPath>): string => assertConfigPath(request.params.path)
+
 export function deploymentRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const url = '/api/v1/deployments'
-  const pathOf = (request: FastifyRequest<ByPath>): string => assertConfigPath(request.params.path)
   const read = (summary: string, answer: string) => ({
-    schema: routeSchema({ tag, summary, query: query(atQuery), params, answers: { 200: ref(answer) } }),
+    schema: routeSchema({
+      access: 'filtered',
+      tag,
+      summary,
+      query: query(atQuery),
+      params,
+      answers: { 200: ref(answer) },
+    }),
   })
   listRoute(app, context)
   app.get<ByPath>(`${url}/:path`, read('One deployment', 'Deployment'), async (request, reply) =>
@@ -145,6 +155,7 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
     `${url}/:path`,
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary,
         query: query({ ...forceQuery, forget }),
@@ -161,6 +172,11 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
       return answerJob(context, request, reply, job)
     },
   )
+  steeringRoutes(app, context)
+}
+
+function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
   const seen = {
     plan: {
       ...text('the digest of the plan that was looked at, or its beginning'),
@@ -173,7 +189,7 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
       `${url}/:path/${tail}`,
       {
         config: { hasNoRateLimit: action === 'abort' },
-        schema: routeSchema({ tag, summary: about, params, body, answers: jobAnswers }),
+        schema: routeSchema({ access: 'command', tag, summary: about, params, body, answers: jobAnswers }),
       },
       async (request, reply) => {
         const job = await control.steerDeployment(
@@ -190,6 +206,7 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
 
 export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'filtered',
     tag: 'jobs',
     summary:
       'What the engines of a job said, without secrets; as SSE from the first line until the event `end`',

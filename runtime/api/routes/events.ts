@@ -30,6 +30,7 @@ const RECONNECT_MS = 1000
 export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, streams, closing, clock, metrics, logger } = context
   const schema = routeSchema({
+    access: 'filtered',
     tag: 'events',
     summary: 'Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly',
     query: query({
@@ -51,6 +52,8 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
       negotiate(request.headers.accept, [EVENT_STREAM])
       // The header, which a browser sends when it connects again, is newer than the position in the URL.
       const since = lastEventId(request.headers['last-event-id']) ?? request.query.since
+      // Each event gets a new reader, because roles can change while the stream is open.
+      readerOf(context, request)
       const leave = streams.take(clientOf(request))
       const gone = new AbortController()
       const signal = AbortSignal.any([gone.signal, closing])

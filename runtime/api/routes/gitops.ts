@@ -26,6 +26,7 @@ export function gitopsRoutes(app: FastifyInstance, context: ApiContext): void {
 
 function statusRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary:
       'All sources, and a page of the deployments that are delivered to Git, with what Argo CD said last',
@@ -53,6 +54,7 @@ function syncRoute(app: FastifyInstance, context: ApiContext): void {
     },
   )
   const schema = routeSchema({
+    access: 'command',
     tag,
     summary: 'Read one source now, or put one deployment right in Git and Argo CD; the latter is a job',
     body: { ...body, minProperties: 1, maxProperties: 1 },
@@ -79,6 +81,7 @@ function historyRoute(app: FastifyInstance, context: ApiContext): void {
     by: text('who ordered it'),
   })
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'The commits of deployments, newest first, also of deleted ones; from the audit',
     query: pageQuery({ deployment: text('a path') }),

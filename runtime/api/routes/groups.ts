@@ -21,6 +21,7 @@ const awaited = { ...boolean, description: 'only nodes in trouble or on their wa
 /** What belongs to a group; the group itself is served as every kind is. */
 export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const revisions = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'The revisions of a group, newest first',
     query: pageQuery(atQuery),
@@ -40,6 +41,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
 
   const diffQuery = query({ from: integer, to: integer, ...atQuery })
   const diff = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'What differs between two revisions',
     query: { ...diffQuery, required: ['from', 'to'] },
@@ -56,6 +58,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const nodes = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'How far each node of the group is',
     query: pageQuery({ awaited, ...atQuery }),
@@ -73,7 +76,12 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   )
 
+  effectiveRoute(app, context)
+}
+
+function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
   const effective = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'The effective configuration, committed or of `revision`, and where each value comes from',
     query: query({ revision: integer, ...atQuery }),
@@ -128,6 +136,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
       {
         config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
         schema: routeSchema({
+          access: 'command',
           ...common,
           summary: SUMMARIES[action],
           ...(action === 'promote' && { body: promotion }),
@@ -144,7 +153,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   const summary = 'Keep the running version after a rollback: declare it as the head of each held path'
   app.post<ByName>(
     '/api/v1/groups/:name/rollout/keep',
-    { schema: routeSchema({ ...common, summary }) },
+    { schema: routeSchema({ access: 'command', ...common, summary }) },
     async (request, reply) => {
       const seen = demandedVersion(request.headers)
       const job = await control.keepRunning(request.params.name, callerOf(request), seen)
@@ -153,6 +162,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const undo = routeSchema({
+    access: 'authenticated',
     tag: 'rollouts',
     summary: 'The revision whose content an undo would bring back now: `to` of a rollback',
     params,
@@ -167,6 +177,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const schema = routeSchema({
+    access: 'command',
     tag: 'rollouts',
     summary: 'Roll back: a new revision that restores the pins of revision `to`, or of the one before',
     params,

@@ -9,10 +9,10 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
     '/health',
     {
       schema: routeSchema({
+        access: 'public',
         tag: 'health',
         summary: 'Whether the process lives',
         answers: { 200: object({ status: oneOf('live'), version: text() }) },
-        isPublic: true,
       }),
     },
     async () => ({ status: 'live', version: control.health().version }),
@@ -22,10 +22,10 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
     '/health/ready',
     {
       schema: routeSchema({
+        access: 'public',
         tag: 'health',
         summary: 'Whether this central can serve, with a line for each check',
         answers: { 200: ref('Health'), 503: ref('Health') },
-        isPublic: true,
       }),
     },
     async (_request, reply) => {
@@ -46,6 +46,7 @@ export function metricsRoutes(app: FastifyInstance, { metrics, streams }: ApiCon
     '/metrics',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag: 'health',
         summary: 'Metrics in the Prometheus text format',
         answers: { 200: text() },

@@ -29,6 +29,7 @@ const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'fa
 
 export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
   const listSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'Jobs, newest first',
     query: pageQuery({ state: states, group: text(), ...atQuery }),
@@ -48,6 +49,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/jobs/:id',
     {
       schema: routeSchema({
+        access: 'filtered',
         tag,
         summary: 'One job',
         query: query(atQuery),
@@ -62,6 +64,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/jobs/:id/plan',
     {
       schema: routeSchema({
+        access: 'filtered',
         tag,
         summary: 'The plan that the job runs',
         query: query(atQuery),
@@ -77,6 +80,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
 function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const cancelSchema = routeSchema({
+    access: 'filtered-command',
     tag,
     summary:
       'Cancel a job that waits; with abort-and-observe also one that is rolling out, which takes back what has not committed',
@@ -96,7 +100,15 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
 
   app.post<ById>(
     '/api/v1/jobs/:id/retry',
-    { schema: routeSchema({ tag, summary: 'Retry what is paused or failed', params, answers: jobAnswers }) },
+    {
+      schema: routeSchema({
+        access: 'filtered-command',
+        tag,
+        summary: 'Retry what is paused or failed',
+        params,
+        answers: jobAnswers,
+      }),
+    },
     async (request, reply) =>
       answerJob(
         context,

@@ -30,6 +30,7 @@ function routesOf(
   const url = `/api/v1/${tag}`
 
   const listSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: summaries.list,
     query: pageQuery(atQuery),
@@ -40,6 +41,7 @@ function routesOf(
   )
 
   const oneSchema = routeSchema({
+    access: 'filtered',
     tag,
     summary: summaries.one,
     query: query(atQuery),
@@ -51,6 +53,7 @@ function routesOf(
   )
 
   const removeSchema = routeSchema({
+    access: 'command',
     tag,
     summary: summaries.remove,
     query: query(forceQuery),

@@ -45,6 +45,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
 
   const dryRun = object({ dryRun: boolean, plan: ref('Plan'), diff: ref('Diff') })
   const schema = routeSchema({
+    access: 'command',
     tag,
     summary: 'Declare manifests, atomically; with `dryRun` only say what would happen',
     query: query({
@@ -93,6 +94,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
     {
       config: { takesManifests: true },
       schema: routeSchema({
+        access: 'filtered-command',
         tag,
         summary: 'The compiled plan and its digest',
         body,
@@ -109,7 +111,13 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/diff',
     {
       config: { takesManifests: true },
-      schema: routeSchema({ tag, summary: 'What would change', body, answers: { 200: ref('Diff') } }),
+      schema: routeSchema({
+        access: 'filtered-command',
+        tag,
+        summary: 'What would change',
+        body,
+        answers: { 200: ref('Diff') },
+      }),
     },
     async request => {
       const { diff } = await control.preview(request.body.sources, callerOf(request))
@@ -136,6 +144,7 @@ function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
     unknownGroups: names('a group that a node serves, and is not in by this data'),
   })
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'What nodes run that restored or copied data lacks: what taking over changes',
     answers: { 200: object({ changed: boolean, groups: array(group) }, { look }) },
@@ -153,6 +162,7 @@ function checkRoute(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { takesManifests: true },
       schema: routeSchema({
+        access: 'command',
         tag: 'policies',
         summary: 'Play policies through, and tell the shortest story that breaks a promise',
         body,

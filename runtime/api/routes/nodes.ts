@@ -23,6 +23,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/nodes',
     {
       schema: routeSchema({
+        access: 'filtered',
         tag,
         summary: 'Nodes',
         query: pageQuery(atQuery),
@@ -39,6 +40,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/nodes/:name',
     {
       schema: routeSchema({
+        access: 'filtered',
         tag,
         summary: 'One node',
         query: query(atQuery),
@@ -57,6 +59,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/nodes/:name/drain',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Drain: the node keeps what it runs and gets no further rollout',
         params,
@@ -70,6 +73,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/nodes/:name/undrain',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'End a drain: the node gets what its groups committed meanwhile, and counts again',
         params,
@@ -83,6 +87,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/nodes/:name/forget',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Stop waiting for an absent process, until it runs on this node again',
         params,
@@ -97,6 +102,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/nodes/:name',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Remove a node and its subscriptions',
         params,

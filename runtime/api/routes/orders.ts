@@ -38,7 +38,7 @@ export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/deploy',
     {
       config: { holdsValues: true },
-      schema: routeSchema({ tag, summary, body: order, answers: jobAnswers }),
+      schema: routeSchema({ access: 'command', tag, summary, body: order, answers: jobAnswers }),
     },
     async (request, reply) =>
       answerJob(
@@ -58,6 +58,7 @@ export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/validate-dependencies',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'All that would refuse these orders; nothing is changed',
         ...validation,
@@ -68,7 +69,15 @@ export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
   const forTeam = 'All that would refuse these orders of a member of this team; nothing is changed'
   app.post<Orders & { Params: { readonly name: string } }>(
     '/api/v1/teams/:name/validate',
-    { schema: routeSchema({ tag: 'teams', summary: forTeam, params: nameParam, ...validation }) },
+    {
+      schema: routeSchema({
+        access: 'command',
+        tag: 'teams',
+        summary: forTeam,
+        params: nameParam,
+        ...validation,
+      }),
+    },
     async request => control.validateOrders(sourcesOf(request.body), callerOf(request), request.params.name),
   )
 }

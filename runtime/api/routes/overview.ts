@@ -63,6 +63,7 @@ const found = object(
 /** What needs the caller, what moves, and a search of everything: each made of reads that the caller may do. */
 export function overviewRoutes(app: FastifyInstance, context: ApiContext): void {
   const needs = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'What waits for a person or went wrong, the gravest first; one item for each cause',
     query: query(atQuery),
@@ -73,6 +74,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
   )
 
   const moving = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'The rollouts and deployments that go on by themselves, and the rest in numbers',
     query: query(atQuery),
@@ -83,6 +85,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
   )
 
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary:
       'Find names, keys, values, people and jobs; values that are sealed or look secret are not searched',

@@ -47,7 +47,7 @@ Until then: konor get groups, konor watch.
 `
 
 /** Not in the OpenAPI document: pages are for people. They hold no data, so they need no key. */
-const schema = { hide: true, security: [] }
+const schema = { access: 'public', hide: true, security: [] } as const
 
 /** The inspector: one page for all of its addresses, and the files that it loads. */
 export function pageRoutes(app: FastifyInstance, { pages, centrals, options }: ApiContext): void {

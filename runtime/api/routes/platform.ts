@@ -11,6 +11,7 @@ const tag = 'deployments'
 
 export function dependencyRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'Which deployment refers to which, in the order of making',
     query: query({ path: text('only what this one needs, and what a change of it would touch'), ...atQuery }),
@@ -26,6 +27,7 @@ export function dependencyRoutes(app: FastifyInstance, context: ApiContext): voi
 
 export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'The namespaces that have a quota, and how much of it is used',
     query: pageQuery(atQuery),
@@ -36,6 +38,7 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
     return sealPage('quotas', reads.quotas(pageRequest('quotas', request.query)))
   })
   const ofTeam = routeSchema({
+    access: 'filtered',
     tag: 'teams',
     summary: 'The quotas of the namespaces where a team may order, and of those above them',
     query: pageQuery(atQuery),
@@ -51,6 +54,7 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   )
   const one = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'The quota of one namespace',
     query: query(atQuery),

@@ -30,6 +30,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   )
   const schema = routeSchema({
+    access: 'filtered',
     tag: 'events',
     summary: 'The records around a sequence, the oldest first: each is a moment for `?at=`',
     query: query({
@@ -57,6 +58,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/records/:seq',
     {
       schema: routeSchema({
+        access: 'filtered',
         tag: 'events',
         summary: 'One record, with what its actors said to one another',
         params: { seq: { ...integer, minimum: 1 } },
@@ -75,6 +77,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
 /** A number and two times tell nothing that a namespace keeps from anybody: every reader may ask. */
 function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
   const schema = routeSchema({
+    access: 'authenticated',
     tag: 'events',
     summary: 'The record that was the newest at a time: `?at=` with it shows what central knew then',
     query: query({ time: { ...time, description: 'ISO 8601 with a zone; now, unless given' } }),
@@ -95,6 +98,7 @@ const FILTERS = ['actor', 'resource', 'action', 'from', 'to'] as const
 
 export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
+    access: 'filtered',
     tag: 'audit',
     summary: 'Who did what, newest first',
     query: pageQuery({

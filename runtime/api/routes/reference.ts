@@ -10,6 +10,7 @@ export function openApiRoutes(app: FastifyInstance): void {
     '/api/v1/openapi.json',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag: 'meta',
         summary: 'This document',
         answers: { 200: { type: 'object' } },
@@ -24,12 +25,12 @@ const MARKDOWN = 'text/markdown'
 /** The pages that the `type` of a problem refers to. They need no key: a refusal may be about that. */
 export function errorPageRoutes(app: FastifyInstance): void {
   const schema = routeSchema({
+    access: 'public',
     tag: 'meta',
     summary: 'What an error code means and what to do',
     params: { page: text('a code in lower case, with dashes') },
     answers: { 200: text() },
     produces: [MARKDOWN, RAW_TYPE],
-    isPublic: true,
   })
   app.get<{ Params: { readonly page: string } }>(
     '/docs/reference/errors/:page',

@@ -65,6 +65,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
       bodyLimit: MANIFEST_BODY_BYTES_MAX,
       config: { happensAgain: true },
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Play manifests on a simulated copy of this cluster; nothing changes',
         body,
@@ -86,6 +87,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'Rehearsals that this central remembers, newest first',
         answers: { 200: list },
@@ -98,6 +100,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals/:id',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'One rehearsal, with its report once it has ended',
         params,
@@ -111,6 +114,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals/:id',
     {
       schema: routeSchema({
+        access: 'authenticated',
         tag,
         summary: 'Cancel a rehearsal; its report is of the seeds that were played',
         params,
@@ -126,6 +130,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
 function progressRoute(app: FastifyInstance, context: ApiContext): void {
   const { streams, closing, clock, logger } = context
   const schema = routeSchema({
+    access: 'authenticated',
     tag,
     summary: 'Its progress as it is played (SSE): `progress`, and `ended` with the report',
     params,

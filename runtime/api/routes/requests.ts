@@ -76,9 +76,9 @@ const body = closed(
 export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { holdsValues: true })
   const { control } = context
-  const answers = { 200: ref('Request') }
 
   const create = routeSchema({
+    access: 'command',
     tag,
     summary: 'Ask for a change; with `submit` it goes to its reviewers at once',
     body,
@@ -97,7 +97,17 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     return reply.status(201).header('Location', `/api/v1/requests/${made.id}`).send(answer)
   })
 
+  readRoutes(app, context)
+  editRoute(app, context)
+  stepRoutes(app, context)
+  publishRoute(app, context)
+}
+
+function readRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  const answers = { 200: ref('Request') }
   const list = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'Requests, the newest first: your own, and those of what you may edit or publish',
     query: pageQuery({ ...atQuery, state: text('only in this state') }),
@@ -120,7 +130,16 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
 
   app.get<ById>(
     '/api/v1/requests/:id',
-    { schema: routeSchema({ tag, summary: 'One request', params, query: query(atQuery), answers }) },
+    {
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'One request',
+        params,
+        query: query(atQuery),
+        answers,
+      }),
+    },
     async (request, reply) => {
       const reads = await readsAt(context, request, reply)
       return withHindrances(context, request, await lookedAt(context, request, request.params.id, reads))
@@ -128,6 +147,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const diff = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'What publishing it now would change',
     params,
@@ -142,14 +162,11 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
       return shownRequestDiff(control, readerOf(context, request), found)
     },
   )
-
-  editRoute(app, context)
-  stepRoutes(app, context)
-  publishRoute(app, context)
 }
 
 function editRoute(app: FastifyInstance, { control }: ApiContext): void {
   const edit = routeSchema({
+    access: 'command',
     tag,
     summary: 'Write it anew: approvals of what it was are taken back',
     params,
@@ -181,7 +198,16 @@ function stepRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [step, summary] of Object.entries(STEPS))
     app.post<ById & { Body: Said | null }>(
       `/api/v1/requests/:id/${step}`,
-      { schema: routeSchema({ tag, summary, params, body: said, answers: { 200: ref('Request') } }) },
+      {
+        schema: routeSchema({
+          access: 'filtered-command',
+          tag,
+          summary,
+          params,
+          body: said,
+          answers: { 200: ref('Request') },
+        }),
+      },
       async request => {
         const { id } = request.params
         const taken = await context.control.stepRequest(
@@ -202,6 +228,7 @@ function publishRoute(app: FastifyInstance, { control }: ApiContext): void {
     description: 'why an admin does not wait for approvals',
   }
   const schema = routeSchema({
+    access: 'command',
     tag,
     summary: 'Publish what is approved: a job like any other',
     params,
@@ -230,6 +257,7 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
     },
   )
   const schema = routeSchema({
+    access: 'command',
     tag: 'keys',
     summary: 'Who this key speaks for, and what keeps them from something',
     query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),

@@ -15,7 +15,8 @@ const key = object({
 })
 
 /** The keys of sealed values. */
-export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void {
+export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
   allRoutesHave(app, { answeredBy: 'leader' })
   const status = object({
     keys: array(key),
@@ -24,7 +25,14 @@ export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void 
   })
   app.get(
     '/api/v1/seal',
-    { schema: routeSchema({ tag, summary: 'The keys that seal values', answers: { 200: status } }) },
+    {
+      schema: routeSchema({
+        access: 'authenticated',
+        tag,
+        summary: 'The keys that seal values',
+        answers: { 200: status },
+      }),
+    },
     async () => control.sealStatus(),
   )
 
@@ -33,6 +41,7 @@ export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void 
     {
       config: { happensAgain: true },
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'A new key, which seals values from then on',
         answers: { 201: key },
@@ -45,6 +54,7 @@ export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void 
     '/api/v1/seal/keys/:id',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Take a key away that no value in use needs: what it sealed in the history is lost',
         params: { id: text() },
@@ -57,6 +67,10 @@ export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void 
     },
   )
 
+  renewalRoute(app, context)
+}
+
+function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {
   const requests = {
     ...array(text()),
     description: 'without a job: open requests with values under an older key, which no renewal changes',
@@ -73,6 +87,7 @@ export function sealRoutes(app: FastifyInstance, { control }: ApiContext): void 
     '/api/v1/seal/renewal',
     {
       schema: routeSchema({
+        access: 'command',
         tag,
         summary: 'Seal with the newest key what older ones sealed, and what its schema wants sealed',
         answers: { 202: renewal },

@@ -51,11 +51,11 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   const codes = new SignInCodes(clock, random)
 
   const signInSchema = routeSchema({
+    access: 'public',
     tag,
     summary: 'Sign a browser in: sets a cookie',
     body: signInBody,
     answers,
-    isPublic: true,
   })
   app.post<{ Body: SignInBody }>(
     '/api/v1/session',
@@ -74,7 +74,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   )
   providerRoutes(app, context)
 
-  const whoSchema = routeSchema({ tag, summary: 'Who is signed in', answers })
+  const whoSchema = routeSchema({ access: 'authenticated', tag, summary: 'Who is signed in', answers })
   app.get(
     '/api/v1/session',
     { config: { needsNoJournal: true }, schema: whoSchema },
@@ -85,7 +85,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   )
 
-  const endSchema = routeSchema({ tag, summary: 'Sign out', answers: { 204: null } })
+  const endSchema = routeSchema({ access: 'authenticated', tag, summary: 'Sign out', answers: { 204: null } })
   app.delete(
     '/api/v1/session',
     { config: { answeredBy: 'each' }, schema: endSchema },
@@ -98,6 +98,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const codeSchema = routeSchema({
+    access: 'authenticated',
     tag,
     summary: 'A code that signs one browser in for who asks, once, within ten minutes',
     answers: { 201: object({ code: text(), expiresAt: time }) },
@@ -123,21 +124,21 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
     scopes: array(text()),
   })
   const askSchema = routeSchema({
+    access: 'public',
     tag,
     summary: 'Where people can sign in besides here',
     answers: { 200: object({}, { provider: object({ name: text('its host') }, { terminal }) }) },
-    isPublic: true,
   })
   app.get('/api/v1/sign-in', { schema: askSchema }, async () =>
     identity === undefined ? {} : { provider: { name: identity.name, terminal: identity.terminal } },
   )
 
   const goSchema = routeSchema({
+    access: 'public',
     tag,
     summary: 'The address at which a browser signs in; what it comes back with is for POST /api/v1/session',
     body: closed({ returnTo: { ...text('the page /sign-in, as the browser reaches it'), maxLength: 2_048 } }),
     answers: { 200: object({ url: text() }) },
-    isPublic: true,
   })
   app.post<{ Body: { readonly returnTo: string } }>(
     '/api/v1/sign-in',
@@ -205,6 +206,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   const centrals = centralsOf(context)
 
   const giveSchema = routeSchema({
+    access: 'authenticated',
     tag,
     summary: 'What a browser needs to go on elsewhere when this central is gone: a ticket, and where that is',
     answers: {
@@ -228,13 +230,13 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   )
 
   const takeSchema = routeSchema({
+    access: 'public',
     tag,
     summary: 'Go on with a session that was begun at another central: sets the same cookie here',
     body: closed({ ticket: { ...text(), maxLength: TICKET_LENGTH_MAX } }),
     answers: {
       200: sessionSchema({ from: text('how the browser called the central that gave the ticket') }),
     },
-    isPublic: true,
   })
   app.post<{ Body: { readonly ticket: string } }>(
     '/api/v1/session/continue',

@@ -44,6 +44,7 @@ export async function syncSource(context: ApiContext, request: FastifyRequest, n
 export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const list = routeSchema({
+    access: 'filtered',
     tag,
     summary: 'Sources, and what was last read from them; for callers who may see all of it',
     query: pageQuery(),
@@ -54,18 +55,32 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
     const { items, next } = control.sources(pageRequest(tag, request.query))
     return sealPage(tag, { items: items.filter(source => maySeeSource(reader, source)), next })
   })
-  const one = routeSchema({ tag, summary: 'One source', params, answers: { 200: ref('Source') } })
+  const one = routeSchema({
+    access: 'filtered',
+    tag,
+    summary: 'One source',
+    params,
+    answers: { 200: ref('Source') },
+  })
   app.get<ByName>(`${url}/:name`, { config, schema: one }, async request =>
     shown(context, request, control.source(request.params.name)),
   )
   const summary = 'Stop following a source; its documents stay, and can be edited by hand'
-  const remove = routeSchema({ tag, summary, query: query(forceQuery), params, answers: jobAnswers })
+  const remove = routeSchema({
+    access: 'command',
+    tag,
+    summary,
+    query: query(forceQuery),
+    params,
+    answers: jobAnswers,
+  })
   app.delete<ByName>(`${url}/:name`, { schema: remove }, async (request, reply) => {
     const version = demandedVersion(request.headers)
     const job = await control.remove('source', request.params.name, version, callerOf(request))
     return answerJob(context, request, reply, job)
   })
   const sync = routeSchema({
+    access: 'filtered-command',
     tag,
     summary: 'Look at a source now, and wait; `source.status.state` says whether all was taken',
     query: query({
@@ -87,11 +102,11 @@ export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): voi
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
   const answer = object({ outcome: oneOf('woken', 'other-branch') })
   const schema = routeSchema({
+    access: 'public',
     tag,
     summary:
       'A webhook of GitHub, GitLab, Gitea or Forgejo: wakes the sources whose `webhookSecretFile` signed it',
     answers: { 200: answer },
-    isPublic: true,
   })
   app.post<{ Body: Buffer | undefined }>(
     '/api/v1/hooks/git',

@@ -43,7 +43,7 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
   const summary = "The upgrade of an offer's deployments: its waves, and who is behind"
   app.get<ByName>(
     `${url}/rollout`,
-    { schema: routeSchema({ ...common, summary, query: query(atQuery) }) },
+    { schema: routeSchema({ access: 'filtered', ...common, summary, query: query(atQuery) }) },
     async (request, reply) => shown(await readsAt(context, request, reply), request),
   )
   for (const action of Object.keys(STEERING) as UpgradeAction[]) {
@@ -52,7 +52,7 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
       `${url}/${upgradeTail(action)}`,
       {
         config: { hasNoRateLimit: action === 'abort' || action === 'pause' },
-        schema: routeSchema({ ...common, summary: STEERING[action], body }),
+        schema: routeSchema({ access: 'filtered-command', ...common, summary: STEERING[action], body }),
       },
       async request => {
         await control.steerUpgrade(request.params.name, action, callerOf(request), request.body ?? {})

@@ -1,9 +1,11 @@
 import { JSON_TYPE } from '../representations.ts'
+import type { Access } from '../route-access.ts'
 import { PROBLEM_MEDIA_TYPE } from '../../control/problem.ts'
 import { closed, ref, type Schema, text } from '../../manifest/json-schema.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
 
 interface Route {
+  readonly access: Access
   readonly tag: string
   readonly summary: string
   readonly query?: Schema
@@ -13,7 +15,6 @@ interface Route {
   readonly answers: Readonly<Record<number, Schema | null>>
   /** Media types of the answers, JSON unless said. */
   readonly produces?: readonly string[]
-  readonly isPublic?: boolean
 }
 
 /** The schema of a route as fastify and the OpenAPI document want it; problems are common to all. */
@@ -33,13 +34,14 @@ export function routeSchema(route: Route): Record<string, unknown> {
         : { description, content: Object.fromEntries(produces.map(type => [type, { schema }])) }
   }
   return {
+    access: route.access,
     tags: [route.tag],
     summary: route.summary,
     querystring: route.query ?? query(),
     ...(route.params === undefined ? {} : { params: closed(route.params) }),
     ...(route.body === undefined ? {} : { body: route.body }),
     response,
-    ...(route.isPublic === true ? { security: [] } : {}),
+    ...(route.access === 'public' ? { security: [] } : {}),
   }
 }
 
