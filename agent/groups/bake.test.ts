@@ -106,6 +106,28 @@ test('a pool may replace its workers while a sibling lives', t => {
   t.true(isBaked(driver))
 })
 
+for (const [name, end] of Object.entries({ stops: stop, crashes: crash }))
+  test(`a replacement that never acknowledges fails the node after its predecessor ${name}`, t => {
+    const driver = baking()
+    driver.pass(BAKE_MS - 1)
+    driver.register(shop(2))
+    end(driver, shop(1))
+    driver.pass(1)
+    t.false(isBaked(driver))
+    driver.pass(APPLY_TIMEOUT_MS)
+    t.regex(driver.report.progress?.reason ?? '', /shop started and did not acknowledge/)
+  })
+
+test('a replacement that acknowledges after its predecessor has left keeps the uptime', t => {
+  const driver = baking([shop(1)], 0)
+  driver.pass(BAKE_MS - 1)
+  driver.register(shop(2))
+  crash(driver, shop(1))
+  driver.pass(1)
+  driver.acknowledge(shop(2))
+  t.true(isBaked(driver))
+})
+
 test('an instance that only reconnects has not restarted', t => {
   const driver = baking([shop(1)], 0)
   driver.pass(BAKE_MS - 100)

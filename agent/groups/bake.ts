@@ -29,8 +29,8 @@ interface TrackedProcess {
 }
 
 type Run =
-  /** Connected, and has not acknowledged the candidate yet. */
-  | { readonly is: 'starting'; readonly dueMs: number }
+  /** Connected, and has not acknowledged the candidate yet. A replacement inherits the uptime of its pool. */
+  | { readonly is: 'starting'; readonly dueMs: number; readonly poolUpSinceMs?: number }
   | { readonly is: 'baking' | 'baked'; readonly upSinceMs: number }
   /** The connection is lost. The same run continues if the instance reconnects before `dueMs`. */
   | {
@@ -106,8 +106,17 @@ export function withConnect(
 export function withAcknowledgement(bake: Bake, process: string, now: Now): Bake {
   const known = bake.processes.get(process)
   if (known !== undefined && known.run.is !== 'starting') return bake
-  const run = { is: 'baking', upSinceMs: now.monotonicMs } as const
+  const inherited = known?.run.is === 'starting' ? known.run.poolUpSinceMs : undefined
+  const run = { is: 'baking', upSinceMs: inherited ?? now.monotonicMs } as const
   return withProcess(bake, process, { ...UNKNOWN, ...known, run })
+}
+
+/** An instance left, and none of its remaining siblings has acknowledged the candidate. One of them has to. */
+export function withHandover(bake: Bake, process: string, now: Now): Bake {
+  const known = bake.processes.get(process)
+  if (known?.run.is !== 'baking' && known?.run.is !== 'baked') return bake
+  const run = { ...starting(bake, now), poolUpSinceMs: known.run.upSinceMs }
+  return withProcess(bake, process, { ...known, run })
 }
 
 /** The last instance of a process sent `bye`. */
@@ -230,7 +239,7 @@ function service(run: Run): TrackedProcess {
   return { ...UNKNOWN, isService: true, run }
 }
 
-function starting({ rules }: Bake, now: Now): Run {
+function starting({ rules }: Bake, now: Now): Extract<Run, { readonly is: 'starting' }> {
   return { is: 'starting', dueMs: now.monotonicMs + rules.applyTimeoutMs }
 }
 

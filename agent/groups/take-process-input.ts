@@ -10,7 +10,14 @@ import {
   withCount,
   withReturned,
 } from './round.ts'
-import { type Bake, withAcknowledgement, withConnect, withDisconnect, withStop } from './bake.ts'
+import {
+  type Bake,
+  withAcknowledgement,
+  withConnect,
+  withDisconnect,
+  withHandover,
+  withStop,
+} from './bake.ts'
 import { withDeath, withReturn, withSurvivor } from './boot-loop-guard.ts'
 import { change, type Draft, type InputOf, instanceKey } from './group-state.ts'
 import type { Registration } from './group-service.ts'
@@ -109,8 +116,7 @@ function takeBye(draft: Draft, registration: Registration): void {
   withdraw(draft, registration, left)
   change(draft, { programs: withFarewell(programs, registration, draft.now) })
   change(draft, { inherited: withCount(draft.state.inherited, registration.process, -1) })
-  if (here !== undefined && isLastInstance(draft, registration))
-    changeBake(draft, bake => withStop(bake, registration, draft.now))
+  if (here !== undefined) leaveBake(draft, registration, withStop)
 }
 
 function takeDisconnected(draft: Draft, registration: Registration): void {
@@ -126,13 +132,18 @@ function takeDisconnected(draft: Draft, registration: Registration): void {
   // Where another one lives with the values, this one did not die of them.
   const isSpared = record.active !== null && isRunByAnother(programs, registration, record.active.activation)
   if (guard !== null && !isSpared) change(draft, { guard: withDeath(guard, process, instance, nowMs) })
-  if (isLastInstance(draft, registration))
-    changeBake(draft, bake => withDisconnect(bake, registration, draft.now))
+  leaveBake(draft, registration, withDisconnect)
 }
 
-/** Whether the instance that just left had no sibling. */
-function isLastInstance({ state }: Draft, { process }: Registration): boolean {
-  return !hasInstance(state.programs.here, process)
+/** An instance has just left. `withLastGone` applies if it had no sibling. */
+function leaveBake(draft: Draft, gone: Registration, withLastGone: typeof withStop): void {
+  const { programs } = draft.state
+  changeBake(draft, bake => {
+    if (!hasInstance(programs.here, gone.process)) return withLastGone(bake, gone, draft.now)
+    return isRunByAnother(programs, gone, bake.activation)
+      ? bake
+      : withHandover(bake, gone.process, draft.now)
+  })
 }
 
 function changeBake(draft: Draft, update: (bake: Bake) => Bake): void {
