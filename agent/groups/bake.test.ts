@@ -150,6 +150,15 @@ test('one-off commands do not restart the bake, however long or frequent they ar
   t.like(driver.report.programs, { length: 1 })
 })
 
+test('a new process that has not acknowledged holds the bake until it exits, and fails no node', t => {
+  const driver = baking()
+  driver.register(process('mail'))
+  driver.pass(BAKE_MS)
+  t.false(isBaked(driver))
+  stop(driver, process('mail'))
+  t.true(isBaked(driver))
+})
+
 test('a process that starts during the bake and is restarted by a supervisor counts as a service', t => {
   const driver = baking([])
   start(driver, shop(1))

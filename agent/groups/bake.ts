@@ -88,7 +88,8 @@ export function withConnect(
   now: Now,
 ): Bake {
   const known = bake.processes.get(process)
-  if (known === undefined) return isAwaited ? withProcess(bake, process, service(starting(bake, now))) : bake
+  if (known === undefined)
+    return withProcess(bake, process, isAwaited ? service(starting(bake, now)) : NEWCOMER)
   const { run } = known
   if (run.is !== 'disconnected' && run.is !== 'down') return bake
   if (run.is === 'disconnected' && (isReconnect || run.instance === instance)) {
@@ -233,6 +234,8 @@ export function isStoredAlike(one: Bake, other: Bake): boolean {
 }
 
 const UNKNOWN = { isService: false, restarts: 0, crashes: 0 } as const
+/** A new process holds the bake from its start. It has no deadline, because it may be a busy one-off command. */
+const NEWCOMER: TrackedProcess = { ...UNKNOWN, run: { is: 'starting', dueMs: Infinity } }
 const UNKNOWN_INSTANCE = 'unknown'
 
 function service(run: Run): TrackedProcess {
