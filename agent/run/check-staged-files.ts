@@ -76,12 +76,18 @@ async function checkInNamespace(check: StagedCheck, staged: readonly StagedFile[
   // Staging set the access times to 0. On a file system without access times, every file counts as unread.
   const read = await Promise.all(changed.map(async file => (await stat(file.stagedPath)).atimeMs > 0))
   if (failure === undefined) return read.every(Boolean) ? 'passed' : 'unread'
-  if (read.some(Boolean) || isHookNotRunnable(failure) || failure.details?.['timedOut'] === true)
-    throw failure
-  if (check.previousEnvironment === undefined) return 'unavailable'
+  if (isHookNotRunnable(failure) || failure.details?.['timedOut'] === true) throw failure
+  const hasRead = read.some(Boolean)
+  if (check.previousEnvironment === undefined) {
+    if (hasRead) throw failure
+    return 'unavailable'
+  }
   // The namespace itself may be the cause: sudo does not work in one. Then the previous revision fails there too.
-  const previous = { ...check, environment: { ...check.previousEnvironment, ...paths }, wrapper: wrapper([]) }
-  if ((await runHook('check', check.script, previous)) === undefined) throw failure
+  const previous = { ...check, environment: { ...check.previousEnvironment, ...paths } }
+  if ((await runHook('check', check.script, { ...previous, wrapper: wrapper([]) })) === undefined)
+    throw failure
+  // The check has seen the new content. Its rejection stands unless the previous revision passes outside.
+  if (hasRead && (await runHook('check', check.script, previous)) !== undefined) throw failure
   return 'unavailable'
 }
 

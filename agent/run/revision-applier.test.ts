@@ -165,6 +165,22 @@ testWithNamespace('a check that cannot work in a namespace runs on the replaced 
   t.regex(notes.join('\n'), /--check runs after the files are replaced/)
 })
 
+testWithNamespace('a check that reads the file before it fails in a namespace still works', async t => {
+  const isOutside = `[ "$(readlink /proc/self/ns/mnt)" = ${readlinkSync('/proc/self/ns/mnt')} ]`
+  const { file, change } = await reloading(t, { check: `grep -qv bad "$FILE" && ${isOutside}` })
+  t.is(await change('better'), 'ok')
+  t.is(await change('bad'), 'rejected the check exited 1')
+  t.is(readFileSync(file, 'utf8'), 'better')
+})
+
+testWithNamespace('a check that fails everywhere does not expose the new content', async t => {
+  const check = 'grep -qv bad "$FILE" && [ ! -e "$OUT" ]'
+  const { out, notes, change } = await reloading(t, { check })
+  writeFileSync(out, '')
+  t.is(await change('bad'), 'rejected the check exited 1')
+  t.notRegex(notes.join('\n'), /--check runs after the files are replaced/)
+})
+
 test('a restarted command that fails verification runs with the previous values again', async t => {
   const run = await prepared(t)
   run.groups.activate('g', { 'rate-limit': 1 })
