@@ -197,6 +197,26 @@ test('a restarted command that fails verification runs with the previous values 
   await done
 })
 
+for (const onChange of ['restart', 'signal:HUP'])
+  test(`${onChange}: with --verify, a change that makes the command exit with 0 is rejected`, async t => {
+    const run = await prepared(t)
+    run.groups.activate('g', { 'rate-limit': 1 })
+    const script = `[ "$RATE_LIMIT" = 2 ] && exit 0
+      trap 'exit 0' HUP; echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done`
+    // The verification of the change ends only when the command has exited.
+    const verify = `until [ -s "$OUT" ]; do sleep 0.01; done
+      [ "$RATE_LIMIT" = 1 ] || { while [ ! -e "$OUT.exit" ]; do sleep 0.01; done; sleep 0.1; exit 1; }`
+    const done = run.start(`trap 'touch "$OUT.exit"' EXIT; ${script}`, { onChange, verify })
+    await until(() => outcomes(run).length === 1)
+    run.groups.activate('g', { 'rate-limit': 2 })
+    await until(() => outcomes(run).length === 2)
+    t.regex(outcomes(run)[1] ?? '', /^2 rejected .*--verify/)
+    await until(() => run.lines().length === 2)
+    t.deepEqual(run.lines(), ['1', '1'])
+    run.signals.emit('SIGTERM')
+    await done
+  })
+
 test('a command that is slow to start keeps running until it passes verification', async t => {
   const run = await prepared(t)
   run.groups.activate('g', { 'rate-limit': 1 })

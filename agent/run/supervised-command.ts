@@ -46,7 +46,7 @@ export class SupervisedCommand {
   #variables: Readonly<Record<string, string>> = {}
   /** The entries that the running command was started with. */
   #startedWith: Entries = {}
-  /** The digest of a change that replaces a program in the foreground. Daemonizing rejects that change. */
+  /** The digest of a change to a foreground program. Daemonizing rejects it, and so does an exit under `--verify`. */
   #replacingWith: string | undefined
   /** Aborted when the command is not to be started any more. */
   readonly #ending = new AbortController()
@@ -101,7 +101,7 @@ export class SupervisedCommand {
     return this.#next(() =>
       this.#running === undefined || this.#options.onChange.does === 'restart'
         ? this.#begin(snapshot)
-        : this.#applier.apply(snapshot, this.#target(false)),
+        : this.#apply(snapshot, false),
     )
   }
 
@@ -150,9 +150,14 @@ export class SupervisedCommand {
   async #begin(snapshot: Snapshot): Promise<void> {
     await this.#adoptIfUnchanged(snapshot)
     if (this.runsWith(snapshot)) return this.#applier.confirm(snapshot, this.#target(true))
-    this.#replacingWith = this.running && this.#digest !== undefined ? snapshot.digest : undefined
+    await this.#apply(snapshot, true)
+  }
+
+  async #apply(snapshot: Snapshot, restarts: boolean): Promise<void> {
+    const mustStay = restarts || this.#options.verify !== undefined
+    this.#replacingWith = mustStay && this.running && this.#digest !== undefined ? snapshot.digest : undefined
     try {
-      await this.#applier.apply(snapshot, this.#target(true))
+      await this.#applier.apply(snapshot, this.#target(restarts))
     } finally {
       this.#replacingWith = undefined
     }
@@ -258,9 +263,12 @@ export class SupervisedCommand {
     const exit = await latest.settle(durationMs, this.#options.clock)
     if (exit === undefined) return true
     if (exit.code !== 0) throw new Error(await latest.lastWords())
-    const daemon = this.#isReplacing ? await this.#describeDaemon(latest) : undefined
+    if (!this.#isReplacing) return false
+    const daemon = await this.#describeDaemon(latest)
     if (daemon !== undefined) throw new KonorError('KONOR_RUN_DAEMONIZED', daemon)
-    return false
+    const { command, verify } = this.#options
+    if (verify === undefined) return false
+    throw new KonorError('KONOR_RUN_VERIFY_FAILED', `${command[0]} exited 0 before it passed --verify`)
   }
 
   get #isReplacing(): boolean {
@@ -274,7 +282,8 @@ export class SupervisedCommand {
     const mayBeDaemon = exit.code === 0 && !this.#ending.signal.aborted
     const daemon = mayBeDaemon ? await this.#describeDaemon(command) : undefined
     // `#watch` rejects the change, and the previous revision is restored.
-    if (daemon !== undefined && isReplacing) return
+    const isUnverified = mayBeDaemon && this.#options.verify !== undefined
+    if (isReplacing && (daemon !== undefined || isUnverified)) return
     if (daemon !== undefined)
       this.#options.warn(
         `${daemon}. No change will reach it. Run it in the foreground, or use --reload without a command.`,
