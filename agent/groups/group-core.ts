@@ -65,11 +65,12 @@ export function wakeAtMs(state: GroupState): number | undefined {
   const retries = [...state.bundles.values()].map(bundle =>
     bundle.at === 'waiting' && bundle.retryAtMs !== OVERDUE_MS ? bundle.retryAtMs : Infinity,
   )
+  // `watchPrograms` and `keepPrograms` ignore a group that the node has left, so their deadlines would never clear.
+  const { member } = state.record
+  const programs = member ? programsDueAtMs(state.programs) : Infinity
+  const names = member ? state.namesDueMs : Infinity
   // A write postpones every decision. Its end is the next input, so no timer is needed meanwhile.
-  const postponed =
-    state.writing === null ? [state.namesDueMs, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
-  // `watchPrograms` ignores a group that the node has left, so its deadlines would never clear.
-  const programs = state.record.member ? programsDueAtMs(state.programs) : Infinity
+  const postponed = state.writing === null ? [names, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
   const soonest = Math.min(...deadlines, ...retries, programs, ...postponed)
   return soonest === Infinity ? undefined : soonest
 }
