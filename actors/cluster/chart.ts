@@ -24,6 +24,13 @@ export interface Freeze {
   readonly sinceMs?: number
 }
 
+/** What `--strict-access` and `--operators` of the leader say. */
+export type AccessMode = {
+  readonly strict: boolean
+  /** The team that may do what the root key may. */
+  readonly operators: string | null
+}
+
 export interface ClusterContext {
   readonly id: string
   readonly keys: readonly ApiKey[]
@@ -38,11 +45,14 @@ export interface ClusterContext {
   readonly takenOverSeq?: number
   /** Where central is about to move: agents are told these link addresses beside the present ones. */
   readonly announced?: readonly string[]
+  /** Absent before fold version 12. */
+  readonly access?: AccessMode
 }
 
 /** A leadership begins. Without `role` the cluster looks, or does not, as before. */
 interface Began {
   readonly role?: WhyLooking | 'take-over'
+  readonly access?: AccessMode
   readonly at: Stamp
 }
 
@@ -91,7 +101,8 @@ export const clusterChart = defineChart<ClusterContext>({
     // The first record of fold version 5 is a claim: a freeze that is older holds rollouts up from there.
     noteStandstill: ({ frozen }, { at }: { readonly at: Stamp }) =>
       frozen === null || frozen.sinceMs !== undefined ? {} : { frozen: { ...frozen, sinceMs: at.timeMs } },
-    noteClaim: ({ claims = [] }, { role, at }: Began) => ({
+    noteClaim: ({ claims = [] }, { role, access, at }: Began) => ({
+      ...(access && { access }),
       claims: [...claims, { seq: at.seq, wallMs: Math.floor(at.wallMs) }].slice(-CLAIMS_KEPT_MAX),
       ...(role === 'take-over' ? { looking: undefined, takenOverSeq: at.seq } : role && { looking: role }),
     }),

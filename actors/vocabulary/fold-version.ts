@@ -110,6 +110,8 @@ export const SINCE = {
   processHealth: 12,
   /** A promotion that names a wave is refused at any other wave. */
   promotionNamesWave: 12,
+  /** The cluster records its access mode. `hasOwnership` lists the rules that start with it. */
+  accessMode: 12,
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

@@ -1,3 +1,4 @@
+import type { AccessMode } from '../../actors/cluster/chart.ts'
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Condition } from '../analytics/watch-conditions.ts'
 import type { AskProbe } from '../checks/probes/probe.ts'
@@ -62,6 +63,8 @@ export interface ComposeOptions {
   executors?(own: Readonly<Record<string, StepExecutor>>): Readonly<Record<string, StepExecutor>>
   /** Records between two checkpoints; default `CHECKPOINT_RECORDS`. */
   readonly checkpointRecords?: number
+  /** Applies to the cluster while this central leads. */
+  readonly access?: AccessMode | undefined
   /** As `CheckpointerOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number
   /** How long after the start no node is called suspect; default: the time that detection takes. */

@@ -2,6 +2,7 @@ import { expiringTokens } from '../analytics/expiring-tokens.ts'
 import { offlineNodes } from '../analytics/offline-nodes.ts'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { AccessMode } from '../../actors/cluster/chart.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { TlsFiles } from '../api/renew-certificate.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
@@ -52,6 +53,8 @@ export interface CentralOptions extends RestOptions, CheckSettings {
   readonly analytics?: AnalyticsSettings
   /** The keys that seal values; default: `values.keys` in the data directory. */
   readonly valueKeysFile?: string
+  /** Applies to the cluster while this central leads. */
+  readonly access?: AccessMode | undefined
   /** As `UpkeepOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number
   /** As `OperationsOptions.backupAgeMsMax`. */
@@ -152,6 +155,7 @@ async function open(
       tracer: options.tracer,
       analytics: await centralAnalytics(options, keys, metrics, closers),
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
+      access: options.access,
       onAppended: appended => writes.appended(appended),
       onRefused: cause => writes.refused(cause),
       healthChecks: () => [writes.check()],

@@ -7,6 +7,7 @@ import { holdLease } from '../engine/lease.ts'
 import type { RunningLeader, SealingLeader } from '../engine/leader.ts'
 import type { OpenedKernel } from '../engine/open-kernel.ts'
 import { startStepRunner, type StepExecutor } from '../engine/step-runner.ts'
+import { isStrict } from '../governance/access.ts'
 import { PRESETS } from '../gossip/core/config.ts'
 import type { Clock } from '../ports/clock.ts'
 import { derivedRing } from '../sealing/key-ring.ts'
@@ -216,15 +217,18 @@ async function openMember(
 async function claim(
   leader: RunningLeader,
   clusterId: string,
-  { apiKey, arrival }: ComposeOptions,
+  { apiKey, arrival, access, logger }: ComposeOptions,
   body: { readonly central?: string; readonly role?: Role },
 ): Promise<void> {
   const system = { by: 'system', scopes: ['system'] }
-  await leader.submit(() => ({ input: { route: 'claim', ...system, body } }))
+  if (isStrict(leader.view) && access?.strict !== true)
+    logger.warn({}, 'strict access was on, and this central runs without --strict-access: it is off now')
+  const mode = access === undefined ? {} : { access: { ...access } }
+  await leader.submit(() => ({ input: { route: 'claim', ...system, body: { ...body, ...mode } } }))
   await arrival?.recorded()
   const key = { id: FIRST_KEY, digest: apiKeyDigest(apiKey), scopes: ['admin'] }
   await leader.submit(() => ({
-    input: { route: 'bootstrap', ...system, body: { id: clusterId, keys: [key] } },
+    input: { route: 'bootstrap', ...system, body: { id: clusterId, keys: [key], ...mode } },
   }))
   if (leader.view.get(CLUSTER) === undefined)
     throw new KonorError('KONOR_JOURNAL_CORRUPT', 'the journal holds no cluster after its bootstrap')

@@ -34,6 +34,7 @@ import { inputOf } from './input-of.ts'
 import { type JobRequest, plainJob, prepareApply } from './prepare-apply.ts'
 import { prepareRetry } from './prepare-held.ts'
 import { startStepRunner, type StepRunner } from './step-runner.ts'
+import type { CommandName } from './routes/commands.ts'
 
 export const ADMIN: Caller = { principal: 'key/admin', scopes: ['admin'] }
 /** The first key of the cluster, which namespaces keep nothing from. */
@@ -133,7 +134,7 @@ export class TestEngine {
     while (this.leader.waiting > 0 || this.leader.view.effects().size > 0)
   }
 
-  submit(caller: Caller, route: string, body: object) {
+  submit(caller: Caller, route: CommandName, body: object) {
     return this.leader.submit(() => ({ input: inputOf(caller, route, body) }))
   }
 

@@ -7,6 +7,7 @@ import { charts } from './charts.ts'
 import { SYSTEM, type TestEngine } from './engine.test.kit.ts'
 import { inputOf } from './input-of.ts'
 import { routes } from './routes/routes.ts'
+import type { CommandName } from './routes/commands.ts'
 
 /** What an engine was told until now, folded as an earlier version did. */
 export async function foldedAs(foldVersion: number, { journal }: TestEngine): Promise<Kernel> {
@@ -17,7 +18,7 @@ export async function foldedAs(foldVersion: number, { journal }: TestEngine): Pr
 }
 
 /** The next record, so much later: the system says one thing. */
-export function foldNext(kernel: Kernel, foldVersion: number, route: string, afterMs = 0): void {
+export function foldNext(kernel: Kernel, foldVersion: number, route: CommandName, afterMs = 0): void {
   const { seq, timeMs } = kernel.position
   const at = { seq: seq + 1, timeMs: timeMs + afterMs, wallMs: timeMs + afterMs }
   foldInputs(kernel, [inputOf({ ...SYSTEM, scopes: ['system', 'admin'] }, route, {})], at, foldVersion)

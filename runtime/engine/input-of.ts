@@ -4,9 +4,10 @@ import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Input } from '../kernel/input.ts'
 import type { Caller } from '../control/caller.ts'
 import type { Idempotency } from './routes/idempotency.ts'
+import type { CommandName } from './routes/commands.ts'
 
 /** What a caller asks of a route, as an input. */
-export function inputOf(caller: Caller, route: string, body: object): Input {
+export function inputOf(caller: Caller, route: CommandName, body: object): Input {
   const trace = traceIdOf(caller.traceparent)
   return {
     route,

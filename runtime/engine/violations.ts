@@ -7,7 +7,7 @@ import type { Preparation } from './leader.ts'
 import { orderOf } from './orders.ts'
 import { allowedNeed, refuseCycle } from './references.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
-import { checkOrder } from './routes/gate.ts'
+import { checkOrder } from './routes/declare-rights.ts'
 import { quotasExceeded } from './routes/quotas.ts'
 import { denialsOf, denialText } from './rules.ts'
 

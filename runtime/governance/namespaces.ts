@@ -1,6 +1,7 @@
 import { addressNamed } from '../../actors/vocabulary/address.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { isStrict } from './access.ts'
 import type { Person } from './person.ts'
 import { type NamespaceSpec, type Role, ROLES } from './vocabulary.ts'
 
@@ -8,6 +9,9 @@ export interface Namespace {
   readonly path: string
   readonly spec: NamespaceSpec
 }
+
+/** With strict access, a path in no Namespace is in this one. Nobody has a role in it. */
+export const OUTSIDE: Namespace = { path: '/', spec: { approvals: 0 } }
 
 /**
  * The namespaces that a path is in, the nearest first, up to one that inherits nothing. Those of `instead` are as they
@@ -19,14 +23,14 @@ export function namespacesOf(
   instead: ReadonlyMap<string, NamespaceSpec> = new Map(),
 ): readonly Namespace[] {
   const found: Namespace[] = []
-  if (view.count('namespace') + instead.size === 0) return found
-  for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) {
+  const hasAny = view.count('namespace') + instead.size > 0
+  for (let at = hasAny ? path : ''; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) {
     const spec = instead.get(at) ?? declaredAt(view, at)
     if (spec === undefined) continue
     found.push({ path: at, spec })
     if (spec.inherit === false) break
   }
-  return found
+  return found.length === 0 && isStrict(view) ? [OUTSIDE] : found
 }
 
 /** The rules at a path, each with the namespace that names it, from the top. `inherit: false` sheds none. */

@@ -2,6 +2,7 @@ import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts
 import { CLUSTER, personAddress } from '../../actors/vocabulary/addresses.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { accessOf } from './access.ts'
 import { ruleText } from './claim-rules.ts'
 import type { TeamSpec } from './vocabulary.ts'
 
@@ -12,7 +13,7 @@ export interface Person {
   /** Who it is, whichever key or token they came with: nobody counts twice. */
   readonly identity: string
   readonly teams: ReadonlySet<string>
-  /** The first key of the cluster, its sources, and the cluster itself: admin everywhere. */
+  /** Admin everywhere: the root key, the team of `--operators`, Sources without an owner, and the cluster itself. */
   readonly isOperator: boolean
   /** A key that was made to read only, whatever its teams may do. */
   readonly isReader: boolean
@@ -53,11 +54,13 @@ export function personOf(view: StateView, principal: string): Person {
   if (own !== undefined && (isDone(own) || isLockedOut(view, identity)))
     return { principal, identity, teams: new Set(), isOperator: false, isReader: true }
   const joined = teamsWhere(view, ({ members = [] }) => members.includes(name))
+  const teams = [...(key?.teams ?? []), ...joined]
+  const isRoot = key === undefined && (principal === 'system' || isFirstKey(view, name))
   return {
     principal,
     identity,
-    teams: new Set([EVERYONE, ...(key?.teams ?? []), ...joined]),
-    isOperator: key === undefined && (principal === 'system' || isFirstKey(view, name)),
+    teams: new Set([EVERYONE, ...teams]),
+    isOperator: isRoot || (key?.readOnly === false && hasOperators(view, teams)),
     isReader: key?.readOnly === true,
   }
 }
@@ -78,9 +81,14 @@ function signedIn(view: StateView, principal: string): Person {
     principal,
     identity,
     teams: new Set(joined.length === 0 ? [] : [EVERYONE, ...joined]),
-    isOperator: false,
+    isOperator: hasOperators(view, joined),
     isReader: joined.length === 0,
   }
+}
+
+function hasOperators(view: StateView, teams: readonly string[]): boolean {
+  const operators = accessOf(view)?.operators
+  return typeof operators === 'string' && teams.includes(operators)
 }
 
 function teamsWhere(view: StateView, takesIn: (spec: TeamSpec) => boolean): readonly string[] {

@@ -14,6 +14,7 @@ import { fleetDiff, FleetLook } from './fleet-look.ts'
 import { leadingGate } from './leading-gate.ts'
 import { whyLooking } from '../../engine/own-history.ts'
 import { SecondCentrals } from './second-centrals.ts'
+import type { CommandName } from '../../engine/routes/commands.ts'
 
 const NEXT = 'konor diff shows what taking over would change, and konor up --take-over does it'
 
@@ -62,7 +63,7 @@ export function openHistory(
 
 /** Records why, and that this central only looks, and ends the leadership: the next one begins that way. */
 async function stepBack(leader: Leadership['leader'], alert: AlertWords): Promise<void> {
-  const record = (route: string, body: object) =>
+  const record = (route: CommandName, body: object) =>
     leader.submit(() => ({ input: inputOf({ principal: 'system', scopes: ['system'] }, route, body) }), true)
   try {
     // A central that looks delivers nothing: the other one tells the webhooks.

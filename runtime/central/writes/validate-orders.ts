@@ -6,6 +6,7 @@ import { plainOf } from '../../engine/orders.ts'
 import { prepareApply } from '../../engine/prepare-apply.ts'
 import type { PlacedOrder } from '../../engine/routes/declare-body.ts'
 import { violationsIn, violationsOf } from '../../engine/violations.ts'
+import { isStrict } from '../../governance/access.ts'
 import { namespacePaths } from '../../governance/namespaces.ts'
 import { memberOf, personOf } from '../../governance/person.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -47,7 +48,7 @@ export async function validateOrders(
 /** The answer tells what the team may see, so it is for callers who see that themselves. */
 function standIn(view: StateView, { principal }: Caller, team: string): string {
   const { isOperator, teams } = personOf(view, principal)
-  if (!isOperator && !teams.has(team) && namespacePaths(view).length > 0)
+  if (!isOperator && !teams.has(team) && (namespacePaths(view).length > 0 || isStrict(view)))
     throw new KonorError(
       'KONOR_ENGINE_DENIED',
       `${principal} is not in the team ${team}: only its members and the first key validate for it`,

@@ -12,6 +12,7 @@ import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Kind } from '../../kinds/kind.ts'
 import type { ReadManifests } from '../../manifest/parse-manifests.ts'
+import type { CommandName } from '../../engine/routes/commands.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import type { TokenMint } from './token-mint.ts'
@@ -120,7 +121,7 @@ export function isRepeated({ view }: Pick<Preparation, 'view'>, caller: Caller):
 export function submitPlain(
   { leader }: Pick<WritesContext, 'leader'>,
   caller: Caller,
-  route: string,
+  route: CommandName,
   body: object,
 ): Promise<Recorded> {
   return leader.submit(() => ({ input: inputOf(caller, route, body) }), CONTROLS.has(route))

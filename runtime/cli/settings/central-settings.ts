@@ -2,6 +2,9 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { accessSync, constants, readFileSync, statSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import { dirname, resolve } from 'node:path'
+import type { AccessMode } from '../../../actors/cluster/chart.ts'
+import { isName } from '../../../actors/vocabulary/names.ts'
+import { EVERYONE } from '../../governance/person.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPrefix } from '../../api/below-path.ts'
 import { INSPECTOR_SECTIONS } from '../../control/inspector-sections.ts'
@@ -53,6 +56,18 @@ function readPem(file: string): Buffer {
   } catch (cause) {
     throw unreadableFile(`cannot read ${file}`, cause)
   }
+}
+
+/** Undefined for the default: paths outside a Namespace are open, and the first key is the only operator. */
+export function accessSettings(settings: Settings): AccessMode | undefined {
+  const strict = settings.isOn('strict-access')
+  const operators = settings.text('operators') ?? null
+  if (operators === EVERYONE || (operators !== null && !isName(operators)))
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `--operators: expected the name of a Team other than ${EVERYONE}, got ${JSON.stringify(operators)}`,
+    )
+  return strict || operators !== null ? { strict, operators } : undefined
 }
 
 const SCOPES = ['openid', 'profile', 'email']

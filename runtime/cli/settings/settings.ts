@@ -227,6 +227,19 @@ export const SETTINGS: readonly Setting[] = [
     fallback: '30d',
     help: 'How long it is kept in hours.',
   },
+  {
+    name: 'strict-access',
+    section: 'up',
+    type: 'switch',
+    help: 'Deny everything outside a Namespace to all but operators. Give every central the same value.',
+  },
+  {
+    name: 'operators',
+    section: 'up',
+    type: 'text',
+    value: 'team',
+    help: 'A team whose members may do what the first key may, except rotate it. Give every central the same value.',
+  },
   ...ALERT_SETTINGS,
   {
     name: 'notify-host',

@@ -17,6 +17,7 @@ import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import {
+  accessSettings,
   analyticsSettings,
   publicAddress,
   checkSettings,
@@ -207,6 +208,7 @@ function centralOptions(settings: Settings, reloads: Reloads) {
     gossip: addressOf(settings, 'gossip'),
     gossipPreset: settings.text('gossip-preset') as PresetName,
     insecureHttp: settings.isOn('insecure-http'),
+    access: accessSettings(settings),
     analytics: analyticsSettings(settings, reloads),
     reloads,
     ...(swarm === undefined ? {} : { swarm }),

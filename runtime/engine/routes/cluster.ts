@@ -1,7 +1,10 @@
+import type { AccessMode } from '../../../actors/cluster/chart.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { emit, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import { type Address, configSetAddress, kindOf } from '../../../actors/vocabulary/address.ts'
+import { accessOf } from '../../governance/access.ts'
 import { effectDoneRoute, timerDueRoute } from '../../kernel/fold.ts'
 import type { Audit, Input, Route } from '../../kernel/input.ts'
 import { freezeOf } from '../lookups.ts'
@@ -19,20 +22,38 @@ export const bootstrapRoute: Route = (view, input, _, { foldVersion }) => {
   if (view.get(CLUSTER) !== undefined) return { instructions: [] }
   const audit: Audit = { action: 'cluster.bootstrap', resource: CLUSTER, detail: {} }
   // The first claim came before the cluster that remembers claims.
-  const began = foldVersion < SINCE.takeOver ? [] : [tell(CLUSTER, { type: 'BEGAN' })]
+  const event = { type: 'BEGAN', ...accessIn(input, foldVersion) }
+  const began = foldVersion < SINCE.takeOver ? [] : [tell(CLUSTER, event)]
   return { audit, instructions: [spawn(CLUSTER, input.body), ...began] }
 }
 
 /** A leader begins, or raises its order: the record itself carries timeline, epoch and fold version. */
-export const claimRoute: Route = (_, input, __, { timeline, epoch, foldVersion }) => {
+export const claimRoute: Route = (view, input, _, { timeline, epoch, foldVersion }) => {
   const claimed = emit('leader.claimed', { timeline, epoch, foldVersion })
   if (foldVersion < SINCE.freezeStopsDeadlines) return { instructions: [claimed] }
   const instructions = [claimed, tell(CLUSTER, { type: 'CLAIMED' })]
   if (foldVersion < SINCE.takeOver) return { instructions }
   const { role } = input.body as { readonly role?: string }
-  instructions.push(tell(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }) }))
-  if (role !== 'take-over') return { instructions }
-  return { audit: { action: 'cluster.take-over', resource: CLUSTER, detail: { timeline } }, instructions }
+  const mode = accessIn(input, foldVersion)
+  instructions.push(tell(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
+  const isChanged =
+    view.get(CLUSTER) !== undefined && digestOf(mode.access ?? OPEN) !== digestOf(accessOf(view) ?? OPEN)
+  const changed = isChanged ? { ...mode.access } : {}
+  if (role === 'take-over')
+    return {
+      audit: { action: 'cluster.take-over', resource: CLUSTER, detail: { timeline, ...changed } },
+      instructions,
+    }
+  if (!isChanged) return { instructions }
+  return { audit: { action: 'cluster.access', resource: CLUSTER, detail: changed }, instructions }
+}
+
+const OPEN = { strict: false, operators: null }
+
+/** The access mode that a new leader brings. Its record omits the default. */
+function accessIn({ body }: Input, foldVersion: number): { readonly access?: AccessMode } {
+  if (foldVersion < SINCE.accessMode) return {}
+  return { access: { ...OPEN, ...(body as { readonly access?: Partial<AccessMode> }).access } }
 }
 
 /** An admin asks the leader to let go. The record says who asked; the next claim says which central leads then. */

@@ -5,6 +5,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, type InputRefusal, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
+import { isStrict } from '../../governance/access.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -156,7 +157,7 @@ function whyForAuthors(
   person: Person,
   { id, authors }: Pick<RequestContext, 'id' | 'authors'>,
 ): InputRefusal | undefined {
-  if (person.isOperator || namespacePaths(view).length === 0) return undefined
+  if (person.isOperator || (namespacePaths(view).length === 0 && !isStrict(view))) return undefined
   if (authors.some(by => personOf(view, by).identity === person.identity)) return undefined
   const message = `request ${id} changes no path yet that a role could be needed for: until then it is for its authors`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { authors } }

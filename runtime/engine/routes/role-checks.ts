@@ -1,10 +1,30 @@
 // The questions that the gate is made of. Each answers with a refusal, or with undefined where it has nothing against.
 
 import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
-import { approvalsIn, isAtLeast, type Namespace, namespacesOf, roleIn } from '../../governance/namespaces.ts'
+import {
+  approvalsIn,
+  isAtLeast,
+  type Namespace,
+  namespacesOf,
+  OUTSIDE,
+  roleIn,
+} from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+
+/** Decides whether a person may send a command with this body. Undefined means allowed. */
+export type AccessRule = (
+  view: StateView,
+  person: Person,
+  body: never,
+  foldVersion: number,
+) => InputRefusal | undefined
+
+/** For a command whose route authorizes the caller itself. Say how where you use it. */
+export function checkedByRoute(): undefined {
+  return undefined
+}
 
 export function checkEditor(view: StateView, person: Person, path: string): InputRefusal | undefined {
   const namespaces = namespacesOf(view, path)
@@ -26,7 +46,7 @@ export function operatorsOnly(_: StateView, { principal, isOperator }: Person): 
   if (isOperator) return undefined
   return {
     code: 'KONOR_ENGINE_DENIED',
-    message: `${principal} may not do this: since namespaces are declared, rights in the whole cluster are given with its first key only`,
+    message: `${principal} may not do this: it affects the whole cluster, so it needs the first key or an operator`,
     details: { needed: 'admin' },
   }
 }
@@ -40,6 +60,10 @@ export function lacks(
 ): InputRefusal | undefined {
   const role = roleIn(namespaces, person)
   if (isAtLeast(role, needed)) return undefined
+  if (namespaces[0] === OUTSIDE) {
+    const message = `${path} is in no Namespace. With strict access only operators may use it, and ${person.principal} is not one`
+    return { code: 'KONOR_ENGINE_DENIED', message, details: { path, needed, role: null } }
+  }
   const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
   const has = role === undefined ? 'has no role' : `is ${role}`
   const ask = owner === undefined ? '' : `; ask ${owner}`

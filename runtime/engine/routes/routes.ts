@@ -6,107 +6,19 @@ import { isLockedOut, personOf } from '../../governance/person.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Input, Route } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
-import { absenceRoute } from './absence.ts'
-import { adoptRoute } from './adopt.ts'
-import { alertRoute, receiverRoute, testAlertsRoute } from './alerts.ts'
-import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
-import {
-  announceRoute,
-  barrierRoute,
-  bootstrapRoute,
-  checkpointRoute,
-  claimRoute,
-  effectRoute,
-  freezeRoute,
-  handOverRoute,
-  thawRoute,
-  timerRoute,
-} from './cluster.ts'
-import { declareRoute } from './declare.ts'
-import { deleteGroupRoute, deletePolicyRoute } from './deletions.ts'
-import { forgetRoute } from './ephemeral.ts'
+import { type Command, COMMANDS } from './commands.ts'
 import { gate } from './gate.ts'
-import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
-import { createKeyRoute, revokeKeyRoute, rotateFirstKeyRoute } from './keys.ts'
-import {
-  drainNodeRoute,
-  helloRoute,
-  livenessRoute,
-  removeNodeRoute,
-  reportRoute,
-  forgetProcessRoute,
-  undrainNodeRoute,
-} from './nodes.ts'
-import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
-import { requestRoute } from './requests.ts'
-import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
-import { checkSources, syncRoute } from './sources.ts'
-import { stackFactsRoute, steerStackRoute } from './stacks.ts'
-import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
-import { steerUpgradeRoute, upgradeStepRoute } from './upgrades.ts'
+import { checkSources } from './sources.ts'
 
-/**
- * Every way into the state, by name: what an input may be. Authorisation is decided inside the fold, before
- * all else.
- */
+/** The commands as the kernel runs them: each one is authorized before it is applied. */
 export const routes: Readonly<Record<string, Route>> = Object.fromEntries(
-  Object.entries({
-    absence: absenceRoute,
-    adopt: adoptRoute,
-    'advance-keyring': advanceKeyringRoute,
-    alert: alertRoute,
-    'allow-person': allowPersonRoute,
-    announce: announceRoute,
-    barrier: barrierRoute,
-    bootstrap: bootstrapRoute,
-    cancel: cancelRoute,
-    checkpoint: checkpointRoute,
-    claim: claimRoute,
-    control: controlRoute,
-    'create-key': createKeyRoute,
-    'create-token': createTokenRoute,
-    declare: declareRoute,
-    'delete-group': deleteGroupRoute,
-    'delete-policy': deletePolicyRoute,
-    'drain-node': drainNodeRoute,
-    effect: effectRoute,
-    forget: forgetRoute,
-    freeze: freezeRoute,
-    'hand-over': handOverRoute,
-    hello: helloRoute,
-    liveness: livenessRoute,
-    meet: meetRoute,
-    propose: requestRoute,
-    receiver: receiverRoute,
-    redeem: redeemRoute,
-    'remove-node': removeNodeRoute,
-    report: reportRoute,
-    reveal: revealRoute,
-    'revoke-key': revokeKeyRoute,
-    'revoke-person': revokePersonRoute,
-    'revoke-token': revokeTokenRoute,
-    rollback: rollbackRoute,
-    'rotate-first-key': rotateFirstKeyRoute,
-    'rotate-keyring': rotateKeyringRoute,
-    'seal-key': sealKeyRoute,
-    'stack-facts': stackFactsRoute,
-    'steer-app': steerAppRoute,
-    'steer-stack': steerStackRoute,
-    'steer-upgrade': steerUpgradeRoute,
-    sync: syncRoute,
-    'test-alerts': testAlertsRoute,
-    thaw: thawRoute,
-    timer: timerRoute,
-    'undrain-node': undrainNodeRoute,
-    'forget-process': forgetProcessRoute,
-    'upgrade-step': upgradeStepRoute,
-  } satisfies Record<string, Route>).map(([name, route]) => [name, authorised(route)]),
+  Object.entries(COMMANDS).map(([name, command]) => [name, authorized(command)]),
 )
 
-function authorised(route: Route): Route {
+function authorized(command: Command): Route {
   return (view, input, at, position) => {
-    const denied = authorise(view, input, at, position)
-    if (denied === undefined) return route(view, input, at, position)
+    const denied = authorize(command, view, input, at, position)
+    if (denied === undefined) return command.apply(view, input, at, position)
     const resource = position.foldVersion < SINCE.auditNamesRefused ? CLUSTER : subjectOf(input)
     return { refuse: denied, audit: { action: input.route, resource, detail: { denied: true } } }
   }
@@ -123,60 +35,14 @@ function subjectOf({ body }: Input): string {
   return typeof group === 'string' ? groupAddress(group) : CLUSTER
 }
 
-/**
- * Scopes there are. `admin` may everything that a person may; `read` changes nothing, so no route asks for it; `node`
- * speaks for one agent; `system` is the leader.
- */
-export type Scope = 'admin' | 'read' | 'node' | 'system'
-
-/** Which scope each route asks for. A route that is not named here is the leader's own. */
-const NEEDED: Readonly<Record<string, Scope>> = {
-  declare: 'admin',
-  propose: 'admin',
-  rollback: 'admin',
-  control: 'admin',
-  cancel: 'admin',
-  'delete-group': 'admin',
-  'delete-policy': 'admin',
-  'create-key': 'admin',
-  'revoke-key': 'admin',
-  'revoke-person': 'admin',
-  'allow-person': 'admin',
-  'create-token': 'admin',
-  'revoke-token': 'admin',
-  'drain-node': 'admin',
-  'undrain-node': 'admin',
-  'forget-process': 'admin',
-  'remove-node': 'admin',
-  'rotate-first-key': 'admin',
-  'rotate-keyring': 'admin',
-  'steer-app': 'admin',
-  'steer-stack': 'admin',
-  'steer-upgrade': 'admin',
-  reveal: 'admin',
-  'seal-key': 'admin',
-  freeze: 'admin',
-  thaw: 'admin',
-  'test-alerts': 'admin',
-  'hand-over': 'admin',
-  announce: 'admin',
-  barrier: 'admin',
-  redeem: 'node',
-  hello: 'node',
-  report: 'node',
-}
-
-/**
- * Whether an input may do what its route does: pure, and asked inside the fold, so that no check before it can be
- * overtaken. Undefined means yes.
- */
-function authorise(
+/** Runs inside the fold, so no other write can come between the check and the change. Undefined means allowed. */
+function authorize(
+  { scope: needed }: Command,
   view: StateView,
   input: Input,
   at: Stamp,
   { foldVersion }: Pick<Position, 'foldVersion'>,
 ): InputRefusal | undefined {
-  const needed = NEEDED[input.route] ?? 'system'
   const why = whyNotKey(view, input.by, at) ?? whyNotPerson(view, input.by)
   if (why !== undefined) {
     const message = `${input.by} ${why}: nothing was changed`

@@ -1,0 +1,246 @@
+// Access rules for commands that change what is declared.
+
+import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/context.ts'
+import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
+import {
+  groupAddress,
+  jobAddress,
+  policyAddress,
+  stackAddress,
+} from '../../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
+import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
+import { isSameSelector } from '../../../actors/vocabulary/node-labels.ts'
+import { namedBy } from '../../../policies/resolve-policy.ts'
+import {
+  approvalsIn,
+  isAtLeast,
+  namespacePaths,
+  namespacesOf,
+  needsApprovalToGoBack,
+  roleIn,
+  rulesAt,
+} from '../../governance/namespaces.ts'
+import { type Person, personOf } from '../../governance/person.ts'
+import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupsUsing } from '../lookups.ts'
+import {
+  type DeclareBody,
+  type DocumentChange,
+  type PlacedOrder,
+  replacedJobs,
+  ROLLBACK_ACTION,
+  rollingGroups,
+  SEAL_ACTION,
+} from './declare-body.ts'
+import { checkGroup, setsOf } from './group-rights.ts'
+import { checkSelectsMachines } from './machine-rights.ts'
+import { quotaAt } from './quotas.ts'
+import { checkEditor, checkPaths, firstOf, lacks, needsRequest, operatorsOnly } from './role-checks.ts'
+
+export function checkDeclared(
+  view: StateView,
+  person: Person,
+  body: DeclareBody,
+  foldVersion: number,
+): InputRefusal | undefined {
+  const { sets, groups, policies, documents = [], retry, request, action } = body
+  const superseded =
+    body.supersede === true && foldVersion >= SINCE.supersedeNeedsRights
+      ? othersRollouts(view, person, body.job.groups)
+      : []
+  const replaced =
+    body.supersede === true && foldVersion >= SINCE.supersedeEndsWaitingJobs
+      ? othersWaiting(view, person, body)
+      : []
+  // Nothing that others agreed to changes by it.
+  if (action === SEAL_ACTION) return operatorsOnly(view, person)
+  return (
+    firstOf(sets, ({ path, declare }) => {
+      const namespaces = namespacesOf(view, path)
+      if (namespaces.length === 0) return undefined
+      // The route looks at the whole request, of which a part may be there already.
+      if (request !== undefined) return undefined
+      if (declare === null) return lacks(namespaces, person, 'admin', path)
+      if (action === ROLLBACK_ACTION && wasPublished(view, path, declare.digest))
+        return (
+          lacks(namespaces, person, 'publisher', path) ??
+          (needsApprovalToGoBack(namespaces) ? needsRequest(namespaces, path) : undefined)
+        )
+      return lacks(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
+    }) ??
+    firstOf(groups, group => checkRelayered(view, person, group, foldVersion)) ??
+    firstOf(policies, policy => checkPolicy(view, person, policy)) ??
+    firstOf([...retry, ...superseded, ...replaced], group => checkGroup(view, person, group)) ??
+    firstOf(documents, ({ kind, name }) => checkDocument(view, person, kind, name)) ??
+    firstOf(documents, change => checkQuota(view, person, change) ?? checkLabels(view, person, change)) ??
+    firstOf(body.orders ?? [], placed => checkOrder(view, person, placed))
+  )
+}
+
+/** Whether a path had this content before: then others have agreed to it already. */
+function wasPublished(view: StateView, path: string, digest: string): boolean {
+  const record = view.get(configSetAddress(path))
+  const versions = record === undefined ? [] : contextOf(record).versions
+  return versions.some(one => !one.deleted && one.digest === digest)
+}
+
+/** A person who gives rights has to be admin where they hold; those of a team hold in the whole cluster. */
+function checkDocument(
+  view: StateView,
+  person: Person,
+  kind: string,
+  name: string,
+): InputRefusal | undefined {
+  if (kind === 'team') return operatorsOnly(view, person)
+  // A Check judges the rollouts of every policy that names it, those under way too.
+  if (kind === 'check') return operatorsOnly(view, person)
+  if (kind === 'offer') return checkOffer(view, person, name)
+  if (kind === 'rule') return checkRule(view, person, name)
+  return kind === 'namespace' || kind === 'schema' ? checkAdmin(view, person, name) : undefined
+}
+
+function checkAdmin(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const namespaces = namespacesOf(view, path)
+  return namespaces.length === 0 ? operatorsOnly(view, person) : lacks(namespaces, person, 'admin', path)
+}
+
+/** A namespace above may name a rule that lies below it. Then the admins below must not weaken that rule. */
+function checkRule(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const above = rulesAt(view, path).flatMap(({ rule, namespace }) => (rule === path ? [namespace] : []))
+  return firstOf([path, ...above], at => checkAdmin(view, person, at))
+}
+
+/** A quota binds the admins of its namespace too, so it is set from the namespace above. */
+function checkQuota(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+  if (kind !== 'namespace' || digestOf(quotaAt(view, name) ?? {}) === digestOf(declare?.spec['quota'] ?? {}))
+    return undefined
+  const above = namespacesOf(view, name.slice(0, name.lastIndexOf('/')))
+  if (person.isOperator || isAtLeast(roleIn(above, person), 'admin')) return undefined
+  const message = `${person.principal} may not change the quota of ${name}: that is for an admin of a namespace above it, or the first key`
+  return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } } as const
+}
+
+/** Rules read the labels of namespaces, so these are for the admins of every namespace above that names a rule. */
+function checkLabels(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+  const before = contextAt(view, addressNamed('namespace', name))
+  const labels = before === undefined || before.head.deleted ? {} : before.labels
+  if (kind !== 'namespace' || digestOf(labels) === digestOf(declare?.labels ?? {})) return undefined
+  const refusal = firstOf(rulesAt(view, name), ({ namespace }) => checkAdmin(view, person, namespace))
+  return refusal && { ...refusal, message: `rules read the labels of ${name}: ${refusal.message}` }
+}
+
+/** One wrong letter in a path must not lead past every quota and rule. */
+function checkPlace(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const isFree = namespacesOf(view, path).length === 0 && view.get(stackAddress(path)) === undefined
+  if (!isFree || person.isOperator) return undefined
+  const hasLimits = (at: string): boolean => quotaAt(view, at) !== undefined || rulesAt(view, at).length > 0
+  if (!namespacePaths(view).some(hasLimits)) return undefined
+  const message = `${path} is in no namespace, and this cluster has quotas or rules: order below a path that konor whoami lists`
+  return { code: 'KONOR_ENGINE_DENIED', message, details: { path } }
+}
+
+/** An offer is code that runners run with the cloud's keys. */
+export function checkOffer(view: StateView, person: Person, name: string): InputRefusal | undefined {
+  const owner = contextAt(view, addressNamed('offer', name))?.spec['owner']
+  return typeof owner === 'string' && person.teams.has(owner) ? undefined : operatorsOnly(view, person)
+}
+
+/** Approvals are given later, to its plan. Its outputs add keys to the groups that it is for. */
+export function checkOrder(
+  view: StateView,
+  person: Person,
+  { path, order }: PlacedOrder,
+): InputRefusal | undefined {
+  const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
+  const mayAddKeys = (set: string): boolean => {
+    const namespaces = namespacesOf(view, set)
+    return approvalsIn(namespaces) === 0 && checkEditor(view, person, set) === undefined
+  }
+  const added = order.to === 'change' ? (order.spec.for ?? []).filter(group => !before.includes(group)) : []
+  return (
+    (order.isForgetting ? checkPaths(view, person, [path]) : checkEditor(view, person, path)) ??
+    checkPlace(view, person, path) ??
+    firstOf(added, group =>
+      setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),
+    )
+  )
+}
+
+function checkRelayered(
+  view: StateView,
+  person: Person,
+  group: DeclareBody['groups'][number],
+  foldVersion: number,
+): InputRefusal | undefined {
+  const record = view.get(groupAddress(group.name))
+  const before = record === undefined || isDone(record) ? undefined : contextOf(record)
+  // A pipeline that repeats its manifests changes nothing of the group.
+  const isSame = before?.policy === group.policy && before.sets.join() === group.sets.join()
+  if (!isSameSelector(before?.selector, group.selector))
+    return (
+      checkSelectsMachines(view, person, group.selector) ??
+      checkGroup(view, person, group.name) ??
+      checkPaths(view, person, group.sets)
+    )
+  if (isSame && (foldVersion < SINCE.groupTraitsNeedRights || hasSameTraits(before, group))) return undefined
+  return checkGroup(view, person, group.name) ?? checkPaths(view, person, group.sets)
+}
+
+type Traits = Pick<GroupContext, 'labels' | 'absentAfter' | 'processes'>
+
+function hasSameTraits(one: Traits, other: Traits): boolean {
+  return (
+    absentAfterMs(one) === absentAfterMs(other) &&
+    digestOf(one.labels) === digestOf(other.labels) &&
+    digestOf(one.processes ?? []) === digestOf(other.processes ?? [])
+  )
+}
+
+/** What `konor get` prints has the default written out: to apply that changes nothing. */
+function absentAfterMs({ absentAfter = ABSENT_AFTER_DEFAULT }: Pick<GroupContext, 'absentAfter'>): number {
+  return durationMs(absentAfter)
+}
+
+/** A policy steers the rollouts of all groups that use it, also of those whose own policy hands over to it. */
+function checkPolicy(
+  view: StateView,
+  person: Person,
+  { name, digest }: DeclareBody['policies'][number],
+): InputRefusal | undefined {
+  const record = view.get(policyAddress(name))
+  const isSame = record !== undefined && !isDone(record) && contextOf(record).digest === digest
+  if (isSame) return undefined
+  const changed = new Set([name])
+  const others = view.list('policy').map(one => contextOf(one))
+  // A set visits what is added to it on the way: the policies that hand over to this one, and on to those.
+  for (const next of changed)
+    for (const other of others) if (namedBy(other.with).includes(next)) changed.add(other.name)
+  const groups = [...changed].flatMap(policy => groupsUsing(view, policy)).map(group => group.name)
+  return firstOf(groups.toSorted(), group => checkGroup(view, person, group))
+}
+
+/** Groups in which a change of somebody else is being rolled out. */
+function othersRollouts(view: StateView, person: Person, groups: readonly string[]): readonly string[] {
+  return rollingGroups(view, groups).filter(name => {
+    const record = view.get(groupAddress(name))
+    const holder = record === undefined ? null : contextOf(record).holder
+    const job = holder === null ? undefined : view.get(jobAddress(holder))
+    return job === undefined || personOf(view, contextOf(job).by).identity !== person.identity
+  })
+}
+
+/** The groups of jobs of somebody else that wait, and that would be over. */
+function othersWaiting(view: StateView, person: Person, body: DeclareBody): readonly string[] {
+  return replacedJobs(view, body)
+    .map(record => contextOf(record))
+    .filter(({ by }) => personOf(view, by).identity !== person.identity)
+    .flatMap(({ groups }) => groups)
+}
+
+export function checkPolicyDeletion(): InputRefusal | undefined {
+  return undefined
+}
