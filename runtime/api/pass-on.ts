@@ -4,6 +4,7 @@ import { timingSafeEqual } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { undecided } from '../control/problem.ts'
+import { ByteCollector } from '../ports/byte-collector.ts'
 import type { Clock } from '../ports/clock.ts'
 import { INDEX_WAIT_MS_MAX } from '../control/rest-terms.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -37,15 +38,16 @@ export function passOnToLeader(app: FastifyInstance, context: ApiContext): void 
   app.decorateRequest('askedFrom', undefined)
   if (centrals === undefined) return
   const log = new UnsentLog(context.logger)
-  app.addHook('onRequest', async (request, reply) => {
+  // The hook never calls `next` for a forwarded request. So no local handler runs, even if the client disconnects.
+  app.addHook('onRequest', (request, reply, next) => {
     request.askedFrom = askedFrom(centrals, request)
     const refusal = needsJournal(request) ? centrals.refusal() : undefined
     if (refusal !== undefined) throw refusal
-    if (!request.isUnmet && (centrals.leads() || !isForLeader(request))) return
+    if (!request.isUnmet && (centrals.leads() || !isForLeader(request))) return next()
     // It became the leader while somebody new was at the door.
     if (centrals.leads()) throw noLeader()
     if (request.headers[PASSED_HEADER] !== undefined) throw noLeader()
-    return await passOn(context, log, request, reply)
+    passOn(context, log, request, reply).catch(next)
   })
 }
 
@@ -74,7 +76,7 @@ async function passOn(
   log: UnsentLog,
   request: FastifyRequest,
   reply: FastifyReply,
-): Promise<FastifyReply> {
+): Promise<void> {
   const { control, centrals, clock, random } = context
   const body = READING.has(request.method) ? undefined : await bodyOf(request)
   const headers = headersOf(request.headers)
@@ -160,12 +162,12 @@ async function send(
   }
 }
 
-function giveBack({ status, headers, body }: Answer, reply: FastifyReply): FastifyReply {
+function giveBack({ status, headers, body }: Answer, reply: FastifyReply): void {
   reply.status(status)
   // A proxy may have compressed the answer: `fetch` has undone that, so the header must go.
   const isKept = (name: string): boolean => name !== 'content-encoding' && !HOP_HEADERS.has(name)
   for (const [name, value] of headers) if (isKept(name)) reply.header(name, value)
-  return body instanceof Buffer && body.length === 0 ? reply.send() : reply.send(body)
+  void reply.send(body instanceof Buffer && body.length === 0 ? undefined : body)
 }
 
 function headersOf(received: FastifyRequest['headers']): Record<string, string> {
@@ -177,14 +179,14 @@ function headersOf(received: FastifyRequest['headers']): Record<string, string> 
 
 async function bodyOf({ raw, routeOptions }: FastifyRequest): Promise<Buffer> {
   const { bodyLimit } = routeOptions
-  const pieces: Buffer[] = []
+  const body = new ByteCollector()
   let sizeBytes = 0
   for await (const piece of raw.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     sizeBytes += piece.length
     if (sizeBytes > bodyLimit) break
-    pieces.push(piece)
+    body.add(piece)
   }
-  if (sizeBytes <= bodyLimit) return Buffer.concat(pieces)
+  if (sizeBytes <= bodyLimit) return body.bytes
   // What still comes is thrown away: over it the connection would stay open, also while this central stops.
   raw.resume()
   throw new KonorError('KONOR_API_BODY_TOO_LARGE', `a body has at most ${bodyLimit} bytes`)

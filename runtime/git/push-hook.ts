@@ -1,5 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { standardSigner } from '../webhooks/delivery.ts'
+import { ByteCollector } from '../ports/byte-collector.ts'
 
 /** As much as GitHub sends. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024
@@ -24,13 +25,13 @@ export async function deliveryOf(
   const header = (name: string): string => String(headers[name] ?? '')
   const plain = createHmac('sha256', secret)
   const standard = standardSigner(secret, header('webhook-id'), header('webhook-timestamp'))
-  const parts: Uint8Array[] = []
+  const kept = new ByteCollector()
   let size = 0
   for await (const part of body) {
     size += part.length
     if (size > BODY_BYTES_MAX) return undefined
     for (const signer of [plain, standard]) signer.update(part)
-    if (size <= KEPT_BYTES_MAX) parts.push(part)
+    if (size <= KEPT_BYTES_MAX) kept.add(part)
   }
   const [hex, signature] = [plain.digest('hex'), `v1,${standard.digest('base64')}`]
   const hidden = (text: string): Buffer => createHmac('sha256', secret).update(text).digest()
@@ -42,7 +43,7 @@ export async function deliveryOf(
     header('webhook-signature')
       .split(' ')
       .some(given => isEqual(given, signature))
-  return { isSigned: secret !== '' && isSigned, ref: refIn(Buffer.concat(parts)) }
+  return { isSigned: secret !== '' && isSigned, ref: refIn(kept.bytes) }
 }
 
 function refIn(body: Buffer): string | undefined {
