@@ -20,6 +20,8 @@ export interface PlainKind<Spec> {
   readonly namedBy: 'name' | 'path'
   /** The schema of `spec`: an object whose members are known. */
   readonly spec: Schema
+  /** A member of `spec` that is moved into a blob and has its own limits. It does not count as state. */
+  readonly blobMember?: keyof Spec & string
   /** Its answers are no plain documents, so a field of `spec` may be called as one of theirs. */
   readonly hasOwnView?: boolean
   /** What its routes tell of one beside its document, as the field `status`. */
@@ -91,7 +93,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       origin,
     }),
     check(document: PlainDocument, checks) {
-      const problems = checkSpec(document.spec, checks)
+      const problems = checkSpec(document.spec, checks, shape.blobMember)
       return problems.length > 0
         ? problems
         : (shape.check?.(document.spec as Spec, checks, document.name) ?? [])
@@ -134,9 +136,10 @@ interface MemberSchemas {
   readonly required?: readonly string[]
 }
 
-/** The whole of it is in the state, so it is bounded closer than the entries of a ConfigSet. */
-function checkSpec(spec: PlainDocument['spec'], checks: Checks): readonly Problem[] {
+/** A spec is kept in the state, so its limit is lower than that of a ConfigSet's entries. */
+function checkSpec(spec: PlainDocument['spec'], checks: Checks, blobMember?: string): readonly Problem[] {
   const problems = checks.json(spec, ['spec'])
-  if (problems.length > 0 || atLeastBytes(spec) <= DOCUMENT_BYTES_MAX) return problems
+  const inState = Object.fromEntries(Object.entries(spec).filter(([name]) => name !== blobMember))
+  if (problems.length > 0 || atLeastBytes(inState) <= DOCUMENT_BYTES_MAX) return problems
   return [{ pointer: '/spec', message: `expected at most ${DOCUMENT_BYTES_MAX} bytes` }]
 }

@@ -67,6 +67,7 @@ export const offer = plainKind<OfferSpec>({
   kind: 'Offer',
   plural: 'offers',
   namedBy: 'name',
+  blobMember: 'files',
   spec: closed(
     { engines: { ...array(choice), minItems: 1, maxItems: ENGINES_MAX, description: 'the first that fits' } },
     {

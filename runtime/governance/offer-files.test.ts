@@ -1,0 +1,23 @@
+import test from 'ava'
+import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../kinds/offer/offer.ts'
+import { DOCUMENT_BYTES_MAX } from '../manifest/manifest-bounds.ts'
+import { governed, manifests } from './central.test.kit.ts'
+
+test('spec.files has the limits of a module folder, and the rest of an offer keeps its own', async t => {
+  const { first } = await governed(t)
+  const apply = (more: object) =>
+    first(
+      'POST',
+      'apply',
+      manifests(`Offer db ${JSON.stringify({ engines: [{ terraform: 'm' }], ...more })}`),
+    )
+  const filesOf = (count: number, sizeBytes: number) => ({
+    files: Object.fromEntries(Array.from({ length: count }, (_, at) => [`m/${at}`, 'x'.repeat(sizeBytes)])),
+  })
+  t.is((await apply(filesOf(1, OFFER_BYTES_MAX))).status, 202)
+  t.is((await apply(filesOf(OFFER_FILES_MAX, 200))).status, 202)
+  for (const tooMuch of [filesOf(1, OFFER_BYTES_MAX + 1), filesOf(OFFER_FILES_MAX + 1, 1)])
+    t.regex((await apply(tooMuch)).body.detail, /at most 2000 of 8388608/)
+  const form = { description: 'x'.repeat(DOCUMENT_BYTES_MAX) }
+  t.regex(JSON.stringify((await apply({ ...filesOf(1, 1), form })).body), /at most 262144 bytes/)
+})
