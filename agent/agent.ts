@@ -27,7 +27,7 @@ import { type PlaceInGroup, placeInGroup, type SeenMember, seenMembers } from '.
 import { createMembershipNetwork } from './peers/ask-peer.ts'
 import { PeerLastGood, type PeerStats } from './peers/peer-last-good.ts'
 import { PEER_REQUEST } from './peers/peer-messages.ts'
-import { startSocketServer } from './socket/socket-server.ts'
+import { type GroupSocket, startNodeSockets } from './socket/node-sockets.ts'
 import { type AgentStore, openAgentStore } from './store/agent-store.ts'
 import type { CommittedProof } from './store/group-record.ts'
 import type { NodeState } from './store/node-state.ts'
@@ -50,6 +50,8 @@ export interface AgentOptions {
   readonly labels?: Readonly<Record<string, string>>
   /** Where local processes find the agent. */
   readonly socketPath: string
+  /** Groups that are served on their own sockets, and not at `socketPath`. */
+  readonly groupSockets?: readonly GroupSocket[]
   /** The operator's own key for what is at rest (`KONOR_SEAL_KEY_FILE`). */
   readonly sealKeyFile?: string
   /** Where gossip is bound, `IP:PORT`; default: the address that leads to central, port 7602 or a free one. */
@@ -272,7 +274,7 @@ class Agent implements RunningAgent {
       const whyUnserved = (group: string) => this.#central.whyUnserved(group)
       const mayWithdraw = this.#mayWithdraw.bind(this)
       const served = { service: this.groups, onMeasured, placeOf, whyUnserved, mayWithdraw }
-      this.#socket = await startSocketServer({ path, ...served, ...ports })
+      this.#socket = await startNodeSockets({ path, ...served, ...ports }, this.#options.groupSockets)
     } catch (error) {
       await this.groups.stop()
       throw error

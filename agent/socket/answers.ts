@@ -167,3 +167,12 @@ export function errorBody(id: RequestId | null, error: KonorError): Uint8Array {
     error: { code: error.code, message: error.message.toWellFormed() },
   })
 }
+
+/** Throws `KONOR_SOCKET_GROUP_UNKNOWN` for a group that this socket may not serve, whether or not the node has it. */
+export function mustServe({ service: { node }, serves }: SessionContext, group: string): void {
+  if (serves === undefined || serves(group)) return
+  const message =
+    `this socket of node ${node} does not serve group ${JSON.stringify(group)}: ` +
+    "connect to that group's socket, which the agent's --group-socket or --socket names"
+  throw new KonorError('KONOR_SOCKET_GROUP_UNKNOWN', message, { details: { node, group } })
+}

@@ -44,6 +44,8 @@ export interface SessionContext {
   readonly whyUnserved?: ((group: string) => string | undefined) | undefined
   /** Whether the node serves the committed revision and has no record of this process. Default: false. */
   readonly mayWithdraw?: ((group: string, process: string) => boolean) | undefined
+  /** Whether this socket may serve a group. Default: it serves every group. */
+  readonly serves?: ((group: string) => boolean) | undefined
   /** Which session holds an instance's registration, so that a reconnect takes it over. */
   readonly holders: Map<string, RegistrationHolder>
   /** Unread and unsent bytes of all sessions. */

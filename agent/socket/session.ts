@@ -2,7 +2,7 @@ import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canoni
 import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupEvent, Owed, Registration } from '../groups/group-service.ts'
-import { answerGet, errorBody, mustBelong, ReportAnswers, SnapshotAnswers } from './answers.ts'
+import { answerGet, errorBody, mustBelong, mustServe, ReportAnswers, SnapshotAnswers } from './answers.ts'
 import { FrameReader, frameOf } from './frame.ts'
 import { holderKey, pushedBody } from './pushed-events.ts'
 import { appendToCborMap, encodeWithValues, rawCborMap, wireState } from './served-states.ts'
@@ -181,6 +181,7 @@ export class ProcessSession implements RegistrationHolder {
   #answer(request: SocketRequest): void {
     if (request.op === 'hello') return this.#hello(request)
     if (this.#state !== 'open') throw outOfOrder(`"${request.op}" before hello: say hello first`)
+    if ('group' in request) mustServe(this.#context, request.group)
     switch (request.op) {
       case 'get':
         return this.#send(answerGet(this.#context, request))
@@ -243,7 +244,10 @@ export class ProcessSession implements RegistrationHolder {
       const message = `${hello.groups.length} groups in one hello: at most ${REGISTRATIONS_PER_CONNECTION_MAX}`
       throw new KonorError('KONOR_SOCKET_REGISTRATIONS_FULL', message)
     }
-    for (const { group } of hello.groups) mustBelong(this.#context, group)
+    for (const { group } of hello.groups) {
+      mustServe(this.#context, group)
+      mustBelong(this.#context, group)
+    }
   }
 
   /** Registers every group of the hello; answers which of them owe an acknowledgement. */

@@ -30,6 +30,8 @@ export interface SocketServerOptions {
   readonly whyUnserved?: SessionContext['whyUnserved']
   /** As `SessionContext.mayWithdraw`. */
   readonly mayWithdraw?: SessionContext['mayWithdraw']
+  /** As `SessionContext.serves`. */
+  readonly serves?: SessionContext['serves']
   /** As `SessionContext.onMeasured`. */
   readonly onMeasured?: (measured: Measured) => void
 }
@@ -70,7 +72,7 @@ class SocketHostServer implements SocketServer {
   constructor(options: SocketServerOptions) {
     this.path = options.path
     this.#options = options
-    const { service, clock, logger, faults, onMeasured, placeOf, whyUnserved, mayWithdraw } = options
+    const { service, clock, logger, faults, onMeasured, placeOf, whyUnserved, mayWithdraw, serves } = options
     const states = new ServedStates(service)
     const holders = new Map()
     const buffered = { bytes: 0 }
@@ -84,6 +86,7 @@ class SocketHostServer implements SocketServer {
       placeOf,
       whyUnserved,
       mayWithdraw,
+      serves,
       holders,
       buffered,
     }

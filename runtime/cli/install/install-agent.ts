@@ -7,11 +7,20 @@ import { decodeToken } from '../../../actors/vocabulary/token.ts'
 import { programVersion } from '../program-version.ts'
 import type { Session } from '../session.ts'
 import { socketAccess, withTokensOf } from '../settings/agent-settings.ts'
+import { groupSocketsOf } from '../settings/group-sockets.ts'
 import { DEFAULT_FILE, type Settings } from '../settings/resolve-settings.ts'
 import { isPath, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
 import { ask, describeStep, type Step, takeStep } from './machine.ts'
-import { type Installed, installSteps, PATHS, SERVICE, stepsBack, uninstallSteps } from './service-steps.ts'
+import {
+  type Installed,
+  installSteps,
+  PATHS,
+  SERVICE,
+  SERVICE_GROUP_SOCKET,
+  stepsBack,
+  uninstallSteps,
+} from './service-steps.ts'
 import { isSingleFile, shippedUnit } from './single-file.ts'
 import { watchJoining } from './watch-joining.ts'
 
@@ -188,6 +197,7 @@ function mustReachService(settings: Settings, file: string): void {
 /** The settings that were given as flags, for the command line of the service. Tokens are not among them. */
 function flagsOf(settings: Settings): readonly string[] {
   socketAccess(settings)
+  mustBeServiceSockets(settings)
   return SETTINGS.filter(({ section, name }) => section === 'agent' && settings.origin(name) === 'flag')
     .filter(({ name }) => name !== 'token' && name !== 'token-file')
     .flatMap(setting => {
@@ -197,6 +207,16 @@ function flagsOf(settings: Settings): readonly string[] {
       if (type === 'switch') return [`--${name}`]
       const values = type === 'list' ? settings.list(name) : [settings.text(name) ?? '']
       return values.map(value => `--${name}=${isPath(setting) ? resolve(value) : value}`)
+    })
+}
+
+/** The unit lets the service create sockets only in its runtime directory. */
+function mustBeServiceSockets(settings: Settings): void {
+  groupSocketsOf(settings, PATHS.socket)
+  const outside = settings.list('group-socket').find(text => !SERVICE_GROUP_SOCKET.test(text))
+  if (outside !== undefined)
+    throw new KonorError('KONOR_CLI_USAGE', `--group-socket ${outside}: the service cannot use this path`, {
+      help: 'Use /run/konor/NAME.sock or /run/konor/FOLDER/NAME.sock.',
     })
 }
 

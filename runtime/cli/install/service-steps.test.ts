@@ -99,3 +99,20 @@ test('uninstall takes back all but the user, and the data only when it is asked 
   t.false(JSON.stringify(uninstallSteps(INSTALLED, false)).includes(PATHS.data))
   t.true(JSON.stringify(uninstallSteps(INSTALLED, true)).includes(PATHS.data))
 })
+
+test('the service joins the owners of group sockets, and gets their folders', t => {
+  const flags = [
+    '--group-socket=bank=/run/konor/bank/konor.sock',
+    '--group-socket=shop=/run/konor/shop.sock',
+    '--group-socket-owner=bank=bank-apps',
+    '--group-socket-owner=shop=shop-apps',
+  ]
+  const { dropIn = '' } = after(BARE, installSteps({ ...WANTED, flags }, BARE))
+  t.deepEqual(dropIn.split('\n').slice(-5), [
+    `  ${flags.join(' ')}`,
+    'SupplementaryGroups=bank-apps',
+    'SupplementaryGroups=shop-apps',
+    'RuntimeDirectory=konor/bank',
+    '',
+  ])
+})

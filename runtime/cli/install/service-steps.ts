@@ -14,6 +14,9 @@ export const PATHS = {
   program: '/usr/local/bin/konor',
 } as const
 
+/** A `--group-socket` in the runtime directory, or in one folder there. Captures that folder. */
+export const SERVICE_GROUP_SOCKET = /^[^=]+=\/run\/konor\/(?:(\w[\w.-]*)\/)?\w[\w.-]*$/
+
 const MARK =
   '# Written by `konor agent install`, and anew at its next run. Change it with `systemctl edit konor-agent`.'
 
@@ -98,10 +101,19 @@ function dropInOf({ shippedUnit, program, version, flags }: Wanted, before = '')
   // The flags begin on a line of their own, by which a later run finds them.
   const kept = before.includes(' \\\n') ? before.slice(before.indexOf(' \\\n')) : '\n'
   if (flags.length === 0) return head + kept
-  const group = flags.find(flag => flag.startsWith('--socket-group='))?.split('=')[1]
-  // Only a member of a group may give the socket to it.
-  const member = group === undefined ? '' : `SupplementaryGroups=${group}\n`
-  return `${head} \\\n  ${flags.map(quoted).join(' ')}\n${member}`
+  return `${head} \\\n  ${flags.map(quoted).join(' ')}\n${socketSettings(flags)}`
+}
+
+/** Only a member of a Unix group may give a socket to it. A socket's folder must exist before the agent starts. */
+function socketSettings(flags: readonly string[]): string {
+  const valuesOf = (name: string): string[] =>
+    flags.filter(flag => flag.startsWith(`--${name}=`)).map(flag => flag.slice(`--${name}=`.length))
+  const owners = valuesOf('group-socket-owner').map(text => text.slice(text.indexOf('=') + 1))
+  const folders = valuesOf('group-socket').flatMap(text => SERVICE_GROUP_SOCKET.exec(text)?.[1] ?? [])
+  return [
+    ...new Set([...valuesOf('socket-group'), ...owners].map(group => `SupplementaryGroups=${group}\n`)),
+    ...new Set(folders.map(folder => `RuntimeDirectory=konor/${folder}\n`)),
+  ].join('')
 }
 
 /** One word of a command line in a unit, where `%` and `$` would be replaced (systemd.service(5), "Command lines"). */

@@ -50,7 +50,7 @@ export function socketAccess(settings: Pick<Settings, 'text'>): { mode?: number;
   const group = settings.text('socket-group')
   const mode = settings.text('socket-mode')
   return {
-    ...(group === undefined ? {} : { gid: numberOfGroup(group) }),
+    ...(group === undefined ? {} : { gid: numberOfGroup('socket-group', group) }),
     ...(mode === undefined ? {} : { mode: parseMode(mode) }),
   }
 }
@@ -60,12 +60,13 @@ function parseMode(text: string): number {
   throw new KonorError('KONOR_CLI_USAGE', `--socket-mode ${text}: give three octal digits, as 0660`)
 }
 
-function numberOfGroup(group: string): number {
+/** The ID of the Unix group that a flag names. Throws `KONOR_CLI_USAGE`. */
+export function numberOfGroup(flag: string, group: string): number {
   if (/^\d+$/.test(group)) return Number(group)
   const line = groupLines(group).find(one => one.startsWith(`${group}:`))
   const gid = Number(line?.split(':')[2] ?? Number.NaN)
   if (Number.isInteger(gid)) return gid
-  throw new KonorError('KONOR_CLI_USAGE', `--socket-group ${group}: this machine has no such group`)
+  throw new KonorError('KONOR_CLI_USAGE', `--${flag} ${group}: this machine has no such group`)
 }
 
 /** getent also knows the groups of a directory service; the smallest containers have the file alone. */

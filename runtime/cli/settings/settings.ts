@@ -302,6 +302,20 @@ export const SETTINGS: readonly Setting[] = [
     help: 'Who may use the socket, as for chmod: 0660 (owner and group), unless given; 0666 lets everybody.',
   },
   {
+    name: 'group-socket',
+    section: 'agent',
+    type: 'list',
+    value: 'group=path',
+    help: 'Serves a group on its own socket only, with mode 0660. Several groups may share a path.',
+  },
+  {
+    name: 'group-socket-owner',
+    section: 'agent',
+    type: 'list',
+    value: 'group=unix-group',
+    help: "The Unix group that owns the socket of a --group-socket, by name or number: the agent's own, unless given.",
+  },
+  {
     name: 'seal-key-file',
     section: 'agent',
     type: 'text',

@@ -11,6 +11,7 @@ import type { Printable } from '../output/print.ts'
 import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
 import { parseLabel, socketAccess, withTokensOf } from '../settings/agent-settings.ts'
+import { groupSocketsOf } from '../settings/group-sockets.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
 import { beginReloads, SignalledReloads } from '../settings/reloads.ts'
@@ -35,9 +36,7 @@ export function declareAgent(program: Command): void {
       const { chosenSocketPath, thisSocketHost } =
         await import('../../../agent/socket/default-socket-path.ts')
       const socketPath = settings.text('socket') ?? chosenSocketPath(thisSocketHost())
-      const { nodeAgentHost } = await import('../../../agent/agent-host.ts')
-      const { unixSocketListener } = await import('../../../agent/socket/unix-socket.ts')
-      const listen = unixSocketListener(socketAccess(settings))
+      const sockets = await socketOptions(settings, socketPath, ports.logger)
       const metrics = await servedMetrics(settings, options.dataDir, ports)
       const { transport, leave } = await wayToCentral(settings, ports.logger)
       const platform = await cloudFacts(settings, ports)
@@ -48,8 +47,7 @@ export function declareAgent(program: Command): void {
           ...options,
           ...ports,
           tokens: [...settings.list('token'), ...tokens],
-          socketPath,
-          host: { ...nodeAgentHost, listen },
+          ...sockets,
           transport,
           ...(kept === undefined ? {} : { apps: kept.apps }),
           ...(runner === undefined ? {} : { runner }),
@@ -82,6 +80,10 @@ export function declareAgent(program: Command): void {
       ['konor agent --token-file token', 'join with a token; later starts need none'],
       ['konor agent --token-file token --name n7 --label zone=eu-1', 'with a name and a label'],
       ['konor agent --socket-group www-data', 'for programs of the users in that group'],
+      [
+        'konor agent --group-socket bank=/run/konor/bank.sock --group-socket-owner bank=bank-apps',
+        'serve the group bank only to the Unix group bank-apps',
+      ],
       ['konor agent --apps /etc/konta/config.yaml', 'and keep the applications from Git of this server'],
       ['konor agent --engine terraform', 'and make the infrastructure that people order'],
     ],
@@ -96,6 +98,21 @@ function startedAs({ node, socketPath }: RunningAgent, metricsUrl: string | unde
     names: [`node/${node}`],
     text: () => `node     ${node}\nsocket   ${socketPath}\n${metricsLine}`,
   }
+}
+
+async function socketOptions(settings: Settings, socketPath: string, logger: Logger) {
+  const { nodeAgentHost } = await import('../../../agent/agent-host.ts')
+  const { unixSocketListener } = await import('../../../agent/socket/unix-socket.ts')
+  const listen = unixSocketListener(socketAccess(settings))
+  const groupSockets = groupSocketsOf(settings, socketPath).map(({ path, groups, ...access }) => {
+    if (access.gid === undefined)
+      logger.warn(
+        { path, groups },
+        "the socket has no --group-socket-owner, so the agent's Unix group can use it",
+      )
+    return { path, groups, listen: unixSocketListener(access) }
+  })
+  return { socketPath, groupSockets, host: { ...nodeAgentHost, listen } }
 }
 
 function agentOptions(settings: Settings) {

@@ -1,0 +1,54 @@
+import { resolve } from 'node:path'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isName } from '../../../actors/vocabulary/names.ts'
+import { numberOfGroup } from './agent-settings.ts'
+import type { Settings } from './resolve-settings.ts'
+
+export interface GroupSocketSetting {
+  /** Absolute. */
+  readonly path: string
+  readonly groups: readonly string[]
+  /** The Unix group that owns the socket. Default: the agent's own. */
+  readonly gid?: number
+}
+
+/** The sockets of `--group-socket` and `--group-socket-owner`, one for each path. Throws `KONOR_CLI_USAGE`. */
+export function groupSocketsOf(
+  settings: Pick<Settings, 'list'>,
+  mainPath: string,
+): readonly GroupSocketSetting[] {
+  const paths = byGroup(settings, 'group-socket', 'PATH')
+  const owners = byGroup(settings, 'group-socket-owner', 'UNIX-GROUP')
+  const stray = [...owners.keys()].find(group => !paths.has(group))
+  if (stray !== undefined)
+    throw usage(`--group-socket-owner: group ${stray} has no socket. Add --group-socket ${stray}=PATH`)
+  const sockets = new Map<string, GroupSocketSetting>()
+  for (const [group, given] of paths) {
+    const path = resolve(given)
+    if (path === resolve(mainPath))
+      throw usage(`--group-socket ${group}: ${path} is the agent's main socket. Choose another path`)
+    const owner = owners.get(group)
+    const gid = owner === undefined ? undefined : numberOfGroup('group-socket-owner', owner)
+    const shared = sockets.get(path)
+    if (shared !== undefined && shared.gid !== gid)
+      throw usage(`--group-socket-owner: the groups that share ${path} need the same owner`)
+    sockets.set(path, { path, groups: [...(shared?.groups ?? []), group], ...(gid !== undefined && { gid }) })
+  }
+  return [...sockets.values()]
+}
+
+function byGroup(settings: Pick<Settings, 'list'>, flag: string, what: string): ReadonlyMap<string, string> {
+  const values = new Map<string, string>()
+  for (const text of settings.list(flag)) {
+    const [, group = '', value] = /^([^=]+)=(.+)$/.exec(text) ?? []
+    if (value === undefined || !isName(group))
+      throw usage(`--${flag}: expected GROUP=${what}, got ${JSON.stringify(text)}`)
+    if (values.has(group)) throw usage(`--${flag}: group ${group} is given twice`)
+    values.set(group, value)
+  }
+  return values
+}
+
+function usage(message: string): KonorError {
+  return new KonorError('KONOR_CLI_USAGE', message)
+}
