@@ -4350,7 +4350,7 @@ export interface Operations {
   postDiff(parameters: PostDiffParameters, options?: WriteOptions): Promise<Diff>
   /** `POST /api/v1/rehearsals`: Play manifests on a simulated copy of this cluster; nothing changes */
   postRehearsals(parameters: PostRehearsalsParameters, options?: WriteOptions): Promise<Rehearsal>
-  /** `GET /api/v1/rehearsals`: Rehearsals that this central remembers, newest first */
+  /** `GET /api/v1/rehearsals`: The caller's rehearsals that this central remembers, newest first */
   getRehearsals(parameters?: GetRehearsalsParameters, options?: CallOptions): Promise<RehearsalPage>
   /** `GET /api/v1/rehearsals/{id}`: One rehearsal, with its report once it has ended */
   getRehearsalsId(parameters: GetRehearsalsIdParameters, options?: CallOptions): Promise<Rehearsal>

@@ -44,6 +44,11 @@ function rehearsalsWith(rehearser: Rehearser, clock = new VirtualClock(), topolo
   const change = { policies: [], groups: [], paths: ['/web'] }
   return new Rehearsals({
     rehearser,
+    // `key/ana-ci` is a second key of Ana.
+    callerOf: principal => ({
+      identity: principal.replace('-ci', ''),
+      isOperator: principal === 'key/admin',
+    }),
     sceneOf: async () => ({ topology, change, notes: ['web is rolling'] }),
     newId: () => `r${++ids}`,
     clock,
@@ -56,7 +61,7 @@ function rehearsalsWith(rehearser: Rehearser, clock = new VirtualClock(), topolo
 async function ended(rehearsals: Rehearsals, id: string): Promise<void> {
   await new Promise<void>(resolve => {
     const look = (): void => {
-      if (rehearsals.get(id).state !== 'running') resolve()
+      if (rehearsals.get(id, 'key/admin').state !== 'running') resolve()
     }
     rehearsals.watch(id, look)
     look()
@@ -71,11 +76,11 @@ test('a rehearsal is told as it is played, and has its report at the end', async
   let moves = 0
   rehearsals.watch('r1', () => moves++)
   hand.tell(1)
-  t.like(rehearsals.get('r1'), { runs: 1, ends: { committed: 1 } })
+  t.like(rehearsals.get('r1', 'key/admin'), { runs: 1, ends: { committed: 1 } })
   hand.tell(2)
   hand.finish()
   await ended(rehearsals, 'r1')
-  t.like(rehearsals.get('r1'), { state: 'done', report: { runs: 2, exceeded: false } })
+  t.like(rehearsals.get('r1', 'key/admin'), { state: 'done', report: { runs: 2, exceeded: false } })
   t.is(moves, 3)
 })
 
@@ -89,7 +94,7 @@ test('one at a time: another is refused until the first has ended or was cancell
   )
   await t.throwsAsync(rehearsals.start([], {}, 'key/admin'), { code: 'KONOR_REHEARSAL_BUSY' })
   hand.tell(1)
-  t.like(await rehearsals.cancel('r1'), { state: 'cancelled', runs: 1, report: { runs: 1 } })
+  t.like(await rehearsals.cancel('r1', 'key/admin'), { state: 'cancelled', runs: 1, report: { runs: 1 } })
   t.is((await rehearsals.start([], {}, 'key/admin')).state, 'running')
   await rehearsals.close()
 })
@@ -104,10 +109,10 @@ test('seeds, time and memory are bounded', async t => {
     const { id } = await rehearsals.start([], {}, 'key/admin')
     clock.advanceBy(REHEARSAL_WALL_MS_MAX)
     await ended(rehearsals, id)
-    t.is(rehearsals.get(id).state, 'cancelled')
+    t.is(rehearsals.get(id, 'key/admin').state, 'cancelled')
   }
-  t.is(rehearsals.list().length, REHEARSALS_KEPT_MAX)
-  t.throws(() => rehearsals.get('r1'), { code: 'KONOR_ENGINE_NOT_FOUND' })
+  t.is(rehearsals.list('key/admin').length, REHEARSALS_KEPT_MAX)
+  t.throws(() => rehearsals.get('r1', 'key/admin'), { code: 'KONOR_ENGINE_NOT_FOUND' })
 })
 
 test('a thread that dies ends its rehearsal with a reason, and the next one may begin', async t => {
@@ -116,7 +121,7 @@ test('a thread that dies ends its rehearsal with a reason, and the next one may 
   await rehearsals.start([], {}, 'key/admin')
   hand.fail(new Error('out of memory'))
   await ended(rehearsals, 'r1')
-  t.like(rehearsals.get('r1'), { state: 'failed', error: { message: 'out of memory' } })
+  t.like(rehearsals.get('r1', 'key/admin'), { state: 'failed', error: { message: 'out of memory' } })
   await t.notThrowsAsync(rehearsals.start([], {}, 'key/admin'))
   await rehearsals.close()
 })
@@ -150,10 +155,37 @@ test('a report says what changes and who is away, with a bound on names', async 
   const rehearsals = rehearsalsWith(hand.rehearser, new VirtualClock(), topology)
   await rehearsals.start([], { seeds: 2 }, 'key/admin')
   hand.tell(1)
-  const { report } = await rehearsals.cancel('r1')
+  const { report } = await rehearsals.cancel('r1', 'key/admin')
   t.like(report, { runs: 1, wanted: 2, notes: ['web is rolling'] })
   t.deepEqual(report?.scene.groups, { names: ['web'], count: 1 })
   t.deepEqual(report?.scene.paths, { names: ['/web'], count: 1 })
   t.is(report?.scene.away.count, SCENE_NAMES_MAX + 5)
   t.is(report?.scene.away.names.length, SCENE_NAMES_MAX)
+})
+
+test('only its owner and operators read or cancel a rehearsal', async t => {
+  const rehearsals = rehearsalsWith(handOperated().rehearser)
+  const { id } = await rehearsals.start([], {}, 'key/ana')
+  t.deepEqual(rehearsals.list('key/bo'), [])
+  t.throws(() => rehearsals.get(id, 'key/bo'), { code: 'KONOR_ENGINE_NOT_FOUND' })
+  await t.throwsAsync(rehearsals.cancel(id, 'key/bo'), { code: 'KONOR_ENGINE_NOT_FOUND' })
+  t.is(rehearsals.get(id, 'key/admin').state, 'running')
+  t.is((await rehearsals.cancel(id, 'key/ana-ci')).state, 'cancelled')
+})
+
+test('each person runs one rehearsal, and a refusal names no rehearsal of another person', async t => {
+  const rehearsals = rehearsalsWith(handOperated().rehearser)
+  await rehearsals.start([], {}, 'key/ana')
+  await t.throwsAsync(rehearsals.start([], {}, 'key/ana-ci'), { code: 'KONOR_REHEARSAL_BUSY', message: /r1/ })
+  for (const by of ['key/bo', 'key/cy']) await rehearsals.start([], {}, by)
+  await t.throwsAsync(rehearsals.start([], {}, 'key/di'), { message: /^other callers are running 3/ })
+  await rehearsals.close()
+})
+
+test("one person's rehearsals do not displace the reports of another", async t => {
+  const rehearsals = rehearsalsWith(handOperated().rehearser)
+  for (const by of ['key/bo', ...Array.from({ length: REHEARSALS_KEPT_MAX + 5 }, () => 'key/ana')])
+    await rehearsals.cancel((await rehearsals.start([], {}, by)).id, by)
+  t.is(rehearsals.list('key/bo').length, 1)
+  t.is(rehearsals.list('key/ana').length, REHEARSALS_KEPT_MAX)
 })

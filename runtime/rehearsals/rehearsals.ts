@@ -16,10 +16,12 @@ import { reportOf, takenAsGiven } from './report-of.ts'
 import { defaultFaults, processNotes, refuseStrayStrikes, refuseWithoutProcesses } from './strike.ts'
 import { Tally } from './tally.ts'
 
-/** Rehearsals that a central plays at once, each in a thread of its own. */
-export const REHEARSALS_RUNNING_MAX = 1
-/** Rehearsals that are remembered after their end; the oldest go first. */
+/** Rehearsals that a central plays at once, each in a thread of its own. Each caller may run one. */
+export const REHEARSALS_RUNNING_MAX = 3
+/** Rehearsals that are remembered for each caller; the oldest go first. */
 export const REHEARSALS_KEPT_MAX = 20
+/** Rehearsals that are remembered in all. The caller who has the most loses one first. */
+const REHEARSALS_KEPT_TOTAL_MAX = 200
 /** Seeds of one rehearsal at a central; offline there may be more. */
 export const CENTRAL_SEEDS_MAX = 1_000
 /** Time after which a rehearsal is cancelled, whatever is left of it. */
@@ -33,7 +35,16 @@ export interface RehearsalScene {
   readonly notes: readonly string[]
 }
 
+/** Who a principal is, as far as rehearsals are concerned. */
+export interface RehearsalCaller {
+  /** Principals with the same identity share their rehearsals and their limits. */
+  readonly identity: string
+  /** An operator may read and cancel every rehearsal. */
+  readonly isOperator: boolean
+}
+
 export interface RehearsalsOptions {
+  readonly callerOf: (principal: string) => RehearsalCaller
   readonly rehearser: Rehearser
   /** The cluster as it is now, as far as these manifests concern it. Throws what an apply of them would. */
   readonly sceneOf: (sources: readonly ManifestSource[], principal: string) => Promise<RehearsalScene>
@@ -45,6 +56,8 @@ export interface RehearsalsOptions {
 
 interface Played {
   view: RehearsalView
+  /** The identity of the caller who started it. */
+  readonly owner: string
   readonly tally: Tally
   readonly stop: AbortController
   readonly finished: Promise<void>
@@ -58,8 +71,8 @@ export class Rehearsals {
   readonly #options: RehearsalsOptions
   readonly #played = new Map<string, Played>()
   readonly #listeners = new Map<string, Set<() => void>>()
-  /** Being prepared: they count as running already. */
-  #preparing = 0
+  /** Callers whose rehearsal is being prepared. It counts as running already. */
+  readonly #preparing = new Set<string>()
 
   constructor(options: RehearsalsOptions) {
     this.#options = options
@@ -75,30 +88,34 @@ export class Rehearsals {
     request: RehearsalRequest,
     principal: string,
   ): Promise<RehearsalView> {
-    this.#refuseBusy()
+    const { identity } = this.#options.callerOf(principal)
+    this.#refuseBusy(identity)
     const seeds = seedsOf(request)
-    this.#preparing++
+    this.#preparing.add(identity)
     try {
       const scene = await this.#options.sceneOf(sources, principal)
       refuseTooLarge(scene.topology)
-      return this.#begin(scene, seeds, request, principal)
+      return this.#begin(scene, seeds, request, { by: principal, owner: identity })
     } finally {
-      this.#preparing--
+      this.#preparing.delete(identity)
     }
   }
 
-  /** Newest first. */
-  list(): readonly RehearsalView[] {
-    return [...this.#played.values()].map(({ view }) => view).toReversed()
+  /** The rehearsals that a principal may read, newest first. */
+  list(principal: string): readonly RehearsalView[] {
+    const caller = this.#options.callerOf(principal)
+    const visible = [...this.#played.values()].filter(played => isVisibleTo(caller, played))
+    return visible.map(({ view }) => view).toReversed()
   }
 
-  get(id: string): RehearsalView {
-    return this.#of(id).view
+  /** Throws `KONOR_ENGINE_NOT_FOUND`, also for the rehearsal of another caller. */
+  get(id: string, principal: string): RehearsalView {
+    return this.#of(id, principal).view
   }
 
   /** Ends it early; one that has ended stays as it is. Resolves when its threads are gone. */
-  async cancel(id: string): Promise<RehearsalView> {
-    const played = this.#of(id)
+  async cancel(id: string, principal: string): Promise<RehearsalView> {
+    const played = this.#of(id, principal)
     played.stop.abort()
     await played.finished
     return played.view
@@ -123,7 +140,7 @@ export class Rehearsals {
     { topology, change, notes }: RehearsalScene,
     seeds: readonly number[],
     request: RehearsalRequest,
-    by: string,
+    { by, owner }: { readonly by: string; readonly owner: string },
   ): RehearsalView {
     const { newId, clock } = this.#options
     const { strikes = [], faults = defaultFaults(strikes) } = request
@@ -145,10 +162,10 @@ export class Rehearsals {
       notes: [...notes, ...takenAsGiven(spec), ...processNotes(spec)],
     }
     const stop = new AbortController()
-    const played: Played = { view, tally, stop, finished: Promise.resolve() }
+    const played: Played = { view, owner, tally, stop, finished: Promise.resolve() }
     const finished = this.#play(played, spec, seeds, request)
     this.#played.set(id, Object.assign(played, { finished }))
-    this.#forgetOldest()
+    this.#forgetOldest(owner)
     return view
   }
 
@@ -187,30 +204,47 @@ export class Rehearsals {
     for (const listener of this.#listeners.get(played.view.id) ?? []) listener()
   }
 
-  #of(id: string): Played {
+  #of(id: string, principal: string): Played {
     const played = this.#played.get(id)
-    if (played !== undefined) return played
+    if (played !== undefined && isVisibleTo(this.#options.callerOf(principal), played)) return played
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `this central knows no rehearsal ${id}`, {
       details: { id },
     })
   }
 
-  #refuseBusy(): void {
+  #refuseBusy(identity: string): void {
     const running = [...this.#played.values()].filter(({ view }) => view.state === 'running')
-    if (running.length + this.#preparing < REHEARSALS_RUNNING_MAX) return
-    const [one] = running
-    const which = one === undefined ? 'one that is about to begin' : one.view.id
-    throw new KonorError('KONOR_REHEARSAL_BUSY', `a rehearsal runs already: ${which}`, {
+    const own = running.find(({ owner }) => owner === identity)
+    if (own !== undefined || this.#preparing.has(identity)) {
+      const which = own?.view.id ?? 'one that is about to begin'
+      throw new KonorError('KONOR_REHEARSAL_BUSY', `a rehearsal runs already: ${which}`, {
+        details: { bound: 'REHEARSALS_RUNNING_MAX', max: 1 },
+      })
+    }
+    if (running.length + this.#preparing.size < REHEARSALS_RUNNING_MAX) return
+    const message = `other callers are running ${REHEARSALS_RUNNING_MAX} rehearsals: try again in a few minutes`
+    throw new KonorError('KONOR_REHEARSAL_BUSY', message, {
       details: { bound: 'REHEARSALS_RUNNING_MAX', max: REHEARSALS_RUNNING_MAX },
     })
   }
 
-  #forgetOldest(): void {
-    for (const [id, { view }] of this.#played) {
-      if (this.#played.size <= REHEARSALS_KEPT_MAX) return
-      if (view.state !== 'running') this.#played.delete(id)
-    }
+  /** Makes room for the rehearsal that a caller has just started. */
+  #forgetOldest(identity: string): void {
+    const all = [...this.#played.values()]
+    const counts = new Map<string, number>()
+    for (const { owner } of all) counts.set(owner, (counts.get(owner) ?? 0) + 1)
+    const countOf = (owner: string): number => counts.get(owner) ?? 0
+    if (countOf(identity) <= REHEARSALS_KEPT_MAX && all.length <= REHEARSALS_KEPT_TOTAL_MAX) return
+    // The sort is stable, so this is the oldest rehearsal of the caller who has the most.
+    const [oldest] = all
+      .filter(({ view }) => view.state !== 'running')
+      .sort((a, b) => countOf(b.owner) - countOf(a.owner))
+    if (oldest !== undefined) this.#played.delete(oldest.view.id)
   }
+}
+
+function isVisibleTo({ identity, isOperator }: RehearsalCaller, { owner }: Played): boolean {
+  return isOperator || owner === identity
 }
 
 function seedsOf({ seeds = SEEDS_DEFAULT, seed = 1 }: RehearsalRequest): readonly number[] {

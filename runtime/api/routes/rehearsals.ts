@@ -89,11 +89,14 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
       schema: routeSchema({
         access: 'authenticated',
         tag,
-        summary: 'Rehearsals that this central remembers, newest first',
+        summary: "The caller's rehearsals that this central remembers, newest first",
         answers: { 200: list },
       }),
     },
-    async () => ({ items: rehearsalsOf(context).list().map(withoutReport), next: null }),
+    async request => ({
+      items: rehearsalsOf(context).list(callerOf(request).principal).map(withoutReport),
+      next: null,
+    }),
   )
 
   app.get<ById>(
@@ -107,7 +110,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
         answers: { 200: ref('Rehearsal') },
       }),
     },
-    async request => rehearsalsOf(context).get(request.params.id),
+    async request => rehearsalsOf(context).get(request.params.id, callerOf(request).principal),
   )
 
   app.delete<ById>(
@@ -121,7 +124,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
         answers: { 200: ref('Rehearsal') },
       }),
     },
-    async request => rehearsalsOf(context).cancel(request.params.id),
+    async request => rehearsalsOf(context).cancel(request.params.id, callerOf(request).principal),
   )
 
   progressRoute(app, context)
@@ -140,7 +143,8 @@ function progressRoute(app: FastifyInstance, context: ApiContext): void {
   app.get<ById>('/api/v1/rehearsals/:id/events', { schema, exposeHeadRoute: false }, (request, reply) => {
     negotiate(request.headers.accept, [EVENT_STREAM])
     const rehearsals = rehearsalsOf(context)
-    const { id } = rehearsals.get(request.params.id)
+    const { principal } = callerOf(request)
+    const { id } = rehearsals.get(request.params.id, principal)
     const leave = streams.take(clientOf(request))
     const gone = new AbortController()
     const signal = AbortSignal.any([gone.signal, closing])
@@ -148,7 +152,7 @@ function progressRoute(app: FastifyInstance, context: ApiContext): void {
     reply.hijack()
     const headers = { ...reply.getHeaders(), ...STREAM_HEADERS }
     reply.raw.writeHead(200, headers as Record<string, string>)
-    streamRehearsal({ raw: reply.raw, rehearsals, id, signal, clock })
+    streamRehearsal({ raw: reply.raw, rehearsals, id, principal, signal, clock })
       .catch((err: unknown) => logger.error({ err, rehearsal: id }, 'a progress stream failed'))
       .finally(leave)
   })
@@ -172,6 +176,7 @@ interface Stream {
   readonly raw: ServerResponse
   readonly rehearsals: Rehearsals
   readonly id: string
+  readonly principal: string
   readonly signal: AbortSignal
   readonly clock: Clock
 }
@@ -180,7 +185,7 @@ interface Stream {
  * Writes where a rehearsal stands until it has ended or the reader leaves. Level-triggered: a slow reader
  * misses steps in between, never the end; one that takes nothing for too long is let go.
  */
-async function streamRehearsal({ raw, rehearsals, id, signal, clock }: Stream): Promise<void> {
+async function streamRehearsal({ raw, rehearsals, id, principal, signal, clock }: Stream): Promise<void> {
   let moved: () => void = () => {}
   let stirred: () => void = () => {}
   const stopWatching = rehearsals.watch(id, () => moved())
@@ -198,7 +203,7 @@ async function streamRehearsal({ raw, rehearsals, id, signal, clock }: Stream): 
     })
   try {
     for (let told = -1; !signal.aborted;) {
-      const view = rehearsals.get(id)
+      const view = rehearsals.get(id, principal)
       if (raw.writableNeedDrain) {
         await pause(EVENT_STALL_MS_MAX, false)
         if (raw.writableNeedDrain && !signal.aborted) return void raw.destroy()
@@ -209,7 +214,7 @@ async function streamRehearsal({ raw, rehearsals, id, signal, clock }: Stream): 
         raw.write(view.runs === told ? ': heartbeat\n\n' : frame('progress', view))
         told = view.runs
         await pause(REHEARSAL_PROGRESS_MS, false)
-        const now = rehearsals.get(id)
+        const now = rehearsals.get(id, principal)
         const isNews = now.runs !== told || now.state !== 'running'
         if (!isNews && !signal.aborted) await pause(EVENT_HEARTBEAT_MS, true)
       }

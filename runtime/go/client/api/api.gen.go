@@ -10914,7 +10914,7 @@ type ClientInterface interface {
 	// Corresponds with GET /api/v1/records/{seq} (the `GetRecordsSeq` operationId).
 	GetRecordsSeq(ctx context.Context, seq int64, params *GetRecordsSeqParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRehearsals Rehearsals that this central remembers, newest first
+	// GetRehearsals The caller's rehearsals that this central remembers, newest first
 	//
 	// Corresponds with GET /api/v1/rehearsals (the `GetRehearsals` operationId).
 	GetRehearsals(ctx context.Context, params *GetRehearsalsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -13721,7 +13721,7 @@ func (c *Client) GetRecordsSeq(ctx context.Context, seq int64, params *GetRecord
 	return c.Client.Do(req)
 }
 
-// GetRehearsals Rehearsals that this central remembers, newest first
+// GetRehearsals The caller's rehearsals that this central remembers, newest first
 //
 // Corresponds with GET /api/v1/rehearsals (the `GetRehearsals` operationId).
 func (c *Client) GetRehearsals(ctx context.Context, params *GetRehearsalsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -33769,7 +33769,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/records/{seq} (the `GetRecordsSeq` operationId).
 	GetRecordsSeqWithResponse(ctx context.Context, seq int64, params *GetRecordsSeqParams, reqEditors ...RequestEditorFn) (*GetRecordsSeqResponse, error)
 
-	// GetRehearsalsWithResponse Rehearsals that this central remembers, newest first
+	// GetRehearsalsWithResponse The caller's rehearsals that this central remembers, newest first
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -43943,7 +43943,7 @@ func (c *ClientWithResponses) GetRecordsSeqWithResponse(ctx context.Context, seq
 	return ParseGetRecordsSeqResponse(rsp)
 }
 
-// GetRehearsalsWithResponse Rehearsals that this central remembers, newest first
+// GetRehearsalsWithResponse The caller's rehearsals that this central remembers, newest first
 //
 // Returns a wrapper object for the known response body format(s).
 //
