@@ -19,6 +19,18 @@ import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
 import { teach } from '../verb.ts'
 import { declareAgentInstall } from './agent-install.ts'
 
+const EXAMPLES = [
+  ['konor agent --token-file token', 'join with a token; later starts need none'],
+  ['konor agent --token-file token --name n7 --label zone=eu-1', 'with a name and a label'],
+  ['konor agent --socket-group www-data', 'for programs of the users in that group'],
+  [
+    'konor agent --group-socket bank=/run/konor/bank.sock --group-socket-owner bank=bank-apps',
+    'serve the group bank only to the Unix group bank-apps',
+  ],
+  ['konor agent --apps /etc/konta/config.yaml', 'and keep the applications from Git of this server'],
+  ['konor agent --engine terraform', 'and make the infrastructure that people order'],
+] as const
+
 export function declareAgent(program: Command): void {
   const verb = program
     .command('agent')
@@ -76,17 +88,7 @@ export function declareAgent(program: Command): void {
   declareSettings(verb, 'agent')
   declareAgentInstall(verb)
   teach(verb, {
-    examples: [
-      ['konor agent --token-file token', 'join with a token; later starts need none'],
-      ['konor agent --token-file token --name n7 --label zone=eu-1', 'with a name and a label'],
-      ['konor agent --socket-group www-data', 'for programs of the users in that group'],
-      [
-        'konor agent --group-socket bank=/run/konor/bank.sock --group-socket-owner bank=bank-apps',
-        'serve the group bank only to the Unix group bank-apps',
-      ],
-      ['konor agent --apps /etc/konta/config.yaml', 'and keep the applications from Git of this server'],
-      ['konor agent --engine terraform', 'and make the infrastructure that people order'],
-    ],
+    examples: EXAMPLES,
     next: 'konor get nodes, then konor run --group GROUP -- COMMAND.',
   })
 }
