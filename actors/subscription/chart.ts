@@ -19,6 +19,8 @@ export interface SubscriptionContext extends CountedNode {
   readonly known?: readonly ProgramReport[] | undefined
   /** Absent processes that an admin stopped waiting for. They are left out of `known` until they run again. */
   readonly forgotten?: readonly Pick<ProgramReport, 'process' | 'instance'>[] | undefined
+  /** Set while the node bakes again, because a process that had not finished its bake was forgotten. */
+  readonly rebakeMs?: number | undefined
   /** Wall clock of the last change. */
   readonly sinceMs: number
 }
@@ -27,13 +29,15 @@ export type SubscriptionEvent =
   | { readonly type: 'REPORT'; readonly report: GroupReport }
   | { readonly type: 'LIVENESS'; readonly offline: boolean }
   | { readonly type: 'REDEEMED' }
-  | { readonly type: 'FORGET'; readonly process: string }
+  /** `bakeMs` is set when the process had not finished its bake. */
+  | { readonly type: 'FORGET'; readonly process: string; readonly bakeMs?: number }
   | { readonly type: 'ABSENT' }
   | { readonly type: 'DRAIN' }
   | { readonly type: 'UNDRAIN' }
   | { readonly type: 'REMOVE' }
 
 type Report = On<SubscriptionEvent, 'REPORT'>
+type Forget = On<SubscriptionEvent, 'FORGET'>
 
 type Birth = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & { readonly offline?: boolean }
 
@@ -75,7 +79,14 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
             { target: '.waiting', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
           ],
           LIVENESS: { actions: ['noteLiveness', 'tellChange', 'noteTold'] },
-          FORGET: { actions: ['forget', 'tellChange', 'noteTold'] },
+          FORGET: [
+            {
+              guard: 'interruptsBake',
+              target: '.rebaking',
+              actions: ['forget', 'beginRebake', 'tellChange', 'noteTold'],
+            },
+            { actions: ['forget', 'tellChange', 'noteTold'] },
+          ],
           ABSENT: { guard: 'isOffline', target: 'absent', actions: ['announceAbsent', 'tellGroupLeft'] },
           DRAIN: { target: 'draining', actions: 'tellGroupLeft' },
           REMOVE: { target: 'removed', actions: ['announceLeft', 'tellGroupLeft'] },
@@ -87,6 +98,15 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
           activated: { description: 'Processes were told and owe an acknowledgement.' },
           applied: {},
           rejected: {},
+          rebaking: {
+            description:
+              'Applied. A process was forgotten during its bake, so the node owes a whole new one.',
+            exit: 'endRebake',
+            on: {
+              REPORT: { guard: 'isStillApplied', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
+            },
+            after: { rebake: { target: 'applied', actions: ['tellChange', 'noteTold'] } },
+          },
         },
       },
       absent: {
@@ -110,14 +130,19 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
       removed: { type: 'final' },
     },
   },
+  delays: { rebake: ({ rebakeMs = 0 }) => rebakeMs },
   guards: {
+    interruptsBake: ({ progress }, { bakeMs }: Forget) =>
+      bakeMs !== undefined && progress?.phase === 'applied',
+    isStillApplied: ({ progress }, { report: heard }: Report) =>
+      heard.progress?.phase === 'applied' && heard.progress.revision === progress?.revision,
     isPhase: (_, event: Report, { phase }: { readonly phase: string }) =>
       event.report.progress?.phase === phase,
     isOffline: ({ offline }) => offline,
     isBack: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => !offline,
   },
   updates: {
-    note: ({ forgotten }, { report: heard, at }: Report) => ({
+    note: ({ forgotten, rebakeMs }, { report: heard, at }: Report) => ({
       active: heard.active,
       digest: heard.digest,
       activation: heard.activation,
@@ -126,14 +151,20 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
       processes: heard.processes,
       sinceMs: at.wallMs,
       ...((at.fold ?? 0) < SINCE.programsDecide ? {} : processesOf(heard, forgotten, at)),
+      ...owedForRebake(rebakeMs),
     }),
-    forget: (context, { process, at }: On<SubscriptionEvent, 'FORGET'>) => {
+    forget: (context, { process, at }: Forget) => {
       const { known = [], forgotten = [] } = context
       const named = known.filter(one => one.process === process && isAbsent(one))
       const added = named.map(({ instance }) => ({ process, instance }))
       const next = processesOf({ ...context, programs: known }, added, at)
-      return { ...next, forgotten: [...forgotten, ...added] }
+      return { ...next, ...owedForRebake(context.rebakeMs), forgotten: [...forgotten, ...added] }
     },
+    beginRebake: (_, { bakeMs }: Forget) => ({ rebakeMs: bakeMs, ...owedForRebake(bakeMs) }),
+    endRebake: ({ progress, processes, known = [] }) => ({
+      rebakeMs: undefined,
+      owes: owedBy({ progress, processes, programs: known }),
+    }),
     noteLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
     noteToken: () => ({ via: undefined }),
     noteTold: context => ({ told: standingOf(context) }),
@@ -187,6 +218,10 @@ function processesOf(
   if (fold < SINCE.processHealth) return { known, programs }
   const still = report.programs?.filter(isForgotten).map(({ process, instance }) => ({ process, instance }))
   return { known, programs, owes: owedBy(counted), forgotten: still?.length ? still : undefined }
+}
+
+function owedForRebake(rebakeMs: number | undefined): Partial<SubscriptionContext> {
+  return rebakeMs === undefined ? {} : { owes: 'uptime' }
 }
 
 function report(phase: string) {

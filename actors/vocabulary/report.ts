@@ -48,6 +48,8 @@ export interface ProgramReport {
   readonly baking?: boolean
   /** How often the process restarted on the candidate. Left out when it did not. */
   readonly restarts?: number
+  /** How often the process crashed on the candidate. Left out when it did not. */
+  readonly crashes?: number
 }
 
 /**

@@ -194,8 +194,9 @@ export function withBakeStatus(
   return [...stopped, ...listed].map(one => {
     const known = bake.processes.get(one.process)
     if (known === undefined) return one
-    const { restarts, run } = known
-    return { ...one, ...(run.is !== 'baked' && { baking: true }), ...(restarts > 0 && { restarts }) }
+    const { restarts, crashes, run } = known
+    const counters = { ...(restarts > 0 && { restarts }), ...(crashes > 0 && { crashes }) }
+    return { ...one, ...(run.is !== 'baked' && { baking: true }), ...counters }
   })
 }
 

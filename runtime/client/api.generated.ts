@@ -2207,6 +2207,8 @@ export interface NodePage {
 export interface PostNodesNameForgetBody {
   /** the name of the process */
   readonly process: string
+  /** required when the process is absent from several groups */
+  readonly group?: string
 }
 
 export interface AppPage {

@@ -171,7 +171,11 @@ export interface ControlWrites
   drainNode(name: string, caller: Caller): Promise<NodeView>
   undrainNode(name: string, caller: Caller): Promise<NodeView>
   /** Rollouts stop waiting for an absent process on this node, until the process runs there again. */
-  forgetProcess(name: string, process: string, caller: Caller): Promise<NodeView>
+  forgetProcess(
+    name: string,
+    target: { readonly process: string; readonly group?: string },
+    caller: Caller,
+  ): Promise<NodeView>
   removeNode(name: string, caller: Caller): Promise<void>
   freeze(caller: Caller): Promise<void>
   thaw(caller: Caller): Promise<void>

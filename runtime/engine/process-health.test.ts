@@ -72,10 +72,74 @@ test('the last wave does not commit while one process bakes, whatever the failur
   await report(story, 'a', { state: 'gone', baking: true })
   await story.wait(MINUTE)
   t.is(story.committed, 1)
-  t.regex(viewOf(story.engine).rollout?.waitsFor ?? '', /konor node forget a shop/)
+  t.regex(viewOf(story.engine).rollout?.waitsFor ?? '', /konor node forget a shop --group web/)
   await story.engine.submit(ADMIN, 'forget-process', { node: 'a', process: 'shop' })
+  await story.wait(MINUTE)
   t.is(story.committed, 2)
   await story.engine.stop()
+})
+
+for (const [name, policy] of Object.entries(POLICIES))
+  test(`${name}: forgetting a process that crashed starts the bake of its node again`, async t => {
+    const [story, first] = await rollingOut(policy)
+    const crashed = { state: 'gone', baking: true, crashes: 1 } as const
+    const waitsFor = () => viewOf(story.engine).rollout?.waitsFor ?? ''
+    await report(story, first, { baking: true })
+    await report(story, first, crashed)
+    await story.wait(MINUTE)
+    t.regex(waitsFor(), /shop on . crashed after the change .*\(to roll back: konor rollout abort web/)
+    t.notRegex(waitsFor(), /forget/)
+    await story.engine.submit(ADMIN, 'forget-process', { node: first, process: 'shop' })
+    await story.wait(MINUTE / 2)
+    await report(story, first, crashed)
+    t.deepEqual(story.offered(), [first])
+    t.regex(waitsFor(), /bakes again because a process was forgotten/)
+    await story.wait(MINUTE / 2)
+    t.deepEqual(story.offered(), NODES)
+    await story.engine.stop()
+  })
+
+test('a node that bakes again can still reject the change', async t => {
+  const [story, first] = await rollingOut(POLICIES.gradual)
+  await report(story, first, { baking: true })
+  await report(story, first, { state: 'gone', baking: true })
+  await story.engine.submit(ADMIN, 'forget-process', { node: first, process: 'shop' })
+  await story.engine.rejected('web', 2, first)
+  t.like(story.engine.group('web').committed, { restores: 1 })
+  await story.engine.stop()
+})
+
+for (const [what, policy, fields] of [
+  ['a restart loop', POLICIES.gradual, { baking: true, restarts: 7, revision: null }],
+  ['a crash without a bake', '{ uses: eventual, with: { quorum: 100% } }', {}],
+] as const)
+  test(`the remedy for ${what} is a rollback`, async t => {
+    const [story, first] = await rollingOut(policy)
+    await report(story, first, { state: 'gone', ...fields })
+    t.regex(viewOf(story.engine).rollout?.waitsFor ?? '', /is down since .*konor rollout abort web/)
+    await story.engine.stop()
+  })
+
+test('forget affects one group, and refuses to choose among several', async t => {
+  const [story, first] = await rollingOut(POLICIES.gradual)
+  const { engine } = story
+  await engine.apply(
+    '{ apiVersion: konorkestra/v1, kind: Group, metadata: { name: db }, spec: { sets: [/web], policy: eventual } }',
+  )
+  await engine.quiet()
+  await engine.join('db', first)
+  await report(story, first, { state: 'gone', revision: 1 })
+  await engine.report(first, 'db', { revision: 1, phase: 'applied' }, 1)
+  const forget = (fields: object) =>
+    engine.submit(ADMIN, 'forget-process', { node: first, process: 'shop', ...fields })
+  await t.throwsAsync(forget({}), { message: /several groups \(db, web\): choose one with --group/ })
+  await t.throwsAsync(forget({ process: 'shpo' }), { message: `node ${first} has no process shpo` })
+  await t.throwsAsync(forget({ group: 'other' }), { message: /has no process shop in group other/ })
+  await forget({ group: 'db' })
+  t.is(viewOf(engine).rollout?.counts['missing'], 1)
+  await forget({ group: 'web' })
+  t.is(viewOf(engine).rollout?.counts['missing'] ?? 0, 0)
+  await engine.stop()
 })
 
 test('a forgotten process stays forgotten until it runs again', async t => {

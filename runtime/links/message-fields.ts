@@ -232,6 +232,7 @@ function decodeProgram(fields: MessageFields): ProgramReport {
     ...(fields.has('said') ? { said: fields.text('said', LINK_REASON_LENGTH_MAX) } : {}),
     ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
     ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
+    ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
   }
 }
 

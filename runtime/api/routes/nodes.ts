@@ -14,9 +14,16 @@ interface ByName {
 
 const tag = 'nodes'
 const params = nameParam
-const forgetBody = closed({
-  process: { ...text('the name of the process'), minLength: 1, maxLength: LINK_TEXT_LENGTH_MAX },
-})
+const forgetBody = closed(
+  { process: { ...text('the name of the process'), minLength: 1, maxLength: LINK_TEXT_LENGTH_MAX } },
+  {
+    group: {
+      ...text('required when the process is absent from several groups'),
+      minLength: 1,
+      maxLength: LINK_TEXT_LENGTH_MAX,
+    },
+  },
+)
 
 export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
   app.get<{ Querystring: PageQuery }>(
@@ -83,7 +90,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     async request => control.undrainNode(request.params.name, callerOf(request)),
   )
 
-  app.post<ByName & { Body: { process: string } }>(
+  app.post<ByName & { Body: { process: string; group?: string } }>(
     '/api/v1/nodes/:name/forget',
     {
       schema: routeSchema({
@@ -95,7 +102,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
         answers: { 200: ref('Node') },
       }),
     },
-    async request => control.forgetProcess(request.params.name, request.body.process, callerOf(request)),
+    async request => control.forgetProcess(request.params.name, request.body, callerOf(request)),
   )
 
   app.delete<ByName>(

@@ -64,5 +64,5 @@ export function programsAt({ processes, known = [] }: SubscriptionContext): Prog
 
 /** What is known of each program that reads the group on the node, troubled ones first. */
 export function processViews({ known = [] }: SubscriptionContext): readonly ProcessView[] {
-  return known.map(({ sinceMs, ...one }) => ({ ...one, since: isoTime(sinceMs) }))
+  return known.map(({ sinceMs, crashes: _crashes, ...one }) => ({ ...one, since: isoTime(sinceMs) }))
 }

@@ -29,8 +29,12 @@ export function nodeWrites(context: WritesContext): NodeWrites {
       if (!isServing) await submitPlain(context, caller, 'undrain-node', { node: name })
       return context.reads.node(name)
     },
-    async forgetProcess(name, process, caller) {
-      await submitPlain(context, caller, 'forget-process', { node: name, process })
+    async forgetProcess(name, { process, group }, caller) {
+      await submitPlain(context, caller, 'forget-process', {
+        node: name,
+        process,
+        ...(group !== undefined && { group }),
+      })
       return context.reads.node(name)
     },
     async removeNode(name, caller) {

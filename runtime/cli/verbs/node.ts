@@ -72,15 +72,22 @@ function declareForget(node: Command): void {
     .summary('stop waiting for a process that will not return to a node')
     .argument('<name>', 'of the node')
     .argument('<process>', 'as `konor describe node NAME` lists it')
-    .action(async (name: string, process: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      const path = `/api/v1/nodes/${encodeURIComponent(name)}/forget`
-      const data = await session.client().write<NodeView>('POST', path, { body: jsonBody({ process }) })
-      const text = (): string => `rollouts no longer wait for ${process} on ${name}\n`
-      await session.print({ data, names: [`node/${name}`], text })
-    })
+    .option('--group <name>', 'required when the process is absent from several groups')
+    .action(
+      async (name: string, process: string, { group }: { readonly group?: string }, command: Command) => {
+        const session = await openSession(command)
+        const path = `/api/v1/nodes/${encodeURIComponent(name)}/forget`
+        const data = await session
+          .client()
+          .write<NodeView>('POST', path, { body: jsonBody({ process, group }) })
+        const text = (): string =>
+          `rollouts${group === undefined ? '' : ` of ${group}`} no longer wait for ${process} on ${name}\n`
+        await session.print({ data, names: [`node/${name}`], text })
+        session.io.note(`if ${process} had not finished a bake, the bake on ${name} starts again without it`)
+      },
+    )
   teach(forget, {
-    examples: [['konor node forget n7 billing', 'billing was moved to another node']],
+    examples: [['konor node forget n7 billing --group payments', 'billing was moved to another node']],
     next: 'konor rollout resume GROUP, if the rollout has paused.',
   })
 }

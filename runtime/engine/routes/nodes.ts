@@ -8,7 +8,8 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { NodeContext } from '../../../actors/node/chart.ts'
-import { isAbsent } from '../../../actors/subscription/chart.ts'
+import { isAbsent, type SubscriptionContext } from '../../../actors/subscription/chart.ts'
+import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -83,32 +84,60 @@ export const livenessRoute: Route = (_, input) => {
 export const drainNodeRoute: Route = nodeRoute('node.drain', 'DRAIN')
 export const undrainNodeRoute: Route = nodeRoute('node.undrain', 'UNDRAIN')
 
-/** Stops waiting for a process that is absent from a node, in every group of that node. */
+interface ForgetBody {
+  readonly node: string
+  readonly process: string
+  /** Required when the process is absent from several groups of the node. */
+  readonly group?: string
+}
+
+/** Stops waiting for a process that is absent from a node, in one group. */
 export const forgetProcessRoute: Route = (view, input) => {
-  const { node, process } = input.body as { readonly node: string; readonly process: string }
-  const audit: Audit = { action: 'node.forget-process', resource: nodeAddress(node), detail: { process } }
+  const { node, process, group } = input.body as unknown as ForgetBody
+  const detail = { process, ...(group !== undefined && { group }) }
+  const audit: Audit = { action: 'node.forget-process', resource: nodeAddress(node), detail }
   const record = view.get(nodeAddress(node))
   if (record === undefined || isDone(record)) return notFound('node', node, audit)
-  const listed = groupsOf(view, node, contextOf(record))
+  const subscriptions = groupsOf(view, node, contextOf(record))
+    .filter(name => group === undefined || name === group)
     .sort()
-    .map(group => subscriptionAddress(group, node))
-    .map(address => {
-      const { known = [], forgotten = [] } = contextAt(view, address) ?? {}
-      const isForgotten = forgotten.some(one => one.process === process)
-      return { address, isForgotten, instances: known.filter(one => one.process === process) }
-    })
-  const absent = listed.filter(({ instances }) => instances.some(isAbsent))
-  if (absent.length > 0 || listed.some(({ isForgotten }) => isForgotten))
-    return {
-      audit,
-      reply: null,
-      instructions: absent.map(({ address }) => tell(address, { type: 'FORGET', process })),
-    }
-  const [present] = listed.flatMap(({ instances }) => instances)
-  if (present === undefined) return notFound(`process on ${node}`, process, audit)
+    .flatMap(name => contextAt(view, subscriptionAddress(name, node)) ?? [])
+  const instancesIn = ({ known = [] }: SubscriptionContext) => known.filter(one => one.process === process)
+  const absent = subscriptions.filter(sub => instancesIn(sub).some(isAbsent))
+  if (absent.length > 1) {
+    const groups = absent.map(sub => sub.group)
+    const message = `${process} on ${node} is absent from several groups (${groups.join(', ')}): choose one with --group`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { node, process, groups }, audit)
+  }
+  const isRepeated = subscriptions.some(({ forgotten = [] }) =>
+    forgotten.some(one => one.process === process),
+  )
+  if (absent.length > 0 || isRepeated)
+    return { audit, reply: null, instructions: absent.map(sub => forget(view, sub, process)) }
+  const [present] = subscriptions.flatMap(instancesIn)
+  if (present === undefined) {
+    const message = `node ${node} has no process ${process}${group === undefined ? '' : ` in group ${group}`}`
+    return refuse('KONOR_ENGINE_NOT_FOUND', message, { what: 'process', name: process }, audit)
+  }
   const why = present.state === 'refused' ? 'rejected its configuration' : 'is running'
   const message = `${process} on ${node} ${why}: only an absent process can be forgotten`
   return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { node, process, state: present.state }, audit)
+}
+
+/** A forgotten process is no evidence for the candidate. If it was baking, its node bakes again. */
+function forget(
+  view: StateView,
+  { group, node, progress, known = [] }: SubscriptionContext,
+  process: string,
+): Instruction {
+  const isBaking = progress !== null && known.some(one => one.process === process && one.baking === true)
+  const policy = isBaking ? contextAt(view, rolloutAddress(group, progress.revision))?.policy : undefined
+  const rules = policy ? bakeRulesOf(policy.options) : undefined
+  return tell(subscriptionAddress(group, node), {
+    type: 'FORGET',
+    process,
+    ...(rules && { bakeMs: rules.bakeMs }),
+  })
 }
 
 /** Takes a node away. Its key of gossip is the cluster's, so with `rotate` a rotation is owed that shuts it out. */

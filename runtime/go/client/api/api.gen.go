@@ -4964,6 +4964,9 @@ type PostKeysRotationAnswer struct {
 
 // PostNodesNameForgetBody defines model for PostNodesNameForgetBody.
 type PostNodesNameForgetBody struct {
+	// Group required when the process is absent from several groups
+	Group *string `json:"group,omitempty"`
+
 	// Process the name of the process
 	Process string `json:"process"`
 }
