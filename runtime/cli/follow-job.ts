@@ -8,6 +8,7 @@ import { tellOnInterrupt } from './cli-io.ts'
 import { type Client, patientClient } from './client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
+import { hungProcessHelp } from './output/hung-process-help.ts'
 import { oneOf } from './output/print.ts'
 import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
 import { createPatience } from './patience.ts'
@@ -92,7 +93,8 @@ function failureOf(job: JobView, lead = ''): KonorError {
   const path = orders[0]?.path
   const help = `\`konor describe deployment ${path}\` and \`konor job log ${job.id}\` say more. \`konor rollout retry ${path}\` plans anew; the same order again mends no drift and no conflict.`
   const message = `${lead}job ${job.id} ended ${job.state}${reason}`
-  return new KonorError('KONOR_CLI_JOB_FAILED', message, { errors, ...(path !== undefined && { help }) })
+  const advice = path === undefined ? hungProcessHelp([message, ...failed.map(outcomeText)]) : { help }
+  return new KonorError('KONOR_CLI_JOB_FAILED', message, { errors, ...advice })
 }
 
 /** The job when it has ended, however it did; what it does meanwhile goes to standard error. */

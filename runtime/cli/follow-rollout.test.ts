@@ -1,5 +1,6 @@
 import test from 'ava'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupView, RevisionView } from '../control/views.ts'
 import type { CliIo } from './cli-io.ts'
 import { followRollout } from './follow-rollout.ts'
@@ -127,4 +128,16 @@ test('a change that went back before anybody looked is told, and one that has it
     message: 'payments: the newest change, revision 2, went back: rejected: n1: no',
   })
   t.is(notes[0], 'payments steady 4/4 applied; job j2 comes next')
+})
+
+test('the advice for a hung process is to restart it', async t => {
+  const helpFor = async (reason: string) => {
+    const { follow } = setUp({
+      ...steady,
+      wentBack: { job: 'j', outcome: 'rolled-back', revision: 2, reason },
+    })
+    return (await t.throwsAsync<KonorError>(follow(60_000))).help
+  }
+  t.regex((await helpFor('rejected: n1: shop did not answer in time')) ?? '', /Restart it/)
+  t.regex((await helpFor('rejected: n1: shop: no')) ?? '', /Correct the value/)
 })

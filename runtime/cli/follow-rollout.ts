@@ -1,9 +1,11 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupNodeView, GroupView, RevisionView } from '../control/views.ts'
+import type { GroupNodeView, GroupView, RevisionView, WaveView } from '../control/views.ts'
+import { waveText } from '../control/wave-text.ts'
 import { groupColumns } from '../kinds/group/columns.ts'
 import { spreadOf, troubleOf } from '../kinds/group/spread.ts'
 import { type Client, patientClient } from './client/client.ts'
 import { heldText, wentBackText } from './output/held-text.ts'
+import { hungProcessHelp } from './output/hung-process-help.ts'
 import { oneOf } from './output/print.ts'
 import { createPatience } from './patience.ts'
 import type { Session } from './session.ts'
@@ -36,7 +38,8 @@ export async function followRollout(
   }).finally(stopTelling)
   io.progress(undefined)
   await session.print(oneOf(group, groupColumns, `group/${name}`))
-  const { policy, unproved } = group.rollout ?? {}
+  const { policy, unproved, wave } = group.rollout ?? {}
+  if (wave !== undefined) io.note(`${name}: ${waveProgress(wave)}`)
   if (unproved !== undefined) io.note(`${name}: the policy ${policy} is not proved: ${unproved}`)
   const waitsFor = follow ? undefined : group.rollout?.waitsFor
   for (const why of new Set([waitsFor, group.frozen])) if (why !== undefined) io.note(`${name}: ${why}`)
@@ -51,7 +54,7 @@ export async function followRollout(
 
 function failed(name: string, what: string, reason?: string): KonorError {
   const why = reason === undefined ? '' : `: ${reason}`
-  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`)
+  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, hungProcessHelp([what, why]))
 }
 
 /** The revision that rolled, when it did not stay; a newer one may have come after its commit. */
@@ -161,9 +164,7 @@ function rolloutTree(
   const later = nodes.length - reached.length
   const branches = [
     ...(why === undefined ? [] : [`${why}${end}`]),
-    wave === undefined
-      ? `all ${reached.length} nodes`
-      : `wave ${wave.index} of ${wave.of}, ${wave.target}: ${wave.applied} of ${wave.nodes} applied, ${wave.failed} failed`,
+    wave === undefined ? `all ${reached.length} nodes` : waveProgress(wave),
   ]
   const shown = [...reached].sort((a, b) => rank(a, revision) - rank(b, revision)).slice(0, NODES_SHOWN_MAX)
   const more = reached.length - shown.length
@@ -177,6 +178,10 @@ function rolloutTree(
     ...leaves.map((text, index) => `│  ${index === leaves.length - 1 ? '└─' : '├─'} ${text}`),
     `└─ ${later === 0 ? 'nobody waits for a later wave' : `${later} ${later === 1 ? 'node waits' : 'nodes wait'} for a later wave`}`,
   ]
+}
+
+function waveProgress(wave: WaveView): string {
+  return `${waveText(wave)}, ${wave.target}: ${wave.applied} of ${wave.nodes} applied, ${wave.failed} failed`
 }
 
 function phaseOf({ liveness, progress, processes, programs }: GroupNodeView, revision: number): string {

@@ -2,6 +2,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupNodeView, GroupView, JobView } from '../control/views.ts'
 import { nodeClock } from '../ports/node/node-clock.ts'
 import { type Client, patientClient } from './client/client.ts'
+import { hungProcessHelp } from './output/hung-process-help.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 
@@ -77,5 +78,8 @@ function refused(
     .slice(0, NODES_TOLD_MAX)
     .map(({ node, progress }) => ({ message: `${node}: ${progress?.reason ?? 'no reason given'}` }))
   const what = refusing.length === 0 ? reason : `${count} what the group is to run`
-  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}`, { errors })
+  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}`, {
+    errors,
+    ...hungProcessHelp([what, ...errors.map(({ message }) => message)]),
+  })
 }

@@ -49,6 +49,7 @@ test('a process that hangs on a change rolls it back at the progress timeout', a
   t.like(restored, { event: 'change', revision: 3 })
   await acknowledge(shop, restored['activation'])
   t.regex(await rolledBack(cluster), /did not acknowledge/)
+  t.regex((await cluster.konor('rollout', 'status', 'web')).stderr, /may be hung.*Restart it/s)
   shop.socket.destroy()
 })
 
@@ -63,7 +64,7 @@ test('crashes on both sides of a kill -9 of the agent add up, and roll the chang
     pollUntil(String(pattern), async () =>
       pattern.test((await cluster.control.group('web')).rollout?.waitsFor ?? ''),
     )
-  await waitsFor(/konor node forget n1 shop/)
+  await waitsFor(/shop on n1 crashed after the change .*konor rollout abort web/)
   const second = await startShop(cluster, '2')
   await waitsFor(/shop on n1 restarted once/)
   await cluster.agents[0]?.restart()
@@ -92,6 +93,16 @@ test('konor node forget lets a wave commit without a process that was stopped fo
     (await control.group('web')).rollout?.waitsFor?.includes('forget'),
   )
   t.like(await cluster.konor('node', 'forget', 'n1', 'typo'), { code: 3 })
-  t.like(await cluster.konor('node', 'forget', 'n1', 'shop'), { code: 0 })
+  t.like(await cluster.konor('node', 'forget', 'n1', 'shop', '--group', 'web'), { code: 0 })
   await pollUntil('it commits', async () => (await control.group('web')).committed?.revision === 2)
+})
+
+test('status shows the wave to promote, and promote reports the bake that it skips', async t => {
+  t.timeout(120_000)
+  const cluster = await clusterWith(t, { bake: '1h' })
+  await change(cluster)
+  await pollUntil('it bakes', async () => (await cluster.control.group('web')).rollout?.phase === 'baking')
+  t.regex((await cluster.konor('rollout', 'status', 'web', '--no-follow')).stderr, /web: wave 1 of 1/)
+  const { stderr } = await cluster.konor('rollout', 'promote', 'web', '--wave', '1')
+  t.regex(stderr, /promote skipped the rest of the bake of wave 1/)
 })

@@ -3,6 +3,7 @@ import { BY_SOMEBODY } from '../../analytics/watch-rollouts.ts'
 import type { CaseView, NeedKind } from '../../control/overview-views.ts'
 import type { StateReads } from '../../control/reads.ts'
 import type { GroupNodeView, GroupView } from '../../control/views.ts'
+import { waveText } from '../../control/wave-text.ts'
 import { canKeepRunning } from '../../kinds/group/held.ts'
 import { spreadOf } from '../../kinds/group/spread.ts'
 
@@ -72,7 +73,7 @@ function reachText(group: GroupView): string {
   const nodes = `${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'}`
   const who = `${done.toLocaleString('en')} of ${nodes} ${done === 1 ? 'has' : 'have'}`
   const reach = `${who} ${words === 'applied' ? 'applied it' : 'it'}`
-  return wave === undefined ? reach : `wave ${wave.index} of ${wave.of}, ${reach}`
+  return wave === undefined ? reach : `${waveText(wave)}, ${reach}`
 }
 
 type Finding = (node: GroupNodeView) => string | undefined

@@ -91,3 +91,13 @@ test('a paused job says how to go on with those of its groups that are paused', 
   )
   t.is(hintOf(job('running', 'running')), '')
 })
+
+test('a process that the rollout already names is not described a second time', async t => {
+  const shop = { process: 'shop', instance: '7', revision: null, state: 'gone', since: AT } as const
+  const nodes = [{ ...node('n3', 'alive', 'applied'), processes: [shop] }]
+  const client = { get: async <Answer>() => ({}) as Answer, list: async <Item>() => nodes as Item[] }
+  const baking = group('rebaking')
+  const rollout = { ...baking.rollout, waitsFor: 'shop on n3 restarted 7 times' }
+  t.regex(await waitingText(client, baking), /^waiting for n3 \(shop is gone\), until/)
+  t.regex(await waitingText(client, { ...baking, rollout } as GroupView), /^waiting for n3, until/)
+})

@@ -69,7 +69,9 @@ export async function waitingText(client: Asks, { name, rollout }: GroupView): P
   const awaited = living.length > 0 ? living : open
   const until = rollout.deadlineAt === undefined ? '' : `until ${timeOfDay(rollout.deadlineAt)}`
   if (awaited.length === 0) return until
-  const named = await Promise.all(awaited.slice(0, NODES_NAMED_MAX).map(node => nodeText(client, node)))
+  const named = await Promise.all(
+    awaited.slice(0, NODES_NAMED_MAX).map(node => nodeText(client, node, rollout.waitsFor)),
+  )
   const more = awaited.length > named.length ? [`${awaited.length - named.length} more`] : []
   return `waiting for ${[...named, ...more, ...(until === '' ? [] : [until])].join(', ')}`
 }
@@ -84,8 +86,12 @@ function isThrough({ progress, processes }: GroupNodeView, revision: number, pha
 async function nodeText(
   client: Asks,
   { node, liveness, progress, processes }: GroupNodeView,
+  waitsFor = '',
 ): Promise<string> {
-  const how = troubleOf(processes) ?? progress?.phase
+  // This text is cached and `waitsFor` is not, so two accounts of one process could contradict each other.
+  const named = processes.find(({ process }) => waitsFor.includes(`${process} on ${node} `))
+  const output = named?.said === undefined ? undefined : `${named.process}: ${named.said}`
+  const how = named === undefined ? (troubleOf(processes) ?? progress?.phase) : output
   if (liveness === 'alive') return how === undefined ? node : `${node} (${how})`
   const { since } = await client.get<NodeView>(`/api/v1/nodes/${encodeURIComponent(node)}`)
   return `${node} (${liveness} since ${timeOfDay(since)})`

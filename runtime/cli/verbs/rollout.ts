@@ -11,12 +11,13 @@ import { refuseDegraded, watchRetry } from '../node-answers.ts'
 import { openSession, type Session } from '../session.ts'
 import { deployments } from '../things/deployments.ts'
 import { teach } from '../verb.ts'
+import { skippedBakeWarning } from '../output/skipped-bake.ts'
 import { watchUndo } from '../output/tell-undo.ts'
 
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   pause: 'stop here: no further node gets the candidate',
   resume: 'go on with a paused rollout',
-  promote: 'let it go on where its policy waits for a person',
+  promote: 'let it go on where its policy waits for a person, or skip the rest of a bake',
   abort: 'give up: nodes go back to what is committed',
   retry: 'try again what was rejected, quarantined or held back',
 }
@@ -123,11 +124,13 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
       const client = session.client()
       const isRetried = action === 'retry' && options.wait === true
       const answers = isRetried ? await watchRetry(session, client, group) : undefined
+      const warning = action === 'promote' ? await skippedBakeWarning(client, group) : undefined
       const job = await client.write<JobView>(
         'POST',
         `/api/v1/groups/${encodeURIComponent(group)}/rollout/${action}`,
         options.wave === undefined ? {} : { body: jsonBody({ wave: options.wave }) },
       )
+      if (warning !== undefined) session.io.note(warning)
       // An abort is meant to make its job fail.
       const fine = action === 'abort' ? 'any-end' : 'success'
       const ended = await finishWrite(session, client, job, options, fine)

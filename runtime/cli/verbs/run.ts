@@ -84,7 +84,10 @@ export function declareRun(program: Command): void {
       'give the program a file, named in KONOR_REPORT, for measurements: a line such as errorRate=0.002 each',
     )
     .option('--socket <path>', "the agent's socket (KONOR_SOCKET)")
-    .option('--process <name>', 'what the agent calls the program; the name of the command, unless given')
+    .option(
+      '--process <name>',
+      'what the agent calls the program; the name of the command, unless given. Different programs need different names',
+    )
     .action(run)
   teach(verb, {
     examples: EXAMPLES,

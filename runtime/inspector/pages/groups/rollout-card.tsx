@@ -41,7 +41,8 @@ export function RolloutCard({
       <p>
         {wave !== undefined && (
           <>
-            Wave {wave.index} of {wave.of}, {wave.target}.{' '}
+            Wave {wave.index}
+            {wave.index <= wave.of && ` of ${wave.of}`}, {wave.target}.{' '}
           </>
         )}
         {applied.toLocaleString()} of {plural(reached, 'node')} {applied === 1 ? 'has' : 'have'}

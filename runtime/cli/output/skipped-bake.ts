@@ -1,0 +1,17 @@
+import type { GroupView } from '../../control/views.ts'
+import type { Client } from '../client/client.ts'
+
+/** The states in which `gradual` and `canary` wait for a bake. */
+const BAKING = /^(baking|watching|rebaking)\b/
+
+/** The warning for a promote that is sent now. Undefined when no bake runs, or the group cannot be read. */
+export async function skippedBakeWarning(
+  client: Pick<Client, 'get'>,
+  name: string,
+): Promise<string | undefined> {
+  const route = `/api/v1/groups/${encodeURIComponent(name)}`
+  const rollout = (await client.get<GroupView>(route).catch(() => undefined))?.rollout
+  if (rollout === undefined || !BAKING.test(rollout.phase)) return undefined
+  const wave = rollout.wave === undefined ? '' : ` of wave ${rollout.wave.index}`
+  return `warning: ${name}: promote skipped the rest of the bake${wave}`
+}
