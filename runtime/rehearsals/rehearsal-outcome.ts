@@ -27,7 +27,7 @@ export interface RehearsalOutcome {
   readonly commitMs: number | null
   /** From the change until it ended, either way. */
   readonly endMs: number
-  /** Largest share of a group's nodes that ran the candidate before it was rolled back; 0 when it was not. */
+  /** Largest share of a group's nodes that ran the candidate before it was rolled back or paused; 0 otherwise. */
   readonly blastRadius: number
   /** The group most of whose nodes rejected the change, also when it committed; null when no node did. */
   readonly rejected: Rejection | null

@@ -10,7 +10,7 @@ import type {
   Strike,
 } from '../../runtime/rehearsals/rehearsal-spec.ts'
 import { buildBaseCluster } from './base-cluster.ts'
-import { rehearse } from './rehearse.ts'
+import { rehearse, storyLine } from './rehearse.ts'
 
 interface Case {
   readonly uses: string
@@ -231,7 +231,7 @@ for (const [kind, end] of [
       { uses: 'gradual', options },
       { strikes: [{ kind, atMs: 40_000, forMs: 10_000 }] },
     )
-    t.like(outcome, { end })
+    t.like(outcome, { end, blastRadius: 1 / 9 })
     t.regex(outcome?.because ?? '', /crashed 2 times|did not stay up/)
     t.notRegex(outcome?.story.join('\n') ?? '', /starts wave 2/)
   })
@@ -242,4 +242,9 @@ test('one crash during the bake delays the commit by the lost time, and fails no
   const [outcome] = await play(what, { strikes })
   t.like(outcome, { end: 'committed' })
   t.is(Math.floor((outcome?.commitMs ?? 0) / 10_000), 23)
+})
+
+test('a wave of a custom policy has no total that it exceeds', t => {
+  t.is(storyLine('rollout.wave', { group: 'web', wave: 2, of: 1 }), 'starts wave 2 in web')
+  t.is(storyLine('rollout.wave', { group: 'web', wave: 2, of: 2 }), 'starts wave 2 of 2 in web')
 })

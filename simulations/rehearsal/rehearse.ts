@@ -1,4 +1,5 @@
 import { type Address, hasKind, restOf } from '../../actors/vocabulary/address.ts'
+import { waveText } from '../../runtime/control/wave-text.ts'
 import { awaitsPromotion } from '../../runtime/engine/awaits-person.ts'
 import type { Folded } from '../../runtime/engine/leader.ts'
 import { prepareApply } from '../../runtime/engine/prepare-apply.ts'
@@ -347,7 +348,8 @@ type Data = Readonly<Record<string, CborValue>>
 const LINES: Readonly<Record<string, (data: Data) => string>> = {
   'rollout.started': ({ group, revision, policy }) =>
     `begins to roll out revision ${text(revision)} of ${text(group)} by ${text(policy)}`,
-  'rollout.wave': ({ group, wave, of }) => `starts wave ${text(wave)} of ${text(of)} in ${text(group)}`,
+  'rollout.wave': ({ group, wave, of }) =>
+    `starts ${waveText({ index: Number(wave), of: Number(of) })} in ${text(group)}`,
   'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
   'rollout.undone': ({ group, revision, reason }) =>
     `takes revision ${text(revision)} of ${text(group)} back: ${text(reason)}`,

@@ -1,4 +1,5 @@
 import type { Folded } from '../../runtime/engine/leader.ts'
+import { groupNamed } from '../../runtime/engine/lookups.ts'
 import { contextOf } from '../../runtime/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/kernel/kernel-state.ts'
 import type { RehearsalEnd, Rejection } from '../../runtime/rehearsals/rehearsal-outcome.ts'
@@ -26,6 +27,8 @@ export class RolloutWatch {
   /** Group -> nodes that rejected what the change brought it. */
   readonly #rejecting = new Map<string, Set<string>>()
   readonly #undone = new Set<string>()
+  /** Candidates that paused and have not been committed since. */
+  readonly #paused = new Set<string>()
   #verdict: Verdict | undefined
   #committedAtMs: number | null = null
 
@@ -70,15 +73,18 @@ export class RolloutWatch {
         this.#undone.add(key)
         this.#end('rolled-back', data['reason'], this.#because(view, group, revision), nowMs)
       }
-      if (type === 'rollout.paused' && group !== undefined)
+      if (type === 'rollout.paused' && group !== undefined) {
+        this.#paused.add(`${group} ${groupNamed(view, group)?.candidate?.revision}`)
         this.#end('paused', data['reason'], laggards(view, group, undefined), nowMs)
+      }
+      if (type === 'group.committed') this.#paused.delete(key)
       if (type === 'job.ended' && data['job'] === this.#job) this.#ended(data, nowMs)
     }
   }
 
-  /** Largest share of a group's nodes that ran what was taken back. */
+  /** Largest share of a group's nodes that ran a candidate that was rolled back or is paused. */
   get blastRadius(): number {
-    const shares = [...this.#undone].map(key => {
+    const shares = [...this.#undone, ...this.#paused].map(key => {
       const [group = ''] = key.split(' ')
       return (this.#activated.get(key)?.size ?? 0) / Math.max(1, this.#membersOf(group))
     })
