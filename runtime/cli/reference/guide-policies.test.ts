@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs'
+import test from 'ava'
+import { KINDS } from '../../kinds/kinds.ts'
+import type { PolicyDocument } from '../../manifest/manifest-document.ts'
+import { parseManifests } from '../../manifest/parse-manifests.ts'
+import { proveDocuments } from '../../prover/prove-documents.ts'
+
+const GUIDE = new URL('../../../../docs/guides/policies.md', import.meta.url)
+
+test('the custom policies in the guide are proved, and one of them waits for the bake', async t => {
+  t.timeout(120_000)
+  const examples = [...readFileSync(GUIDE, 'utf8').matchAll(/^```yaml\n(.*?)^```/gms)]
+    .map(([, text = '']) => text)
+    .filter(text => text.includes('machine:'))
+  t.true(examples.some(text => text.includes('offered-baked')))
+  for (const text of examples) {
+    const documents = parseManifests([{ file: 'policies.md', text }], KINDS) as PolicyDocument[]
+    const { verdict, policies } = await proveDocuments(documents, () => Promise.resolve())
+    t.is(verdict, 'proved', JSON.stringify(policies))
+  }
+})
