@@ -1,4 +1,5 @@
 import process from 'node:process'
+import { encodedForms } from '../groups/encoded-forms.ts'
 
 /** Shorter values would cover half of every line, and no password is so short. */
 const SECRET_LENGTH_MIN = 4
@@ -47,21 +48,19 @@ export class Secrets {
   }
 }
 
-/** A text as it is, and as JSON (also Python's and Go's), Python's `repr`, a shell and a URL write it. */
+/** A text as it is, and as JSON (also Python's and Go's), Python's `repr`, a shell, a URL and base64 write it. */
 function spellingsOf(text: string): readonly string[] {
   const json = JSON.stringify(text).slice(1, -1)
   const repr = text.replaceAll('\\', '\\\\')
   const reprOfBytes = Buffer.from(repr)
     .toString('latin1')
     .replaceAll(/[\x80-\xFF]/g, one => `\\x${hexOf(one)}`)
-  const inUrl = encodeURIComponent(text.toWellFormed())
-  const inUrlStrictly = inUrl.replaceAll(/[!'()*]/g, one => `%${hexOf(one).toUpperCase()}`)
   const inJson = (escaped: RegExp) => json.replaceAll(escaped, one => `\\u${hexOf(one).padStart(4, '0')}`)
   return [
     [text, json, inJson(/[^ -~]/g), inJson(/[<>&]/g)],
     [repr, reprOfBytes].flatMap(one => [one, one.replaceAll("'", "\\'")]),
     [text.replaceAll("'", `'"'"'`), text.replaceAll("'", "'\\''")],
-    [inUrl, inUrlStrictly, inUrlStrictly.replaceAll('%2F', '/')],
+    encodedForms(text),
   ].flat()
 }
 

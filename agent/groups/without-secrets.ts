@@ -1,19 +1,27 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { LINK_REASON_LENGTH_MAX } from '../../runtime/links/message-bounds.ts'
+import { encodedForms } from './encoded-forms.ts'
 
 /** What stands in a text where a secret was. */
 export const HIDDEN = '•••'
 /** A shorter secret is hidden only where it stands alone: `1` is in every second line. */
 const SHORT_LENGTH = 4
 
-/** Every text by which a value could stand in an error: its own, each of its lines, and as JSON. */
+/** Every text by which a value could stand in an error: its own, each of its lines, as JSON, and encoded. */
 export function textsOf(value: CborValue): readonly string[] {
   if (typeof value === 'string') {
     const asJson = JSON.stringify(value).slice(1, -1)
-    return [...new Set([value, asJson, ...value.split('\n')])].filter(text => text.trim() !== '')
+    return [...new Set([value, asJson, ...value.split('\n'), ...encodedForms(value)])].filter(
+      text => text.trim() !== '',
+    )
   }
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return [String(value)]
-  return [JSON.stringify(value), ...Object.values(value).flatMap(textsOf)]
+  if (value === null || typeof value !== 'object' || value instanceof Uint8Array)
+    return textsOf(String(value))
+  return [
+    JSON.stringify(value),
+    ...encodedForms(JSON.stringify(value)),
+    ...Object.values(value).flatMap(textsOf),
+  ]
 }
 
 /**
