@@ -1,8 +1,9 @@
 import process from 'node:process'
 import { type Command, CommanderError } from 'commander'
-import { printableText } from '../ports/printable-text.ts'
+import { visibleText } from '../ports/printable-text.ts'
 import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { RemoteError } from '../client/remote-error.ts'
+import { singleLine } from './client/free-text.ts'
 
 /** Runs the program with the arguments of this process; what goes wrong becomes its text and its exit code. */
 export async function runProgram(program: Command): Promise<void> {
@@ -15,7 +16,7 @@ export async function runProgram(program: Command): Promise<void> {
     await program.parseAsync(process.argv)
   } catch (thrown) {
     const { exitCode, text } = reportError(thrown, program.opts()['verbose'] === true)
-    process.stderr.write(printableText(text))
+    process.stderr.write(visibleText(text))
     // The code alone, not an exit: what is still being written to a pipe gets out whole.
     process.exitCode = exitCode
   }
@@ -48,7 +49,9 @@ export function reportError(thrown: unknown, verbose: boolean): ErrorReport {
   if (thrown instanceof CommanderError) return { exitCode: thrown.exitCode === 0 ? 0 : 2, text: '' }
   if (thrown instanceof RemoteError) {
     const { code, detail, traceId, details } = thrown.problem
-    const lines = [...describe(code, detail, thrown.errors, thrown.help), `  trace: ${traceId}`]
+    // The reason of a failed job can quote a program.
+    const summary = code === 'KONOR_API_JOB_FAILED' ? singleLine(detail) : detail
+    const lines = [...describe(code, summary, thrown.errors, thrown.help), `  trace: ${traceId}`]
     return { exitCode: thrown.exitCode, text: join(withDetails(lines, details, verbose)) }
   }
   if (thrown instanceof KonorError) {

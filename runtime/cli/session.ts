@@ -51,6 +51,7 @@ export async function openSession(command: Command): Promise<Session> {
       apiKey: typeof credential === 'string' ? credential : undefined,
       bearer: typeof credential === 'function' ? credential : undefined,
       message: settings.text('message'),
+      isForText: format === 'table' || format === 'wide',
       traceparent: process.env['TRACEPARENT'],
       timeoutMs: timeoutMs ?? waitMs,
       random: nodeRandom,

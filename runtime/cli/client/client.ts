@@ -10,12 +10,15 @@ import { followEvents, type Following } from '../../client/follow-events.ts'
 import { pagesOf } from '../../client/pages.ts'
 import { createRequester, jsonOf, type Query, type RequesterOptions } from '../../client/requester.ts'
 import { AWAY_MS_MAX, isAway, WHEN_BUSY } from '../../client/retry-rules.ts'
+import { withPrintableText } from './free-text.ts'
 
 export interface ClientOptions extends Omit<RequesterOptions, 'clock' | 'headers' | 'retries'> {
   /** The span of the program that started this one, whose trace is continued. */
   readonly traceparent?: string | undefined
   /** Why its writes are made. */
   readonly message?: string | undefined
+  /** Answers are printed as text, so control characters and line breaks in their free text are replaced. */
+  readonly isForText?: boolean
 }
 
 export interface Body {
@@ -60,8 +63,12 @@ export function createClient(options: ClientOptions): Client {
     headers: { traceparent, ...(given === undefined ? { tracestate: rootState(traceparent) } : {}) },
   })
   const { ask, centrals } = requester
+  const viewOf = async <View>(response: Response): Promise<View> => {
+    const view = await jsonOf<View>(response)
+    return options.isForText === true ? withPrintableText(view) : view
+  }
   const get = <View>(path: string, query: Query = {}): Promise<View> =>
-    ask({ path, query, index: requester.index() }, jsonOf<View>)
+    ask({ path, query, index: requester.index() }, viewOf<View>)
 
   return {
     get url() {
@@ -79,7 +86,7 @@ export function createClient(options: ClientOptions): Client {
       return items
     },
     write: <View>(method: string, path: string, { query = {}, body, headers = {} }: WriteOptions = {}) =>
-      ask({ method, path, query, body, headers, message: options.message }, jsonOf<View>),
+      ask({ method, path, query, body, headers, message: options.message }, viewOf<View>),
     stream: (path, query, lastEventId, signal) =>
       requester.open({
         path,

@@ -4,7 +4,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { WhoView } from '../../control/request-views.ts'
 import { isSafeWay } from '../../control/rest-terms.ts'
 import type { TerminalClient } from '../../identity/identity-provider.ts'
-import { printableText } from '../../ports/printable-text.ts'
+import { visibleText } from '../../ports/printable-text.ts'
 import type { Client } from '../client/client.ts'
 import { centralOf, type Login, loginOf, SavedLogin } from '../login/saved-login.ts'
 import { endpoint, openSession, type Session } from '../session.ts'
@@ -67,7 +67,7 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
   const { signIn } = await import('../login/sign-in.ts')
   const way = flags.device ? 'device' : flags.browser || port !== 0 ? 'browser' : undefined
   // Also with `-q`: nobody can sign in without the address.
-  const say = (text: string): void => void process.stderr.write(`${printableText(text)}\n`)
+  const say = (text: string): void => void process.stderr.write(`${visibleText(text)}\n`)
   const login = loginOf(url, provider, await signIn(provider, { way, port, timeoutMs, say }))
   if (login.token === '') throw new KonorError('KONOR_CLI_LOGIN', `${provider.issuer} gave no ID token`)
   // Before anything is kept: a sign-in that central refuses must not replace one that works.

@@ -1,0 +1,16 @@
+import test from 'ava'
+import { withPrintableText } from './free-text.ts'
+
+const HOSTILE = 'no\n\u001b[32mweb   steady\u001b[0m\r'
+
+test('text from a program loses its line breaks and colours, and values stay unchanged', t => {
+  const safe = String.raw`no | \u001b[32mweb   steady\u001b[0m\u000d`
+  const answer = {
+    items: [{ progress: { reason: HOSTILE }, processes: [{ said: HOSTILE }], findings: [HOSTILE] }],
+    entries: { reason: HOSTILE },
+  }
+  t.deepEqual(withPrintableText(answer), {
+    items: [{ progress: { reason: safe }, processes: [{ said: safe }], findings: [safe] }],
+    entries: { reason: HOSTILE },
+  })
+})

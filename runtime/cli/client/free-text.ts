@@ -1,0 +1,47 @@
+import { visibleText } from '../../ports/printable-text.ts'
+
+/** Fields of an answer that can hold the output of a program, an engine or a check. */
+const TEXT_FIELDS: ReadonlySet<string> = new Set([
+  'reason',
+  'reasons',
+  'said',
+  'waits',
+  'waitsFor',
+  'held',
+  'findings',
+  'summary',
+  'message',
+  'detail',
+  'process',
+  'instance',
+])
+/** Fields that hold configuration. Commands write these to files and pipes unchanged. */
+const VALUE_FIELDS: ReadonlySet<string> = new Set([
+  'value',
+  'entries',
+  'before',
+  'after',
+  'set',
+  'with',
+  'outputs',
+  'documents',
+  'schema',
+  'form',
+  'machine',
+  'chart',
+  'labels',
+])
+
+/** One line without control characters. A line break would let a program forge lines of our own output. */
+export function singleLine(text: string): string {
+  return visibleText(text.replaceAll(/\r?\n/g, ' | '))
+}
+
+/** An answer of central in which all free text is safe to print. */
+export function withPrintableText<Answer>(answer: Answer, field = ''): Answer {
+  if (typeof answer === 'string') return (TEXT_FIELDS.has(field) ? singleLine(answer) : answer) as Answer
+  if (typeof answer !== 'object' || answer === null || VALUE_FIELDS.has(field)) return answer
+  if (Array.isArray(answer)) return answer.map((item: unknown) => withPrintableText(item, field)) as Answer
+  const fields = Object.entries(answer).map(([name, value]) => [name, withPrintableText(value, name)])
+  return Object.fromEntries(fields) as Answer
+}
