@@ -1,6 +1,3 @@
-import { useRoute } from '../app/route.ts'
-import { Steer, type SteerVerb } from './steer.tsx'
-
 /** How something is: shape, word and colour, each of which is enough by itself. */
 
 /** `busy` goes on by itself; `waits` does not until a person acts. Each is also a class that sets the colour. */
@@ -108,29 +105,14 @@ export function Shape({ tone }: { readonly tone: Tone }) {
 const JOB = /(?<=\bjob )([0-9a-z]{26})\b/
 const COMMAND =
   /\b(konor rollout [a-z]+ \/?[a-z0-9](?:[\w./-]*\w)?|konor job cancel [0-9a-z]{26}(?: --abort)?|konor thaw)/
-const GOES_ON = /\bkonor rollout (promote|resume) (\/?[a-z0-9](?:[\w./-]*\w)?)/
 
-interface ReasonProps {
-  readonly text?: string | undefined
-  /** The buttons stand beside it already. */
-  readonly hasButtons?: boolean
-}
-
-/**
- * Why something is as it is, in central's words. A job that is named there is a link, and a command that lets a rollout
- * go on gets its button, but for the page of that group or deployment: it has its own.
- */
-export function Reason({ text = '', hasButtons = false }: ReasonProps) {
-  const { path } = useRoute()
-  const [, verb, of] = GOES_ON.exec(text) ?? []
-  const isOffered =
-    !hasButtons && of !== undefined && path !== `/groups/${of}` && path !== `/deployments${of}`
+/** Why something is as it is. Job ids become links. The text can quote a program, so it never produces a button. */
+export function Reason({ text = '' }: { readonly text?: string | undefined }) {
   return (
     <span class="reason">
       {text
         .split(JOB)
         .map((part, at) => (at % 2 === 1 ? <a href={`/jobs/${part}`}>{part}</a> : withCommands(part)))}
-      {isOffered && <Steer verb={verb as SteerVerb} of={of} />}
     </span>
   )
 }

@@ -55,6 +55,17 @@ export function Steer({ verb, of }: SteerProps) {
   )
 }
 
+/** Resume or Promote, when the rollout of a group waits for a person. */
+export function ContinueRollout({ group: { name, state, rollout, frozen } }: { readonly group: GroupView }) {
+  if (state === 'paused') return <Steer verb="resume" of={name} />
+  return rollout?.needsPerson === true && frozen === undefined ? <Steer verb="promote" of={name} /> : null
+}
+
+/** Promote, when a deployment waits for a person. */
+export function ContinueDeployment({ of }: { readonly of: DeploymentView | undefined }) {
+  return of?.actions.includes('promote') === true ? <Steer verb="promote" of={of.path} /> : null
+}
+
 interface EffectProps extends SteerProps {
   readonly path: string
   readonly saw: (seen: Seen | undefined) => void

@@ -64,7 +64,7 @@ function Summary({ of: { state, version, reason, until, counts } }: Of) {
   return (
     <div role="status">
       <p>
-        Version {version} {state !== 'none' && <Status is={state} />} <Reason text={reason} hasButtons />{' '}
+        Version {version} {state !== 'none' && <Status is={state} />} <Reason text={reason} />{' '}
         {until !== undefined && <Time at={until} />}
       </p>
       <p class="quiet">{some.map(([is, count]) => `${count} ${is}`).join(', ')}</p>
@@ -129,7 +129,7 @@ function Behind({ of: { deployments } }: Of) {
       columns={[
         { title: 'Not upgraded', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
         { title: 'Is', cell: ({ is }) => <Status is={is} /> },
-        { title: 'Why', cell: ({ reason }) => <Reason text={reason} hasButtons /> },
+        { title: 'Why', cell: ({ reason }) => <Reason text={reason} /> },
       ]}
     />
   )

@@ -156,7 +156,7 @@ function Facts({ of }: Of) {
       </p>
       {of.behind !== undefined && (
         <p>
-          Its version: <Reason text={of.behind.reason} hasButtons />
+          Its version: <Reason text={of.behind.reason} />
         </p>
       )}
       <p>

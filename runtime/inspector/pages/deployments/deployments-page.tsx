@@ -10,6 +10,7 @@ import { go, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
+import { ContinueDeployment } from '../../parts/steer.tsx'
 import { type Column, Table, useAddressText } from '../../parts/table.tsx'
 import { deploymentHref, namesText, offerHref } from '../../parts/words.ts'
 import { DeploymentStatus, isAnyUnderWay, sentenceOf, totalOf } from './deployment-status.tsx'
@@ -48,7 +49,15 @@ const columns: readonly Column<DeploymentView>[] = [
   { title: 'State', cell: one => <DeploymentStatus of={one} /> },
   { title: 'Offer', cell: one => <OfferVersion of={one} /> },
   { title: 'Groups', cell: one => namesText(one.for, 2) },
-  { title: 'Why', cell: one => <Reason text={sentenceOf(one)} /> },
+  {
+    title: 'Why',
+    cell: one => (
+      <>
+        <Reason text={sentenceOf(one)} />
+        <ContinueDeployment of={one} />
+      </>
+    ),
+  },
 ]
 
 /** Central filters, counts and sorts: the page holds the rows that it shows, however many there are. */

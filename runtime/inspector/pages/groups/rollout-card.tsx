@@ -1,6 +1,7 @@
 import type { GroupView } from '../../../control/views.ts'
 import { countedNodes, spreadOf } from '../../../kinds/group/spread.ts'
 import { Reason, Status } from '../../parts/status.tsx'
+import { ContinueRollout } from '../../parts/steer.tsx'
 import { useNow } from '../../parts/time.tsx'
 import { clockTime, plural, span } from '../../parts/words.ts'
 
@@ -54,6 +55,7 @@ export function RolloutCard({
       {(reason ?? waitsFor) !== undefined && (
         <p class="why">
           <Reason text={reason ?? waitsFor} />
+          {isLinked && <ContinueRollout group={group} />}
         </p>
       )}
       {until !== undefined && <Until at={until} />}

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { DeploymentOutcome } from '../../../control/deployment-views.ts'
+import type { DeploymentOutcome, DeploymentView } from '../../../control/deployment-views.ts'
 import type { PlanView } from '../../../control/reads.ts'
 import type { GroupOutcome, GroupView, JobView, StepView } from '../../../control/views.ts'
 import { canKeepRunning } from '../../../kinds/group/held.ts'
@@ -13,7 +13,7 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { LongTable, Table } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
-import { Steer } from '../../parts/steer.tsx'
+import { ContinueDeployment, Steer } from '../../parts/steer.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, deploymentHref, namesText } from '../../parts/words.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
@@ -138,6 +138,10 @@ export function JobPage({ id }: { readonly id: string }) {
   )
 }
 
+function PendingDeployment({ path }: { readonly path: string }) {
+  return <ContinueDeployment of={useResource<DeploymentView>(deploymentHref(path)).data} />
+}
+
 function Deployments({ outcomes }: { readonly outcomes: readonly DeploymentOutcome[] }) {
   return (
     <Panel title="Deployments">
@@ -149,7 +153,15 @@ function Deployments({ outcomes }: { readonly outcomes: readonly DeploymentOutco
         columns={[
           { title: 'Deployment', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
           { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
-          { title: 'Why', cell: ({ reason }) => <Reason text={reason} /> },
+          {
+            title: 'Why',
+            cell: ({ path, outcome, reason }) => (
+              <>
+                <Reason text={reason} />
+                {outcome === 'pending' && <PendingDeployment path={path} />}
+              </>
+            ),
+          },
           {
             title: 'Outputs',
             cell: ({ rollout }) => rollout !== undefined && <a href={`/jobs/${rollout}`}>their rollout</a>,

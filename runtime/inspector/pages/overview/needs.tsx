@@ -108,7 +108,7 @@ function Subject({ kind, of }: CaseProps) {
   return href === undefined ? <>{text}</> : <a href={href}>{text}</a>
 }
 
-function Why({ kind, of: { reason, waits, nodes = [], held = [], verbs } }: CaseProps) {
+function Why({ kind, of: { reason, waits, nodes = [], held = [] } }: CaseProps) {
   if (kind.startsWith('request-')) return null
   // A node that is named as `NODE: REASON` is a link.
   const parts = reason.split(/([^\s:;]+)(?=: )/)
@@ -123,14 +123,10 @@ function Why({ kind, of: { reason, waits, nodes = [], held = [], verbs } }: Case
   )
   return (
     <>
-      {reason !== '' && (
-        <p class="why">
-          {nodes.length > 0 ? linked : <Reason text={reason} hasButtons={verbs !== undefined} />}
-        </p>
-      )}
+      {reason !== '' && <p class="why">{nodes.length > 0 ? linked : <Reason text={reason} />}</p>}
       {waits !== undefined && (
         <p>
-          <Reason text={waits} hasButtons />
+          <Reason text={waits} />
         </p>
       )}
       {held.slice(0, KEYS_MAX).map(({ path, pinned, head }) => (

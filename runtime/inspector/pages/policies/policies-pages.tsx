@@ -7,6 +7,7 @@ import { Statechart } from '../../chart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
+import { ContinueRollout } from '../../parts/steer.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { valueText } from '../../parts/words.ts'
 import { Draft } from './draft.tsx'
@@ -152,6 +153,7 @@ function Users({ name, groups }: { readonly name: string; readonly groups: reado
                 rolls out revision {group.rollout?.revision}, now in <strong>{group.rollout?.phase}</strong>
                 <p class="quiet">
                   <Reason text={group.rollout?.waitsFor} />
+                  <ContinueRollout group={group} />
                 </p>
               </>
             )}
