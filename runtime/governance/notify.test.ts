@@ -148,3 +148,17 @@ test('a webhook that could not be reached safely is refused where it is declared
       body: { errors: [{ pointer: '/spec/notify/0/url' }] },
     })
 })
+
+test('a webhook receives only the paths of its own Namespace', async t => {
+  const { got, url } = await receiver(t)
+  const { first, person } = await governed(t)
+  const namespace = (name: string): string =>
+    `Namespace /${name} { roles: { editor: [devs] }, notify: [{ url: ${url}/${name} }] }`
+  await first('POST', 'apply', manifests(namespace('shop'), namespace('bank')))
+  const changes = ['/shop/app', '/bank/app'].map(path => ({ path, set: { limit: 2 } }))
+  await (
+    await person('ana', 'devs')
+  )('POST', 'requests', { changes, submit: true })
+  await pollUntil('both webhooks were called', () => new Set(got.map(({ path }) => path)).size === 2)
+  for (const { path, body } of got) t.deepEqual(JSON.parse(body).request.changes, [`${path}/app`])
+})

@@ -1,7 +1,9 @@
+import { type Address, restOf } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Notice } from '../../actors/notice/chart.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { groupPaths } from './access.ts'
 import { namespacesOf } from './namespaces.ts'
 import type { NotifySpec } from './vocabulary.ts'
 
@@ -33,6 +35,20 @@ export function noticeTargets(view: StateView, paths: readonly string[]): readon
     }
   }
   return [...targets.values()]
+}
+
+/**
+ * A notice as its webhook may receive it: with only the paths and groups of the Namespaces that name the webhook.
+ * A request can span several Namespaces, and each has its own webhooks.
+ */
+export function visibleTo(view: StateView, notice: Notice): Notice {
+  const isOwn = (change: string): boolean => {
+    const paths = change.startsWith('/') ? [change] : groupPaths(view, restOf(change as Address))
+    return noticeTargets(view, paths).some(({ target }) => target === notice.target) || paths.some(isBelow)
+  }
+  const isBelow = (path: string): boolean =>
+    namespacesOf(view, path).some(one => one.path === notice.namespace)
+  return { ...notice, changes: notice.changes.filter(isOwn) }
 }
 
 /**

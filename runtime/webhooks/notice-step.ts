@@ -1,6 +1,6 @@
 import type { Notice } from '../../actors/notice/chart.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { notifyNamed } from '../governance/notify.ts'
+import { notifyNamed, visibleTo } from '../governance/notify.ts'
 import type { Effect, StateView } from '../kernel/kernel-state.ts'
 import type { CancelTimer } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -75,7 +75,10 @@ function letterFor(options: NoticeStepOptions, { data }: Effect, deliveryId: str
   if (hosts !== undefined && !hosts.includes(url.host) && !hosts.includes(url.hostname))
     throw gone(`this central sends nothing to ${url.host}, as ${namespace} wants: see --notify-host`)
   const about = { deliveryId, cluster: cluster(), ...(publicUrl === undefined ? {} : { publicUrl }) }
-  return { webhook: { id: target, url }, body: noticeBody(notice, notify.as ?? 'json', about) }
+  return {
+    webhook: { id: target, url },
+    body: noticeBody(visibleTo(view, notice), notify.as ?? 'json', about),
+  }
 }
 
 /** Anything else that is wrong is for the delivery to say. */
