@@ -4,7 +4,9 @@ import { hasEnded } from '../control/job-end.ts'
 import type { JobView } from '../control/views.ts'
 import { PREFER_WAIT_SECONDS_MAX } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
+import { readerOf } from './consistency.ts'
 import { sendProblem } from './error-handler.ts'
+import { redactJob } from './redact.ts'
 
 /**
  * Answers a write: 202 with the job, or, when the caller prefers to wait, 200 when it succeeded in time and 422 when
@@ -18,11 +20,12 @@ export async function answerJob(
 ): Promise<FastifyReply> {
   reply.header('Location', `/api/v1/jobs/${encodeURIComponent(accepted.id)}`)
   const waitSeconds = preferredWaitSeconds(request.headers['prefer'])
-  if (waitSeconds === undefined) return reply.status(202).send(accepted)
+  if (waitSeconds === undefined)
+    return reply.status(202).send(redactJob(readerOf(context, request), accepted))
   reply.header('Preference-Applied', `wait=${waitSeconds}`)
   const { warnings } = accepted
   const ended = await waitUntilClosing(context, accepted, waitSeconds * 1000)
-  const job = warnings === undefined ? ended : { ...ended, warnings }
+  const job = redactJob(readerOf(context, request), warnings === undefined ? ended : { ...ended, warnings })
   if (!hasEnded(job.state)) return reply.status(202).send(job)
   if (job.state === 'succeeded') return reply.status(200).send(job)
   const why = job.reason ?? 'see `groups` for each outcome'

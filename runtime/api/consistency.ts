@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { INDEX_WAIT_MS_MAX } from '../control/rest-terms.ts'
-import type { StateReads } from '../control/reads.ts'
+import type { AccessReads, StateReads } from '../control/reads.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import { integer, type Schema } from '../manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'
@@ -84,11 +84,14 @@ export async function readsAt(
 ): Promise<StateReads> {
   const { at } = request.query as { readonly at?: number }
   const reads = at === undefined ? context.control : await context.control.at(at, untilGone(context, reply))
-  return guardReads(reads, readerOf(context, request))
+  return guardReads(reads, readerOf({ control: reads }, request))
 }
 
 /** What the sender of a request may look at: rights are those of now, also for what was. */
-export function readerOf({ control }: Pick<ApiContext, 'control'>, request: FastifyRequest): Reader {
+export function readerOf(
+  { control }: { readonly control: Pick<AccessReads, 'readerOf'> },
+  request: FastifyRequest,
+): Reader {
   recordAccessStep(request, 'reader')
   return control.readerOf(admittedOf(request).principal)
 }

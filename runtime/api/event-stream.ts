@@ -19,8 +19,8 @@ interface Stream {
   readonly signal: AbortSignal
   /** Whether its reader still may; asked when a key was revoked, and at each heartbeat. */
   readonly mayRead: () => boolean
-  /** Whether an event tells of what is kept from its reader. */
-  readonly isKept: (event: EventView) => boolean
+  /** The event as its reader may see it; undefined when it is hidden. */
+  readonly redact: (event: EventView | ResetView) => EventView | ResetView | undefined
   readonly group: string | undefined
   /** Whether each event names its type as the type of the message, too. */
   readonly isTyped: boolean
@@ -46,15 +46,15 @@ export async function streamEvents(stream: Stream): Promise<void> {
   try {
     for await (const event of stream.events) {
       if (signal.aborted || (isRevocation(event) && !mayRead())) break
-      const isLeftOut =
-        !('reset' in event) && ((group !== undefined && !concernsGroup(event, group)) || stream.isKept(event))
-      if (isLeftOut) {
+      const isWanted = 'reset' in event || group === undefined || concernsGroup(event, group)
+      const visible = isWanted ? stream.redact(event) : undefined
+      if (visible === undefined) {
         passedId = event.id
         continue
       }
       passedId = undefined
       metrics.count('konor_events_sent_total', {})
-      if (!raw.write(eventFrame(event, isTyped))) await drained(stream)
+      if (!raw.write(eventFrame(visible, isTyped))) await drained(stream)
     }
   } catch (error) {
     if (signal.aborted) return

@@ -1,9 +1,9 @@
 import { type DeploymentView, isAsOrdered } from '../control/deployment-views.ts'
 import type { DeploymentReads, PlatformReads, StateReads } from '../control/reads.ts'
-import type { JobView } from '../control/views.ts'
 import { kept } from '../governance/reader.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import { isSealed } from '../sealing/sealed-value.ts'
+import { redactJob } from './redact.ts'
 
 type Guarded = DeploymentReads & PlatformReads & Pick<StateReads, 'job' | 'jobs'>
 
@@ -32,25 +32,16 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     quotas: page => reads.quotas(page, isOpen),
     teamQuotas: (team, page) => reads.teamQuotas(team, page, isOpen),
     teamRoles: team => reads.teamRoles(team, isOpen),
-    job: id => hideOrders(reader, reads.job(id, reader.seesJob)),
+    job: id => redactJob(reader, reads.job(id, reader.seesJob)),
     jobs(page, filter) {
       const { items, next } = reads.jobs(page, filter, reader.seesJob)
-      return { items: items.map(one => hideOrders(reader, one)), next }
+      return { items: items.map(one => redactJob(reader, one)), next }
     },
     jobLog(id) {
       if (reads.job(id).deployments?.some(({ path }) => !isOpen(path))) throw kept(`the log of job ${id}`)
       return reads.jobLog(reads.job(id, reader.seesJob).id)
     },
   }
-}
-
-/** A job without what engines said of deployments that are kept from somebody. */
-function hideOrders(reader: Reader, job: JobView): JobView {
-  const { reason: _, deployments = [], ...rest } = job
-  const shown = deployments.filter(({ path }) => reader.may('viewer', path))
-  if (shown.length === deployments.length) return job
-  const steps = job.plan.steps.filter(({ target }) => !reader.isKept(target))
-  return { ...rest, plan: { ...job.plan, steps }, deployments: shown }
 }
 
 function hideOthers(reader: Reader, { overridden, ...rest }: DeploymentView): DeploymentView {

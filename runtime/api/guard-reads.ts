@@ -1,15 +1,18 @@
-import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts'
+import { type Address, addressNamed, kindOf, restOf } from '../../actors/vocabulary/address.ts'
+import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
-import type { DiffView, PlanView, StateReads } from '../control/reads.ts'
+import type { DiffView, Keep, PlanView, StateReads } from '../control/reads.ts'
 import type { RequestView } from '../control/request-views.ts'
-import type { DocumentView, GroupView, RevisionView } from '../control/views.ts'
+import type { DocumentView, Page, PathView, RunningView } from '../control/views.ts'
 import { notifyIn } from '../governance/notify.ts'
 import { kept } from '../governance/reader.ts'
 import type { Reader } from '../governance/vocabulary.ts'
 import type { Plan } from '../planner/plan.ts'
 import { hostOf, shownAddress } from '../sealing/sealed-address.ts'
 import { guardDeployments } from './guard-deployments.ts'
+import { redactGroup, redactGroupNode, redactNode, redactRevision, redactVersion } from './redact.ts'
 
 /**
  * Reads as a person may do them: what a namespace keeps from them is refused, and lists leave it out before they are
@@ -17,16 +20,17 @@ import { guardDeployments } from './guard-deployments.ts'
  */
 export function guardReads(reads: StateReads, reader: Reader): StateReads {
   const actors: StateReads['actors'] = (page, filter) =>
-    reads.actors(page, { ...filter, keep: address => !reader.isKept(address) })
+    reads.actors(page, { ...filter, keep: address => reader.sees(address) })
   const document: StateReads['document'] = (kind, name) => {
     if (isPath(name)) demandPath(reader, name)
     // As in the catalog, an offer for other teams is not found.
     if (kind === 'offer') always.offer(name)
+    demandListed(reader, kind, name)
     return hideWebhooks(reader, kind, reads.document(kind, name))
   }
   const documents: StateReads['documents'] = (kind, page) => {
     const { items, next } = reads.documents(kind, page, name =>
-      kind === 'offer' ? reader.seesOffer(name) : !isPath(name) || reader.may('viewer', name),
+      kind === 'offer' ? reader.seesOffer(name) : reader.sees(addressNamed(kind, name)),
     )
     return { items: items.map(one => hideWebhooks(reader, kind, one)), next }
   }
@@ -42,6 +46,7 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     read: (group: string, ...rest: Rest) => Promise<Result>,
   ) => {
     return async (group: string, ...rest: Rest): Promise<Result> => {
+      demandListed(reader, 'group', group)
       demandGroup(reads, reader, group)
       const found = await read(group, ...rest)
       // An older revision may have layered paths that the group does not list any more.
@@ -50,27 +55,81 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     }
   }
   return over(reads, {
-    key: ofPath(reads.key),
-    path: ofPath(reads.path),
-    history: ofPath(reads.history),
-    changes: ofPath(reads.changes),
+    async key(path, key, version) {
+      return withListedGroups(reader, await ofPath(reads.key)(path, key, version))
+    },
+    path: async (path, version) => withListedGroups(reader, await ofPath(reads.path)(path, version)),
+    history: (path, page) => mapPage(ofPath(reads.history)(path, page), one => redactVersion(reader, one)),
+    async changes(path, page, key) {
+      return mapPage(await ofPath(reads.changes)(path, page, key), one => redactVersion(reader, one))
+    },
     paths: (prefix, page) => reads.paths(prefix, page, path => reader.may('viewer', path)),
     findKeys: (words, limit) => reads.findKeys(words, limit, path => reader.may('viewer', path)),
-    group: name => hidePins(reader, reads.group(name)),
-    groups: page => {
-      const { items, next } = reads.groups(page)
-      return { items: items.map(one => hidePins(reader, one)), next }
-    },
-    groupRevisions: (name, page) => {
-      const { items, next } = reads.groupRevisions(name, page)
-      return { items: items.map(one => hideRevisionPins(reader, one)), next }
-    },
+    ...guardFleet(reads, reader),
     effective: ofGroup(reads.effective),
     groupDiff: ofGroup(reads.groupDiff),
     // A job that is kept from the reader is not found.
     jobPlan: async id => shownPlan(reads, reader, await reads.jobPlan(always.job(id).id)),
     ...always,
   })
+}
+
+/** Groups, nodes and policies. */
+function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
+  const group = (name: string): string => demandListed(reader, 'group', name)
+  return {
+    group: name => redactGroup(reader, reads.group(group(name))),
+    groups: page => mapPage(reads.groups(page, listed(reader, 'group')), one => redactGroup(reader, one)),
+    groupRevisions: (name, page) =>
+      mapPage(reads.groupRevisions(group(name), page), one => redactRevision(reader, name, one)),
+    groupNodes: (name, page, filter) =>
+      mapPage(reads.groupNodes(group(name), page, filter), one => redactGroupNode(reader, name, one)),
+    oddNodes: name => reads.oddNodes(group(name)).map(one => redactGroupNode(reader, name, one)),
+    node: name => redactNode(reader, reads.node(demandListed(reader, 'node', name))),
+    nodes: page => mapPage(reads.nodes(page, listed(reader, 'node')), one => redactNode(reader, one)),
+    nodeBriefs: () => reads.nodeBriefs().filter(({ name }) => listed(reader, 'node')(name)),
+    nodeMap(query) {
+      if (query.group !== undefined) group(query.group)
+      return reads.nodeMap(query, address => reader.sees(address))
+    },
+    policy: name => reads.policy(demandListed(reader, 'policy', name)),
+    policies: page => reads.policies(page, listed(reader, 'policy')),
+  }
+}
+
+function mapPage<Item>({ items, next }: Page<Item>, change: (item: Item) => Item): Page<Item> {
+  return { items: items.map(change), next }
+}
+
+/** The filter for a list of one kind. */
+export function listed(reader: Reader, kind: string): Keep {
+  return name => reader.sees(addressNamed(kind, name))
+}
+
+/** Returns the name. A hidden resource is reported as not found. */
+export function demandListed(reader: Reader, kind: string, name: string): string {
+  if (listed(reader, kind)(name)) return name
+  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ${kind} ${name} that your roles let you see`)
+}
+
+/** Cluster-wide state is for every caller, or with strict access for operators only. */
+export function demandClusterWide(reader: Reader, what: string): void {
+  if (reader.isStrict) throw kept(what)
+}
+
+/** A ConfigSet names the groups that run other versions of it. */
+function withListedGroups<View extends Pick<PathView, 'running' | 'startsFrom'>>(
+  reader: Reader,
+  view: View,
+): View {
+  const filter = (versions: readonly RunningView[]) =>
+    versions.map(one => ({ ...one, groups: one.groups.filter(listed(reader, 'group')) }))
+  const { running, startsFrom } = view
+  return {
+    ...view,
+    ...(running && { running: filter(running) }),
+    ...(startsFrom && { startsFrom: filter(startsFrom) }),
+  }
 }
 
 /** Copying would lose the reads of a central whose role may change: they are looked up at each call. */
@@ -108,7 +167,7 @@ export function shownPlan(reads: Pick<StateReads, 'group'>, reader: Reader, view
 export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff: DiffView): DiffView {
   for (const { address, changes } of diff.documents ?? []) {
     const path = `/${restOf(address as Address)}`
-    if (reader.isKept(address)) throw kept(address.startsWith('offer/') ? address : path)
+    if (reader.isKept(address)) throw kept(reader.isKept(path) && !reader.isStrict ? path : address)
     const tellsWebhooks =
       kindOf(address as Address) === 'namespace' && changes.some(({ key }) => key === 'notify')
     if (tellsWebhooks && !reader.may('admin', path)) throw kept(`the webhooks of ${path}`)
@@ -119,7 +178,8 @@ export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff
     .filter(one => isClosed(reads, reader, one.group) || reader.isKept(sourcesIn({ groups: [one] })))
     .map(({ group }) => group)
   if (hidden.length === 0) return diff
-  return { ...diff, groups: diff.groups.filter(({ group }) => !hidden.includes(group)), hidden }
+  const groups = diff.groups.filter(({ group }) => !hidden.includes(group))
+  return { ...diff, groups, hidden: hidden.filter(group => !reader.isKept(groupAddress(group))) }
 }
 
 /** The difference that a request makes, without the paths that are kept from somebody who has a say in others. */
@@ -147,17 +207,15 @@ function demandGroup(reads: Pick<StateReads, 'group'>, reader: Reader, group: st
   if (isClosed(reads, reader, group)) throw kept(`the configuration of group ${group}`)
 }
 
-/** Whether a group layers, or runs, a path that the reader may not see. A group that is not there yet does not. */
+/** Whether the reader may not read the configuration of a group. A group that does not exist yet is open. */
 function isClosed(reads: Pick<StateReads, 'group'>, reader: Reader, group: string): boolean {
-  return pathsOf(reads, group).some(path => !reader.may('viewer', path))
-}
-
-function pathsOf(reads: Pick<StateReads, 'group'>, group: string): readonly string[] {
+  if (reader.reads(groupAddress(group))) return false
   try {
-    const { sets, committed } = reads.group(group)
-    return [...sets, ...Object.keys(committed?.pins ?? {})]
-  } catch {
-    return []
+    reads.group(group)
+    return true
+  } catch (thrown) {
+    if (isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')) return false
+    throw thrown
   }
 }
 
@@ -169,23 +227,6 @@ function sourcesIn(view: unknown): string[] {
   }
   const changed = groups.flatMap(({ changes }) => changes.flatMap(one => one.from ?? []))
   return [...Object.values(from), ...changed]
-}
-
-/** A group without versions and digests of paths that are kept from somebody. That it layers them is for everyone. */
-export function hidePins(reader: Reader, group: GroupView): GroupView {
-  const { committed, candidate, previous, held } = group
-  return {
-    ...group,
-    committed: committed && hideRevisionPins(reader, committed),
-    ...(candidate === undefined ? {} : { candidate: hideRevisionPins(reader, candidate) }),
-    ...(previous === undefined ? {} : { previous: hideRevisionPins(reader, previous) }),
-    held: held.filter(({ path }) => reader.may('viewer', path)),
-  }
-}
-
-function hideRevisionPins(reader: Reader, revision: RevisionView): RevisionView {
-  const pins = Object.entries(revision.pins).filter(([path]) => reader.may('viewer', path))
-  return { ...revision, pins: Object.fromEntries(pins) }
 }
 
 /**

@@ -2,6 +2,7 @@ import { EventEmitter, once } from 'node:events'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { apiKeyDigest } from '../control/access-views.ts'
+import { SEES_ALL } from '../governance/reader.ts'
 import type { ManifestSource } from '../manifest/manifest-document.ts'
 import type { Caller } from '../control/caller.ts'
 import type { Control } from '../control/control.ts'
@@ -213,14 +214,7 @@ export function createMemoryControl() {
     thaw: async () => void (frozen = false),
     announce: async addresses => ({ addresses, linked: 0, unlinked: [] }),
     frozen: () => frozen,
-    readerOf: () => ({
-      seesAll: true,
-      may: () => true,
-      sightOf: () => 'all',
-      seesOffer: () => true,
-      seesJob: () => true,
-      isKept: () => false,
-    }),
+    readerOf: () => SEES_ALL,
     index: () => `1-${seq}`,
     async waitForIndex(index, timeoutMs) {
       const deadline = AbortSignal.timeout(timeoutMs)

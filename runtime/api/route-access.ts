@@ -6,7 +6,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
  * - `public`: needs no credentials.
  * - `authenticated`: any valid credential is enough. The answer holds nothing that belongs to a team.
  * - `filtered`: the handler builds the answer with the caller's `Reader` (`readerOf` or `readsAt`).
- * - `command`: the handler passes the caller to `Control` (`callerOf`), which authorizes the command.
+ * - `command`: the handler passes the caller on (`callerOf`), and central authorizes the operation.
  * - `filtered-command`: both of the above.
  */
 export type Access = 'public' | 'authenticated' | 'filtered' | 'command' | 'filtered-command'

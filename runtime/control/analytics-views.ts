@@ -116,13 +116,13 @@ export interface HealthRange {
 export interface AnalyticsReads {
   nodeHealth(name: string, range: HealthRange): Promise<NodeHealthView>
   /** Every node as it is now, by name, or the worst first. */
-  fleetHealth(page: PageRequest, order: FleetOrder): Page<VitalsView>
-  versions(page: PageRequest): Page<VersionShareView>
-  platforms(page: PageRequest): Page<PlatformShareView>
+  fleetHealth(page: PageRequest, order: FleetOrder, keep?: (node: string) => boolean): Page<VitalsView>
+  versions(page: PageRequest, keep?: (node: string) => boolean): Page<VersionShareView>
+  platforms(page: PageRequest, keep?: (node: string) => boolean): Page<PlatformShareView>
   /** Alerts, the newest first. */
   alerts(
     page: PageRequest,
     filter: { readonly state?: string; readonly kind?: string },
-    keep?: (subject: string) => boolean,
+    keep?: (address: string) => boolean,
   ): Page<AlertView>
 }

@@ -23,7 +23,7 @@ export interface FleetControl {
   rotateGossipKey(caller: Caller): Promise<GossipView>
   fleetDiff(): Promise<FleetDiffView>
   /** Applications from Git on all servers, as their agents told them last. */
-  apps(page: PageRequest): Page<AppView>
+  apps(page: PageRequest, keep?: (node: string) => boolean): Page<AppView>
   app(node: string, name: string): AppView
   /** Goes back, follows the repository again, or tries again; resolves when the server has taken it. */
   steerApp(

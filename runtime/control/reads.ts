@@ -42,6 +42,9 @@ import type {
 } from './views.ts'
 import type { UpgradeView } from './upgrade-views.ts'
 
+/** Filters a list by name, before it is counted and cut into pages. */
+export type Keep = (name: string) => boolean
+
 /** What can be asked of any state: the present one, or one that was. */
 export interface StateReads extends DeploymentReads, UpgradeReads, PlatformReads {
   /** A job that `keep` leaves out is as if it were not there. */
@@ -65,7 +68,7 @@ export interface StateReads extends DeploymentReads, UpgradeReads, PlatformReads
   /** The same with what each version changed, and what became of it; fewer at once. With a key, its changes alone. */
   changes(path: string, page: PageRequest, key?: string): Promise<Page<HistoryView>>
   group(name: string): GroupView
-  groups(page: PageRequest): Page<GroupView>
+  groups(page: PageRequest, keep?: Keep): Page<GroupView>
   groupRevisions(name: string, page: PageRequest): Page<RevisionView>
   groupDiff(name: string, from: number, to: number): Promise<DiffView>
   /** `awaited`: only those in trouble or on their way. */
@@ -74,11 +77,11 @@ export interface StateReads extends DeploymentReads, UpgradeReads, PlatformReads
   oddNodes(name: string): readonly GroupNodeView[]
   effective(name: string, revision?: number): Promise<EffectiveView>
   node(name: string): NodeView
-  nodes(page: PageRequest): Page<NodeView>
-  nodeMap(query: NodeMapQuery): NodeMapView
+  nodes(page: PageRequest, keep?: Keep): Page<NodeView>
+  nodeMap(query: NodeMapQuery, keep?: (address: string) => boolean): NodeMapView
   nodeBriefs(): readonly NodeBrief[]
   policy(name: string): PolicyView
-  policies(page: PageRequest): Page<PolicyView>
+  policies(page: PageRequest, keep?: Keep): Page<PolicyView>
   /** A plain document by its kind (`team`) and its name or path. */
   document(kind: string, name: string): DocumentView
   documents(kind: string, page: PageRequest, keep?: (name: string) => boolean): Page<DocumentView>
@@ -137,8 +140,8 @@ export interface AccessReads {
   /** Why a principal may not change what stands at an address, as `hindranceAt` has it. */
   hindrance(principal: string, about: string): string | undefined
   stepHindrances(principal: string, request: string): StepHindrances
-  tokens(page: PageRequest): Page<TokenView>
-  apiKeys(page: PageRequest): Page<ApiKeyView>
+  tokens(page: PageRequest, keep?: Keep): Page<TokenView>
+  apiKeys(page: PageRequest, keep?: Keep): Page<ApiKeyView>
 }
 
 /** What happened, and what happens next: these read the journal or wait for it. */
@@ -154,7 +157,7 @@ export interface JournalReads {
   /** What the journal tells of an actor, newest first: its events, and audit entries about it. */
   actorEvents(address: string, page: HistoryRequest): Promise<Page<EventView>>
   /** All that central knew after record `seq`. As for `actor`, that is a replay; those of late are kept for a while. */
-  at(seq: number, signal?: AbortSignal): Promise<StateReads>
+  at(seq: number, signal?: AbortSignal): Promise<StateReads & Pick<AccessReads, 'readerOf'>>
   /** The records around a sequence, the oldest first; around the newest one when undefined. */
   records(around: number | undefined, limit: number): Promise<RecordsView>
   /** The record that was the newest at a time of the wall clock. Throws for the future, and for what is not kept. */

@@ -1,7 +1,7 @@
 import type { JobContext } from '../../actors/job/context.ts'
 import type { OfferSpec } from '../../actors/stack/offer.ts'
 import { type Address, addressNamed, hasKind, kindOf, restOf } from '../../actors/vocabulary/address.ts'
-import { stackAddress } from '../../actors/vocabulary/addresses.ts'
+import { CLUSTER, groupAddress, stackAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
 import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
@@ -9,16 +9,30 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Wording } from '../../actors/request/chart.ts'
+import { builtInPolicies } from '../../policies/built-in.ts'
+import { isStrict, ownerOf } from './access.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
 import { EVERYONE, isPerson, type Person, personOf } from './person.ts'
+import {
+  GROUP_KINDS,
+  jobSubjects,
+  OWNABLE_KINDS,
+  type ResourcePaths,
+  resourcePaths,
+} from './resource-paths.ts'
 import type { Reader, Role, RoleAt, Sight } from './vocabulary.ts'
 
-const SEES_ALL: Reader = {
+export const SEES_ALL: Reader = {
   seesAll: true,
+  isStrict: false,
   may: () => true,
   sightOf: () => 'all',
   seesOffer: () => true,
   seesJob: () => true,
+  sees: () => true,
+  reads: () => true,
+  isClusterWide: () => false,
+  isSelf: () => false,
   isKept: () => false,
 }
 /** Kinds whose addresses end with a path. */
@@ -26,51 +40,160 @@ const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schem
 /** Addresses that belong to an offer, with its name. */
 const OF_OFFER = /^(?:offer|upgrade|policy-run\/offer(?=\/[^/]+\/))\/([^/]+)/
 
-/** Who sees what is said here alone; lists, counts, events and refusals ask a reader. */
-export function readerOf(view: StateView, principal: string): Reader {
-  const governed = namespacePaths(view)
+/** Fields that name who did something. A resource is not hidden because of its author. */
+const AUTHOR_FIELDS: ReadonlySet<string> = new Set(['actor', 'author', 'by'])
+const IDENTITY_KINDS: ReadonlySet<string> = new Set(['key', 'person', 'team'])
+
+/**
+ * Decides what a caller may see. Lists, counts, events and refusals all ask a reader.
+ *
+ * @param past the state that is read, when that is not the present. Roles always come from `view`.
+ */
+export function readerOf(view: StateView, principal: string, past?: StateView): Reader {
   // Every key may change every offer then, so `for` only chooses what its lists show.
-  if (governed.length === 0)
+  if (namespacePaths(view).length === 0 && !isStrict(view))
     return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
   const person = personOf(view, principal)
-  if (person.isOperator) return SEES_ALL
-  const may = (role: Role, path: string): boolean => {
-    const namespaces = namespacesOf(view, path)
-    return namespaces.length === 0 || isAtLeast(roleIn(namespaces, person), role)
+  return person.isOperator ? SEES_ALL : new RoleReader(view, person, past)
+}
+
+/** The reader of a caller who is no operator. Members are arrow functions because callers pass them as filters. */
+class RoleReader implements Reader {
+  readonly seesAll: boolean
+  readonly isStrict: boolean
+  readonly #view: StateView
+  readonly #past: StateView | undefined
+  readonly #person: Person
+
+  constructor(view: StateView, person: Person, past: StateView | undefined) {
+    this.#view = view
+    this.#past = past
+    this.#person = person
+    this.isStrict = isStrict(view)
+    this.seesAll =
+      !this.isStrict &&
+      namespacePaths(view).every(this.#isViewer) &&
+      view.list('offer').every(record => this.#isOffered(contextOf(record).name))
   }
-  const seesOffer = (name: string): boolean => {
-    const offer = offerAt(view, name)
-    // Of a deleted offer the state does not say any more whom it was for.
-    return offer === undefined || (!offer.head.deleted && isFor(person, offer.spec))
+
+  readonly may = (role: Role, path: string): boolean => {
+    const namespaces = namespacesOf(this.#view, path)
+    return namespaces.length === 0 || isAtLeast(roleIn(namespaces, this.#person), role)
   }
-  const seesJob = ({ by, groups, touched, stacks = [], documents = [] }: JobContext): boolean => {
-    const subjects = [...touched, ...stacks, ...documents.map(({ address }) => address)]
-    if (groups.length > 0 || subjects.length === 0 || !subjects.every(isKept)) return true
-    return personOf(view, by).identity === person.identity
+
+  readonly #isViewer = (path: string): boolean => this.may('viewer', path)
+
+  readonly sightOf = (path: string): Sight =>
+    this.#isViewer(path) ? 'all' : isSharedWith(this.#view, this.#person, path) ? 'shared' : 'none'
+
+  readonly seesOffer = (name: string): boolean => {
+    const offer = offerAt(this.#view, name)
+    // The state no longer records whom a deleted offer was for.
+    return offer === undefined || (!offer.head.deleted && this.#isOffered(name))
   }
-  const isKeptText = (text: string): boolean => {
+
+  #isOffered(name: string): boolean {
+    const owner = ownerOf(this.#view, addressNamed('offer', name))
+    return (
+      isFor(this.#person, offerAt(this.#view, name)?.spec ?? {}) ||
+      (owner !== undefined && this.#isViewer(owner))
+    )
+  }
+
+  readonly isSelf = (principal: string): boolean =>
+    isPerson(principal) && personOf(this.#view, principal).identity === this.#person.identity
+
+  readonly seesJob = (job: JobContext): boolean => {
+    const subjects = [...jobSubjects(job), ...job.groups.map(groupAddress)]
+    if (subjects.some(this.sees)) return true
+    return (subjects.length === 0 && !this.isStrict) || this.isSelf(job.by)
+  }
+
+  readonly sees = (text: string): boolean => {
     const address = text as Address
-    if (hasKind(address, 'proposal')) return !maySeeRequest(view, address, person, may)
-    if (hasKind(address, 'job')) {
-      const job = contextAt(view, address)
-      return job !== undefined && !seesJob(job)
+    const kind = kindOf(address)
+    if (kind === 'alert') return this.#seesAlert(text.split('/').slice(2).join('/'))
+    if (kind === 'lock') return this.sees(restOf(address))
+    const access = this.#accessAsWhole(address)
+    if (access !== undefined) return access
+    if (kind === 'job') {
+      const job = contextAt(this.#past ?? this.#view, address as Address<'job'>)
+      return job === undefined ? !this.isStrict : this.seesJob(job)
     }
-    const offer = OF_OFFER.exec(text)?.[1]
-    if (offer !== undefined) return !seesOffer(offer)
-    const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : text
-    return isPath(path) && !may('viewer', path)
+    if (kind === 'token') return this.reads(address)
+    const scopes = this.#scopesOf(address)
+    if (OWNABLE_KINDS.has(kind) && scopes.length > 0) return this.reads(address)
+    if (kind === 'source') return this.seesAll
+    if (!this.isStrict || kind === 'cluster') return true
+    if (kind === 'policy')
+      return builtInPolicies.has(restOf(address)) && this.#view.get(address) === undefined
+    if (kind === 'team') return this.#person.teams.has(restOf(address))
+    if (IDENTITY_KINDS.has(kind)) return this.isSelf(address)
+    return scopes.length > 0 && scopes.every(({ listedBy }) => listedBy.some(this.#isViewer))
   }
-  const isKept = (data: CborValue | undefined): boolean => {
-    if (typeof data === 'string') return isKeptText(data)
+
+  /** An alert quotes its subject. Alerts about a node hold only measurements. */
+  #seesAlert(subject: string): boolean {
+    const isPlain = this.isClusterWide(subject) || subject.startsWith('node/')
+    if (!isPlain) return this.reads(subject)
+    return this.sees(subject) && !(this.isStrict && subject === CLUSTER)
+  }
+
+  readonly reads = (text: string): boolean => {
+    const address = text as Address
+    if (hasKind(address, 'alert')) return this.sees(address)
+    const access = this.#accessAsWhole(address)
+    if (access !== undefined || this.seesAll) return access ?? true
+    if (hasKind(address, 'job')) return this.#readsJob(contextAt(this.#past ?? this.#view, address))
+    if (hasKind(address, 'token') && this.isSelf(contextAt(this.#view, address)?.by ?? '')) return true
+    const scopes = this.#scopesOf(address)
+    return scopes.length > 0 && scopes.every(({ readBy }) => readBy.every(this.#isViewer))
+  }
+
+  #readsJob(job: JobContext | undefined): boolean {
+    if (job === undefined) return false
+    const subjects = jobSubjects(job).filter(address => !this.isClusterWide(address))
+    return this.isSelf(job.by) || (subjects.length > 0 && subjects.every(this.reads))
+  }
+
+  /** Requests, offers and resources at a path are visible in full or not at all. Undefined for other kinds. */
+  #accessAsWhole(address: Address): boolean | undefined {
+    if (hasKind(address, 'proposal')) return maySeeRequest(this.#view, address, this.#person, this.may)
+    const offer = OF_OFFER.exec(address)?.[1]
+    if (offer !== undefined) return this.seesOffer(offer)
+    const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : address
+    return isPath(path) ? this.#isViewer(path) : undefined
+  }
+
+  /** A read of the past needs access to the resource as it was and as it is. */
+  #scopesOf(address: Address): readonly ResourcePaths[] {
+    return [this.#view, this.#past].flatMap(view => (view && resourcePaths(view, address)) ?? [])
+  }
+
+  readonly isClusterWide = (text: string): boolean => {
+    const address = text as Address
+    const kind = kindOf(address)
+    if (OWNABLE_KINDS.has(kind)) return this.#scopesOf(address).length === 0
+    if (kind === 'alert') return this.isClusterWide(text.split('/').slice(2).join('/'))
+    const isScoped = GROUP_KINDS.has(kind) || ['job', 'node', 'token'].includes(kind)
+    return !isScoped && this.#accessAsWhole(address) === undefined
+  }
+
+  readonly isKept = (data: CborValue | undefined): boolean => {
+    if (typeof data === 'string') return this.#namesHidden(data as Address)
     if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return false
-    return Object.entries(data).some(([key, value]) => isKept(key) || isKept(value as CborValue))
+    return Object.entries(data).some(
+      ([key, value]) => this.isKept(key) || (!AUTHOR_FIELDS.has(key) && this.isKept(value as CborValue)),
+    )
   }
-  const seesAll =
-    governed.every(path => may('viewer', path)) &&
-    view.list('offer').every(record => isFor(person, contextOf(record).spec))
-  const sightOf = (path: string): Sight =>
-    may('viewer', path) ? 'all' : isSharedWith(view, person, path) ? 'shared' : 'none'
-  return { seesAll, may, sightOf, seesOffer, seesJob, isKept }
+
+  /** Arbitrary text can look like an address, so a resource that does not exist hides nothing. */
+  #namesHidden(text: Address): boolean {
+    if (!text.includes('/')) return false
+    const access = this.#accessAsWhole(text)
+    if (access !== undefined) return !access
+    return !IDENTITY_KINDS.has(kindOf(text)) && this.#view.get(text) !== undefined && !this.sees(text)
+  }
 }
 
 type Audience = Pick<OfferSpec, 'for' | 'owner'>
@@ -123,7 +246,7 @@ export function rolesOf(view: StateView, principal: string, isReader: boolean): 
   const governed = namespacePaths(view)
   const person = personOf(view, principal)
   const everywhere: RoleAt = { path: '/', role: isReader ? 'viewer' : 'admin' }
-  if (governed.length === 0 || person.isOperator) return [everywhere]
+  if ((governed.length === 0 && !isStrict(view)) || person.isOperator) return [everywhere]
   return governed.flatMap(path => {
     const role = roleIn(namespacesOf(view, path), person)
     return role === undefined ? [] : [{ path, role }]

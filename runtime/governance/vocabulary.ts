@@ -57,12 +57,22 @@ export type Sight = 'all' | 'shared' | 'none'
 export interface Reader {
   /** Nothing is kept from them. */
   readonly seesAll: boolean
+  /** Strict access applies to them: nothing outside their Namespaces is listed. */
+  readonly isStrict: boolean
   may(role: Role, path: string): boolean
   sightOf(deployment: string): Sight
   /** By `for` and `owner` as they are now, also for what an offer was. */
   readonly seesOffer: (name: string) => boolean
   /** Any job but one of somebody else that moves no group, and is only about what is kept from them. */
   readonly seesJob: (job: JobContext) => boolean
+  /** Whether the resource at an address is listed for them, with its name and state. */
+  sees(address: string): boolean
+  /** Whether they may also read its free text: rejection reasons, crash output, check findings and messages. */
+  reads(address: string): boolean
+  /** Whether no Namespace governs the resource, as with API keys and policies without an owner. */
+  isClusterWide(address: string): boolean
+  /** Whether a principal is the same person. */
+  isSelf(principal: string): boolean
   /** Whether data names what is kept from them: a path, or an address. */
   isKept(data: CborValue | undefined): boolean
 }

@@ -19,6 +19,7 @@ import {
 import { pathSchema } from '../../manifest/schemas.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
+import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -137,8 +138,8 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
       const reader = readerOf(context, request)
       demandPath(reader, namespace)
       const list = `admin-audit${namespace}`
-      const keep = (data: CborValue): boolean => !reader.isKept(data) && isAbout(data, namespace)
-      const page = await context.control.audit(pageRequest(list, request.query), { keep })
+      const keep = (data: CborValue): boolean => isAbout(data, namespace)
+      const page = await guardedAudit(context.control, reader, pageRequest(list, request.query), { keep })
       const reads = guardReads(context.control, reader)
       const items = await Promise.all(page.items.map(entry => eventsOf(reads, entry, namespace)))
       return sealPage(list, { items: items.flat(), next: page.next })

@@ -1,6 +1,7 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { FleetOrder, HealthRange } from '../../control/analytics-views.ts'
 import type { ApiContext } from '../api-context.ts'
+import { demandListed, listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -34,6 +35,10 @@ export function analyticsRoutes(app: FastifyInstance, context: ApiContext): void
   testRoute(app, context)
 }
 
+function listedNodes(control: ApiContext['control'], request: FastifyRequest) {
+  return listed(readerOf({ control }, request), 'node')
+}
+
 function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
   const resolution = { ...oneOf('10s', '1m', '1h'), default: '10s' }
   app.get<{ Params: { readonly name: string }; Querystring: HealthQuery }>(
@@ -41,7 +46,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'How a node does, and did',
         params: nameParam,
@@ -49,12 +54,14 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
         answers: { 200: ref('NodeHealth') },
       }),
     },
-    async ({ params, query: { from, to, resolution: wanted = '10s' } }) =>
-      control.nodeHealth(params.name, {
+    async request => {
+      const { from, to, resolution: wanted = '10s' } = request.query
+      return control.nodeHealth(demandListed(readerOf({ control }, request), 'node', request.params.name), {
         resolution: wanted,
         ...(from === undefined ? {} : { fromMs: Date.parse(from) }),
         ...(to === undefined ? {} : { toMs: Date.parse(to) }),
-      }),
+      })
+    },
   )
 
   const sort = {
@@ -67,16 +74,20 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'Every node as it is now',
         query: pageQuery({ sort }),
         answers: { 200: pageOf('Vitals') },
       }),
     },
-    async ({ query: { sort: order = 'name', ...page } }) => {
+    async request => {
+      const { sort: order = 'name', ...page } = request.query
       const list = `analytics/nodes/${order}`
-      return sealPage(list, control.fleetHealth(pageRequest(list, page), order))
+      return sealPage(
+        list,
+        control.fleetHealth(pageRequest(list, page), order, listedNodes(control, request)),
+      )
     },
   )
 }
@@ -87,14 +98,18 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'Versions of agents, with their nodes counted',
         query: pageQuery(),
         answers: { 200: pageOf('VersionShare') },
       }),
     },
-    async ({ query: page }) => sealPage('versions', control.versions(pageRequest('versions', page))),
+    async request =>
+      sealPage(
+        'versions',
+        control.versions(pageRequest('versions', request.query), listedNodes(control, request)),
+      ),
   )
 
   app.get<{ Querystring: PageQuery }>(
@@ -102,14 +117,18 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
     {
       config: { answeredBy: 'leader' },
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'Where nodes stand: cloud or on-premises, with their nodes counted',
         query: pageQuery(),
         answers: { 200: pageOf('PlatformShare') },
       }),
     },
-    async ({ query: page }) => sealPage('platforms', control.platforms(pageRequest('platforms', page))),
+    async request =>
+      sealPage(
+        'platforms',
+        control.platforms(pageRequest('platforms', request.query), listedNodes(control, request)),
+      ),
   )
 }
 
@@ -143,7 +162,7 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
         const filter = { ...(state === undefined ? {} : { state }), ...(kind === undefined ? {} : { kind }) }
         return sealPage(
           list,
-          control.alerts(pageRequest(list, page), filter, subject => !reader.isKept(subject)),
+          control.alerts(pageRequest(list, page), filter, address => reader.sees(address)),
         )
       },
     )

@@ -1,7 +1,10 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { kept } from '../../governance/reader.ts'
 import { APP_ACTIONS, type AppAction } from '../../links/protocol.ts'
 import { closed, nullable, ref, text } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -24,32 +27,45 @@ const SUMMARIES: Readonly<Record<AppAction, string>> = {
 /** Applications from Git, on the servers whose agents keep them. */
 export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
   allRoutesHave(app, { answeredBy: 'leader' })
+  // The status of an application quotes its containers.
+  const readableNode = (request: FastifyRequest<ByName>): string => {
+    const { node } = request.params
+    if (!readerOf({ control }, request).reads(nodeAddress(node)))
+      throw kept(`the applications of node ${node}`)
+    return node
+  }
   app.get<{ Querystring: PageQuery }>(
     '/api/v1/apps',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'Applications from Git on all servers',
         query: pageQuery(),
         answers: { 200: pageOf('App') },
       }),
     },
-    async request => sealPage('apps', control.apps(pageRequest('apps', request.query))),
+    async request => {
+      const reader = readerOf({ control }, request)
+      return sealPage(
+        'apps',
+        control.apps(pageRequest('apps', request.query), node => reader.reads(nodeAddress(node))),
+      )
+    },
   )
 
   app.get<ByName>(
     '/api/v1/apps/:node/:name',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'One application on one server',
         params,
         answers: { 200: ref('App') },
       }),
     },
-    async ({ params: { node, name } }) => control.app(node, name),
+    async request => control.app(readableNode(request), request.params.name),
   )
 
   for (const action of APP_ACTIONS)
@@ -57,7 +73,7 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
       `/api/v1/apps/:node/:name/${action}`,
       {
         schema: routeSchema({
-          access: 'command',
+          access: 'filtered-command',
           tag,
           summary: SUMMARIES[action],
           params,
@@ -68,7 +84,7 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
         }),
       },
       async (request, reply) => {
-        const { node, name } = request.params
+        const [node, name] = [readableNode(request), request.params.name]
         const to = request.body?.to
         const asked = { node, app: name, action, ...(to === undefined ? {} : { to }) }
         return reply.status(202).send(await control.steerApp(asked, callerOf(request)))

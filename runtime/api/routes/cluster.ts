@@ -1,5 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { demandClusterWide } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
@@ -131,13 +133,16 @@ export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): voi
     '/api/v1/gossip',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag: 'gossip',
         summary: 'Members of gossip as central sees them, and how far its keys are',
         answers: { 200: ref('Gossip') },
       }),
     },
-    async () => control.gossip(),
+    async request => {
+      demandClusterWide(readerOf({ control }, request), 'the members of gossip')
+      return control.gossip()
+    },
   )
 
   app.post(

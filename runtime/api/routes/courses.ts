@@ -3,7 +3,9 @@ import type { NodeMapQuery } from '../../control/course-views.ts'
 import { STANDINGS } from '../../control/standing.ts'
 import { array, boolean, integer, mapOf, object, oneOf, text, time } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
-import { atQuery, historyAtQuery, readsAt, untilGone } from '../consistency.ts'
+import { atQuery, historyAtQuery, readerOf, readsAt, untilGone } from '../consistency.ts'
+import { demandListed } from '../guard-reads.ts'
+import { redactCourse } from '../redact.ts'
 import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
 
 const standing = {
@@ -62,10 +64,10 @@ interface CourseRequest {
   readonly Querystring: { readonly node?: string; readonly at?: number }
 }
 
-/** How a rollout went, and where all nodes stand. Neither holds a value of the configuration. */
+/** How a rollout went, and where all nodes stand. */
 export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
   const courseSchema = routeSchema({
-    access: 'authenticated',
+    access: 'filtered',
     tag: 'rollouts',
     summary: 'How the rollout of a revision went: waves, nodes, checks and decisions, with their times',
     query: query({ node: text('a node whose way is told as `way`'), ...historyAtQuery }),
@@ -75,8 +77,16 @@ export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
   app.get<CourseRequest>(
     '/api/v1/groups/:name/revisions/:revision/course',
     { schema: courseSchema },
-    ({ params: { name, revision }, query: { node, at } }, reply) =>
-      context.control.course(name, revision, { node, atSeq: at }, untilGone(context, reply)),
+    async (request, reply) => {
+      const { name, revision } = request.params
+      const { node, at } = request.query
+      const reader = readerOf(context, request)
+      demandListed(reader, 'group', name)
+      return redactCourse(
+        reader,
+        await context.control.course(name, revision, { node, atSeq: at }, untilGone(context, reply)),
+      )
+    },
   )
 
   const mapSchema = routeSchema({

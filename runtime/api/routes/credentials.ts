@@ -12,6 +12,8 @@ import {
 } from '../../manifest/json-schema.ts'
 import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -71,14 +73,18 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/keys',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'API keys, never the keys themselves',
         query: pageQuery(),
         answers: { 200: pageOf('ApiKey') },
       }),
     },
-    async ({ query }) => sealPage('keys', control.apiKeys(pageRequest('keys', query))),
+    async request =>
+      sealPage(
+        'keys',
+        control.apiKeys(pageRequest('keys', request.query), listed(readerOf(context, request), 'key')),
+      ),
   )
 
   app.delete<{ Params: { readonly id: string } }>(
@@ -195,14 +201,18 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/tokens',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag: 'tokens',
         summary: 'Tokens',
         query: pageQuery(),
         answers: { 200: pageOf('Token') },
       }),
     },
-    async ({ query }) => sealPage('tokens', control.tokens(pageRequest('tokens', query))),
+    async request =>
+      sealPage(
+        'tokens',
+        control.tokens(pageRequest('tokens', request.query), listed(readerOf(context, request), 'token')),
+      ),
   )
 
   app.delete<{ Params: { readonly id: string } }>(

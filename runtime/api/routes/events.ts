@@ -1,12 +1,9 @@
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ResetView } from '../../control/reads.ts'
-import type { EventView } from '../../control/views.ts'
-import type { Reader } from '../../governance/vocabulary.ts'
 import type { ApiContext } from '../api-context.ts'
 import { clientOf, stillHolds } from '../authenticate.ts'
 import { EVENT_ID_PATTERN, EVENT_STREAM, sinceSchema, STREAM_HEADERS, streamEvents } from '../event-stream.ts'
-import { hidePins } from '../guard-reads.ts'
+import { redactEvent } from '../redact.ts'
 import { negotiate } from '../representations.ts'
 import { readerOf } from '../consistency.ts'
 import { query, routeSchema } from '../schemas/route-schema.ts'
@@ -70,10 +67,10 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
       const { group, typed: isTyped } = request.query
       streamEvents({
         raw: reply.raw,
-        events: withoutHidden(events, () => readerOf(context, request)),
+        events,
         signal,
         mayRead,
-        isKept: event => readerOf(context, request).isKept([event.address, event.data]),
+        redact: event => redactEvent(readerOf(context, request), event),
         group,
         isTyped,
         clock,
@@ -83,17 +80,6 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
         .finally(leave)
     },
   )
-}
-
-/** What a reader begins anew with tells of groups, too. */
-async function* withoutHidden(
-  events: AsyncIterable<EventView | ResetView>,
-  reader: () => Reader,
-): AsyncGenerator<EventView | ResetView> {
-  for await (const event of events)
-    yield 'reset' in event
-      ? { ...event, groups: event.groups.map(group => hidePins(reader(), group)) }
-      : event
 }
 
 function lastEventId(header: string | string[] | undefined): string | undefined {

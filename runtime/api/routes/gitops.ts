@@ -1,12 +1,12 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { COMMIT_ACTION } from '../../control/deployment-views.ts'
 import { PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
 import { array, closed, nullable, object, ref, text, time } from '../../manifest/json-schema.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { answerJob } from '../answer-job.ts'
 import type { ApiContext } from '../api-context.ts'
+import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf, readsAt } from '../consistency.ts'
 import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -93,10 +93,9 @@ function historyRoute(app: FastifyInstance, context: ApiContext): void {
     async request => {
       const { deployment: path } = request.query
       const reader = readerOf(context, request)
-      const found = await context.control.audit(historyRequest('commits', request.query), {
+      const found = await guardedAudit(context.control, reader, historyRequest('commits', request.query), {
         action: COMMIT_ACTION,
         ...(path !== undefined && { resource: addressNamed('deployment', assertConfigPath(path)) }),
-        keep: (data: CborValue) => !reader.isKept(data),
       })
       const items = found.items.map(({ at, resource, detail }) => ({
         at,

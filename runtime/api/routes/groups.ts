@@ -2,7 +2,8 @@ import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { demandedVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
-import { atQuery, readsAt } from '../consistency.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { demandListed } from '../guard-reads.ts'
 import { pageOf } from '../schemas/components.ts'
 import { jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { boolean, closed, integer, nullable, object, ref } from '../../manifest/json-schema.ts'
@@ -162,7 +163,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   const undo = routeSchema({
-    access: 'authenticated',
+    access: 'filtered',
     tag: 'rollouts',
     summary: 'The revision whose content an undo would bring back now: `to` of a rollback',
     params,
@@ -172,7 +173,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/groups/:name/undo',
     { config: { answeredBy: 'leader' }, schema: undo },
     async request => ({
-      to: await control.undoTarget(request.params.name),
+      to: await control.undoTarget(demandListed(readerOf(context, request), 'group', request.params.name)),
     }),
   )
 

@@ -1,5 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { listed } from '../guard-reads.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import { object, oneOf, ref, text } from '../../manifest/json-schema.ts'
 import { negotiate, RAW_TYPE } from '../representations.ts'
@@ -39,14 +41,17 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
 /** The media type of the Prometheus text format; scrapers that only accept others know this one too. */
 const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
-export function metricsRoutes(app: FastifyInstance, { metrics, streams }: ApiContext): void {
+/** Policies are the only resources that metrics name. */
+const SERIES_OF_POLICY = /^\w+\{(?:.*,)?policy="([^"]*)".*\n/gm
+
+export function metricsRoutes(app: FastifyInstance, { control, metrics, streams }: ApiContext): void {
   const stop = metrics.onScrape(() => metrics.set('konor_event_streams', {}, streams.open))
   app.addHook('onClose', async () => stop())
   app.get(
     '/metrics',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag: 'health',
         summary: 'Metrics in the Prometheus text format',
         answers: { 200: text() },
@@ -55,7 +60,11 @@ export function metricsRoutes(app: FastifyInstance, { metrics, streams }: ApiCon
     },
     async (request, reply) => {
       negotiate(request.headers.accept, [RAW_TYPE])
-      return reply.type(PROMETHEUS_TYPE).send(await metrics.text())
+      const isListed = listed(readerOf({ control }, request), 'policy')
+      const text = (await metrics.text()).replaceAll(SERIES_OF_POLICY, (line, policy: string) =>
+        isListed(policy) ? line : '',
+      )
+      return reply.type(PROMETHEUS_TYPE).send(text)
     },
   )
 }

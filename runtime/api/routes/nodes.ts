@@ -2,7 +2,8 @@ import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { atQuery, readsAt } from '../consistency.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { redactNode } from '../redact.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { LINK_TEXT_LENGTH_MAX } from '../../links/message-bounds.ts'
@@ -66,35 +67,43 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     '/api/v1/nodes/:name/drain',
     {
       schema: routeSchema({
-        access: 'command',
+        access: 'filtered-command',
         tag,
         summary: 'Drain: the node keeps what it runs and gets no further rollout',
         params,
         answers: { 200: ref('Node') },
       }),
     },
-    async request => control.drainNode(request.params.name, callerOf(request)),
+    async request =>
+      redactNode(
+        readerOf({ control }, request),
+        await control.drainNode(request.params.name, callerOf(request)),
+      ),
   )
 
   app.post<ByName>(
     '/api/v1/nodes/:name/undrain',
     {
       schema: routeSchema({
-        access: 'command',
+        access: 'filtered-command',
         tag,
         summary: 'End a drain: the node gets what its groups committed meanwhile, and counts again',
         params,
         answers: { 200: ref('Node') },
       }),
     },
-    async request => control.undrainNode(request.params.name, callerOf(request)),
+    async request =>
+      redactNode(
+        readerOf({ control }, request),
+        await control.undrainNode(request.params.name, callerOf(request)),
+      ),
   )
 
   app.post<ByName & { Body: { process: string; group?: string } }>(
     '/api/v1/nodes/:name/forget',
     {
       schema: routeSchema({
-        access: 'command',
+        access: 'filtered-command',
         tag,
         summary: 'Stop waiting for an absent process, until it runs on this node again',
         params,
@@ -102,7 +111,11 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
         answers: { 200: ref('Node') },
       }),
     },
-    async request => control.forgetProcess(request.params.name, request.body, callerOf(request)),
+    async request =>
+      redactNode(
+        readerOf({ control }, request),
+        await control.forgetProcess(request.params.name, request.body, callerOf(request)),
+      ),
   )
 
   app.delete<ByName>(

@@ -19,7 +19,7 @@ import {
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
-import { shownRequest } from '../guard-reads.ts'
+import { listed, shownRequest } from '../guard-reads.ts'
 import { ALL } from '../overview/group-cases.ts'
 import { type Looked, needsOf } from '../overview/needs.ts'
 import { overviewOf } from '../overview/overview.ts'
@@ -102,7 +102,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     async (request, reply) => {
       const reads = await readsAt(context, request, reply)
       const requests = await requestsOf(reads, readerOf(context, request))
-      const keys = context.control.apiKeys(ALL).items
+      const keys = context.control.apiKeys(ALL, listed(readerOf(context, request), 'key')).items
       return search({ reads, keys, requests }, request.query.search ?? '', request.query.limit)
     },
   )
@@ -124,7 +124,7 @@ async function lookedAt(context: ApiContext, request: FastifyRequest, reads: Sta
   if ('at' in (request.query as object)) return { reads, requests, upgrades }
   const now = {
     isFrozen: control.frozen(),
-    alerts: control.alerts(ALL, { state: 'raised' }).items.filter(({ subject }) => !reader.isKept(subject)),
+    alerts: control.alerts(ALL, { state: 'raised' }, address => reader.sees(address)).items,
     sources: control.sources(ALL).items.filter(source => maySeeSource(reader, source)),
   }
   return { reads, requests, upgrades, now }

@@ -1,7 +1,8 @@
 import type { FastifyInstance } from 'fastify'
 import { ref, text } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
-import { atQuery, readsAt } from '../consistency.ts'
+import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { demandListed } from '../guard-reads.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -49,8 +50,9 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/teams/:name/quotas',
     { schema: ofTeam },
     async (request, reply) => {
+      const team = demandListed(readerOf(context, request), 'team', request.params.name)
       const reads = await readsAt(context, request, reply)
-      return sealPage('quotas', reads.teamQuotas(request.params.name, pageRequest('quotas', request.query)))
+      return sealPage('quotas', reads.teamQuotas(team, pageRequest('quotas', request.query)))
     },
   )
   const one = routeSchema({

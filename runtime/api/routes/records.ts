@@ -2,11 +2,11 @@ import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { array, integer, object, text, time } from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
+import { guardedAudit } from '../guard-audit.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../control/rest-terms.ts'
 import { demandAll } from '../guard-reads.ts'
 import { historyAtQuery, readerOf } from '../consistency.ts'
 import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { AuditFilter } from '../../control/reads.ts'
 import { historyRequest, type PageQuery, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -118,8 +118,8 @@ export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
       const { query } = request
       const reader = readerOf(context, request)
       const given = FILTERS.flatMap(name => (query[name] === undefined ? [] : [[name, query[name]] as const]))
-      const filter = { ...Object.fromEntries(given), keep: (data: CborValue) => !reader.isKept(data) }
-      return sealPage('audit', await context.control.audit(historyRequest('audit', query), filter))
+      const page = historyRequest('audit', query)
+      return sealPage('audit', await guardedAudit(context.control, reader, page, Object.fromEntries(given)))
     },
   )
 }

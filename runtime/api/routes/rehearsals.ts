@@ -87,7 +87,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'command',
         tag,
         summary: "The caller's rehearsals that this central remembers, newest first",
         answers: { 200: list },
@@ -103,7 +103,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals/:id',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'command',
         tag,
         summary: 'One rehearsal, with its report once it has ended',
         params,
@@ -117,7 +117,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals/:id',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'command',
         tag,
         summary: 'Cancel a rehearsal; its report is of the seeds that were played',
         params,
@@ -133,7 +133,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
 function progressRoute(app: FastifyInstance, context: ApiContext): void {
   const { streams, closing, clock, logger } = context
   const schema = routeSchema({
-    access: 'authenticated',
+    access: 'command',
     tag,
     summary: 'Its progress as it is played (SSE): `progress`, and `ended` with the report',
     params,

@@ -21,6 +21,7 @@ import {
 } from '../../manifest/json-schema.ts'
 import { pathSchema } from '../../manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
+import { kept } from '../../governance/reader.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../control/rest-terms.ts'
 import { callerOf, callerOfSecond } from '../authenticate.ts'
@@ -257,7 +258,7 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
     },
   )
   const schema = routeSchema({
-    access: 'command',
+    access: 'filtered-command',
     tag: 'keys',
     summary: 'Who this key speaks for, and what keeps them from something',
     query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),
@@ -266,7 +267,10 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
   app.get<{ Querystring: { readonly about?: string } }>('/api/v1/whoami', { schema }, async request => {
     const caller = callerOf(request)
     const { about } = request.query
-    const unless = about && control.hindrance(caller.principal, about)
+    const reader = readerOf({ control }, request)
+    // A refusal names the paths of the group or node.
+    const isHidden = about !== undefined && /^(group|node)\//.test(about) && !reader.sees(about)
+    const unless = isHidden ? kept(about).message : about && control.hindrance(caller.principal, about)
     return { ...control.whoAmI(caller), ...(unless ? { unless } : {}) }
   })
 }

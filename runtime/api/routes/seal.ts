@@ -1,5 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
+import { readerOf } from '../consistency.ts'
+import { demandClusterWide } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
@@ -27,13 +29,16 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/seal',
     {
       schema: routeSchema({
-        access: 'authenticated',
+        access: 'filtered',
         tag,
         summary: 'The keys that seal values',
         answers: { 200: status },
       }),
     },
-    async () => control.sealStatus(),
+    async request => {
+      demandClusterWide(readerOf(context, request), 'the keys that seal values')
+      return control.sealStatus()
+    },
   )
 
   app.post(

@@ -1,4 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import type { SourceView } from '../../control/source-views.ts'
 import { kept } from '../../governance/reader.ts'
 import type { Reader } from '../../governance/vocabulary.ts'
@@ -25,9 +26,12 @@ const params = nameParam
 /** Only the leader looks at sources. */
 const config = { answeredBy: 'leader' } as const
 
-/** A source names the documents of all teams, and its problems quote them. */
-export function maySeeSource(reader: Reader, { status }: SourceView): boolean {
-  return reader.seesAll && !status.documents.some(({ address }) => reader.isKept(address))
+/** The problems of a Source quote its documents. One without an owner can hold the documents of all teams. */
+export function maySeeSource(reader: Reader, { name, status }: SourceView): boolean {
+  return (
+    reader.sees(addressNamed('source', name)) &&
+    !status.documents.some(({ address }) => reader.isKept(address))
+  )
 }
 
 function shown(context: ApiContext, request: FastifyRequest, source: SourceView): SourceView {

@@ -139,7 +139,11 @@ export function appsControl(
   tell: TellNode,
 ): Pick<Control, 'apps' | 'app' | 'steerApp'> {
   return {
-    apps: page => pageOf<AppView, AppView>({ items: board.list(), keyOf: keyOfApp, view: app => app }, page),
+    apps: (page, keep = () => true) =>
+      pageOf<AppView, AppView>(
+        { items: board.list().filter(({ node }) => keep(node)), keyOf: keyOfApp, view: app => app },
+        page,
+      ),
     app: (node, name) => board.one(node, name),
     async steerApp(request, caller: Caller) {
       board.one(request.node, request.app)

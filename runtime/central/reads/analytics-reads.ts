@@ -3,6 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { livenessOf, notFound } from './look-up.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import type { AnalyticsReads, FleetOrder, HealthRange, VitalsView } from '../../control/analytics-views.ts'
+import type { Keep } from '../../control/reads.ts'
 import type { Leader } from '../../engine/leader.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -42,22 +43,22 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
         alerts: alerts.map(alertView),
       }
     },
-    fleetHealth(page, order) {
+    fleetHealth(page, order, keep) {
       const alerts = alertsByNode(options)
-      const items = livingNodes(options).map(record =>
+      const items = livingNodes(options, keep).map(record =>
         vitalsView(options, record, alerts.get(record.address) ?? []),
       )
       const keyOf = (vitals: VitalsView): string => orderKey(vitals, order)
       const newestFirst = order !== 'name'
       return pageOf({ items: sorted(items, keyOf, newestFirst), keyOf, view: one => one, newestFirst }, page)
     },
-    versions(page) {
-      const shares = tally(livingNodes(options), record => [contextOf(record).version])
+    versions(page, keep) {
+      const shares = tally(livingNodes(options, keep), record => [contextOf(record).version])
       const items = shares.map(({ key: [version = ''], nodes, live }) => ({ version, nodes, live }))
       return pageOf({ items, keyOf: share => share.version, view: share => share }, page)
     },
-    platforms(page) {
-      const shares = tally(livingNodes(options), record => {
+    platforms(page, keep) {
+      const shares = tally(livingNodes(options, keep), record => {
         const { kind, provider, virtualization, container } = contextOf(record).platform
         return [kind, provider, virtualization, container].map(fact => fact ?? 'unknown')
       })
@@ -74,7 +75,7 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
         .list('alert')
         .filter(record => state === undefined || (state === 'raised') === isIn(record, 'raised'))
         .filter(record => kind === undefined || contextOf(record).kind === kind)
-        .filter(record => keep(contextOf(record).subject))
+        .filter(record => keep(record.address))
       return pageOf({ items: sorted(items, keyOf, true), keyOf, view: alertView, newestFirst: true }, page)
     },
   }
@@ -145,8 +146,11 @@ function alertsByNode({
   return alerts
 }
 
-function livingNodes({ leader }: AnalyticsReadsOptions): readonly ActorRecord<'node'>[] {
-  return leader.view.list('node').filter(record => !isDone(record))
+function livingNodes(
+  { leader }: AnalyticsReadsOptions,
+  keep: Keep = () => true,
+): readonly ActorRecord<'node'>[] {
+  return leader.view.list('node').filter(record => !isDone(record) && keep(contextOf(record).name))
 }
 
 interface Tally {

@@ -71,22 +71,24 @@ export function createReads(options: ReadsOptions): ControlReads {
     stepHindrances: (principal, request) => stepHindrances(leader.view, principal, request),
     ...createActorReads(leader, journal, past),
     async at(seq, signal) {
-      if (seq === leader.position.seq) return present
+      if (seq === leader.position.seq)
+        return { ...present, readerOf: principal => readerOf(leader.view, principal) }
       const { state: view, position } = await past.at(seq, signal)
       const { timeMs } = position
       const then = { timeMs, wallMs: await wallAt(journal, seq) }
       const standing = { view, position }
-      return createStateReads({ standing, blobs, now: () => then, wallMs: () => then.wallMs, kinds })
+      const reads = createStateReads({ standing, blobs, now: () => then, wallMs: () => then.wallMs, kinds })
+      return { ...reads, readerOf: principal => readerOf(leader.view, principal, view) }
     },
     records: (around, limit) => readRecords(leader, journal, around, limit),
     moment: atMs => readMoment(leader, journal, atMs ?? clock.wallMs(), clock.wallMs()),
     record: (seq, signal) => readRecord(journal, past, seq, signal),
     course: (group, revision, query, signal) => courses.of(group, revision, query, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, room, id, timeoutMs),
-    tokens: page =>
+    tokens: (page, keep = () => true) =>
       pageOf(
         {
-          items: leader.view.list('token'),
+          items: leader.view.list('token').filter(record => keep(contextOf(record).id)),
           keyOf: record => contextOf(record).id,
           view: record => tokenView(leader.view, record, clock.wallMs()),
         },

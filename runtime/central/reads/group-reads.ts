@@ -20,10 +20,10 @@ export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | '
 export function createGroupReads(leader: PositionedState, now: () => TimeReference): GroupReads {
   return {
     group: name => groupView(leader.view, groupRecord(leader, name), now()),
-    groups: page =>
+    groups: (page, keep = () => true) =>
       pageOf(
         {
-          items: leader.view.list('group').filter(record => !isDone(record)),
+          items: leader.view.list('group').filter(record => !isDone(record) && keep(contextOf(record).name)),
           keyOf: record => contextOf(record).name,
           view: record => groupView(leader.view, record, now()),
         },

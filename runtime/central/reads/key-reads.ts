@@ -27,8 +27,15 @@ export function createKeyReads(
   return {
     authenticate: apiKey => principalOfKey(view, apiKeyDigest(apiKey), clock.wallMs()),
     principalOf: holder => principalOf(view, holder, clock.wallMs()),
-    apiKeys: page =>
-      pageOf({ items: keyViews(view, clock.wallMs()), keyOf: ({ id }) => id, view: one => one }, page),
+    apiKeys: (page, keep = () => true) =>
+      pageOf(
+        {
+          items: keyViews(view, clock.wallMs()).filter(({ id }) => keep(id)),
+          keyOf: ({ id }) => id,
+          view: one => one,
+        },
+        page,
+      ),
   }
 }
 

@@ -25,10 +25,16 @@ interface Placed {
 }
 
 /** `StateReads.nodeMap`: one walk over the nodes, and little more than their names in the answer. */
-export function nodeMap(standing: PositionedState, { group, by: asked }: NodeMapQuery): NodeMapView {
+export function nodeMap(
+  standing: PositionedState,
+  { group, by: asked }: NodeMapQuery,
+  keep: (address: string) => boolean = () => true,
+): NodeMapView {
   const { view } = standing
   const groups =
-    group === undefined ? view.list('group').filter(one => !isDone(one)) : [groupRecord(standing, group)]
+    group === undefined
+      ? view.list('group').filter(one => !isDone(one) && keep(one.address))
+      : [groupRecord(standing, group)]
   const inGroups = groups.flatMap(record => placedIn(view, record))
   const worst = new Map<string, Placed>()
   for (const one of inGroups) {
@@ -36,7 +42,7 @@ export function nodeMap(standing: PositionedState, { group, by: asked }: NodeMap
     if (before === undefined || urgencyOf(one.is) < urgencyOf(before.is)) worst.set(one.node.name, one)
   }
   const alone = (group === undefined ? view.list('node') : [])
-    .filter(record => !isDone(record) && !worst.has(contextOf(record).name))
+    .filter(record => !isDone(record) && !worst.has(contextOf(record).name) && keep(record.address))
     .map(record => ({ node: contextOf(record), group: undefined, is: livenessOf(record) }))
   const nodes: readonly Placed[] = [...worst.values(), ...alone]
   const labels = new Set(nodes.flatMap(({ node }) => Object.keys(node.labels)))

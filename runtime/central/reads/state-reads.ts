@@ -70,7 +70,7 @@ function nodeReads(
   version: string | undefined,
 ): Pick<StateReads, 'node' | 'nodes' | 'nodeMap' | 'nodeBriefs'> {
   return {
-    nodeMap: query => nodeMap(standing, query),
+    nodeMap: (query, keep) => nodeMap(standing, query, keep),
     node(name) {
       const record = standing.view.get(nodeAddress(name))
       if (record === undefined) throw notFound('node', name)
@@ -84,10 +84,10 @@ function nodeReads(
           const { name, sinceMs, labels } = contextOf(record)
           return { name, liveness: livenessOf(record), sinceMs, labels }
         }),
-    nodes: page =>
+    nodes: (page, keep = () => true) =>
       pageOf(
         {
-          items: standing.view.list('node').filter(record => !isDone(record)),
+          items: standing.view.list('node').filter(record => !isDone(record) && keep(contextOf(record).name)),
           keyOf: record => contextOf(record).name,
           view: record => nodeView(standing.view, record, version),
         },
@@ -104,7 +104,8 @@ function policyReads(standing: PositionedState): Pick<StateReads, 'policy' | 'po
   }
   return {
     policy,
-    policies: page => pageOf({ items: policyNames(standing.view), keyOf: name => name, view: policy }, page),
+    policies: (page, keep = () => true) =>
+      pageOf({ items: policyNames(standing.view).filter(keep), keyOf: name => name, view: policy }, page),
   }
 }
 

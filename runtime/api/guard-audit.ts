@@ -1,0 +1,39 @@
+import { groupAddress, policyAddress } from '../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { AuditFilter, JournalReads } from '../control/reads.ts'
+import type { AuditView, HistoryRequest, Page } from '../control/views.ts'
+import type { Reader } from '../governance/vocabulary.ts'
+
+type Entry = Pick<AuditView, 'actor' | 'resource' | 'detail'>
+
+/**
+ * The audit log as a caller may read it. An entry is for its actor and for readers of everything that it changed.
+ * Without strict access, other callers get entries about cluster-wide resources without the IP address and message.
+ */
+export async function guardedAudit(
+  control: Pick<JournalReads, 'audit'>,
+  reader: Reader,
+  page: HistoryRequest,
+  filter: AuditFilter,
+): Promise<Page<AuditView>> {
+  const keep = (data: CborValue): boolean =>
+    !reader.isKept(data) &&
+    accessTo(reader, data as unknown as Entry) !== 'none' &&
+    filter.keep?.(data) !== false
+  const { items, next } = await control.audit(page, { ...filter, keep })
+  const redact = (entry: AuditView): AuditView => {
+    const { ip: _ip, message: _message, ...anonymous } = entry
+    return accessTo(reader, entry) === 'full' ? entry : anonymous
+  }
+  return { items: items.map(redact), next }
+}
+
+function accessTo(reader: Reader, { actor, resource, detail }: Entry): 'full' | 'partial' | 'none' {
+  if (reader.seesAll || reader.isSelf(actor)) return 'full'
+  const { groups = [], policies = [] } = detail as Readonly<Record<string, readonly string[] | undefined>>
+  const subjects = [resource, ...groups.map(groupAddress), ...policies.map(policyAddress)]
+  const scoped = subjects.filter(address => !reader.isClusterWide(address))
+  if (!scoped.every(address => reader.reads(address))) return 'none'
+  if (reader.isStrict && scoped.length < subjects.length) return 'none'
+  return scoped.length > 0 ? 'full' : 'partial'
+}
