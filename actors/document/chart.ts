@@ -1,7 +1,8 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { defineChart } from '../vocabulary/chart.ts'
-import { emit } from '../vocabulary/instruction.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { emit, type Stamp } from '../vocabulary/instruction.ts'
 
 /** The chart that plain documents of every kind are born with: their addresses name their kind, not this chart. */
 export const DOCUMENT_CHART = 'document@1'
@@ -16,6 +17,8 @@ export interface DocumentVersion {
   readonly atMs: number
   readonly by: string
   readonly job: string
+  /** The record that declared this version of an offer. Absent before fold version 12. */
+  readonly seq?: number
 }
 
 export interface DocumentContext {
@@ -34,7 +37,7 @@ export interface DocumentContext {
 type Declared = Pick<DocumentContext, 'labels' | 'spec'> & Pick<DocumentVersion, 'digest' | 'by' | 'job'>
 
 interface At {
-  readonly at: { readonly wallMs: number }
+  readonly at: Stamp
 }
 
 /** A thing without behaviour of its own: what was declared last, and when it was declared before. */
@@ -44,7 +47,7 @@ export const documentChart = defineChart<DocumentContext>({
   initialContext(input, at) {
     const { kind, name, labels, spec, digest, by, job } = input as unknown as Declared &
       Pick<DocumentContext, 'kind' | 'name'>
-    const head = { version: 1, digest, deleted: false, atMs: at.wallMs, by, job }
+    const head = { version: 1, digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(kind, at) }
     return { kind, name, labels, spec, head, versions: [head] }
   },
   config: {
@@ -67,7 +70,7 @@ export const documentChart = defineChart<DocumentContext>({
     advance: (context, { labels, spec, digest, by, job, at }: Declared & At) => ({
       labels,
       spec,
-      ...pushed(context, { digest, deleted: false, atMs: at.wallMs, by, job }),
+      ...pushed(context, { digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(context.kind, at) }),
     }),
     bury: (context, { by, job, at }: Pick<Declared, 'by' | 'job'> & At) => ({
       labels: {},
@@ -80,6 +83,11 @@ export const documentChart = defineChart<DocumentContext>({
       emit(`${kind}.${deleted ? 'deleted' : 'declared'}`, { name, version, by, job }),
   },
 })
+
+/** An offer version trusts only the runner groups that existed when it was declared. */
+function seqOf(kind: string, { seq, fold = 0 }: Stamp): Pick<DocumentVersion, 'seq'> {
+  return kind === 'offer' && fold >= SINCE.groupIdentity ? { seq } : {}
+}
 
 function pushed(
   { head, versions }: DocumentContext,

@@ -59,6 +59,7 @@ export const groupChart = defineChart<GroupContext>({
     entry: 'announceDeclared',
     on: {
       RESPEC: { actions: ['respec', 'announceDeclared'] },
+      CLAIM: { actions: 'noteClaim' },
       REKEY: { actions: 'countRekey' },
       RETRY: { actions: 'countRetry' },
       SHOWN: { actions: 'noteShown' },
@@ -209,6 +210,7 @@ export const groupChart = defineChart<GroupContext>({
       processes,
       selector,
     }),
+    noteClaim: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     countRetry: ({ retry }) => ({ retry: retry + 1 }),
     countNodes: (context, { before, after }: SubEvent) => ({

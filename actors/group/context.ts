@@ -65,6 +65,10 @@ export interface GroupContext {
   readonly selector?: NodeLabels | undefined
   /** How often a selector took the group from nodes. Its key for peers is another one each time; left out for never. */
   readonly rekeyed?: number
+  /** The record that created it. An earlier group with this name had another. Absent before fold version 12. */
+  readonly createdSeq?: number
+  /** The last record in which a non-operator changed the group while anybody could join it. */
+  readonly claimedSeq?: number
   /** Highest revision ever used, or seen at an agent: the next one is above it. */
   readonly lastRevision: Revision
   /** The newest revision that a node has shown as committed at a take-over: older ones are never adopted. */
@@ -119,6 +123,7 @@ export type GroupEvent =
       readonly selector?: NodeLabels
     }
   | { readonly type: 'REKEY' }
+  | { readonly type: 'CLAIM' }
   | { readonly type: 'ROLL'; readonly job: string; readonly kind: RevisionKind; readonly plan: GroupPlan }
   | {
       readonly type: 'ROLLBACK'

@@ -22,6 +22,8 @@ export interface NodeContext {
   readonly refusedName?: string | undefined
   /** Group → phase of its subscription, as the subscription tells it. */
   readonly groups: Readonly<Record<string, string>>
+  /** Group → the non-operator whose token added the node while anybody could join that group. */
+  readonly openJoins?: Readonly<Record<string, string>>
   /** Highest sequence of a report that was folded: a repeated one is ignored. */
   readonly reportSeq: number
   /** Wall clock of the last change of liveness. */
@@ -36,6 +38,7 @@ export type NodeEvent =
       readonly selected?: { readonly offline: boolean; readonly draining: boolean }
     }
   | { readonly type: 'LEAVE_GROUP'; readonly group: string }
+  | { readonly type: 'OPEN_JOINS'; readonly openJoins: Readonly<Record<string, string>> }
   | { readonly type: 'BIND'; readonly bound: NodeLabels }
   | {
       readonly type: 'HELLO'
@@ -88,6 +91,7 @@ export const nodeChart = defineChart<NodeContext>({
       JOIN_GROUP: { actions: ['noteGroup', 'spawnSubscription'] },
       LEAVE_GROUP: { actions: ['forgetGroup', 'removeSubscription'] },
       BIND: { actions: 'noteBound' },
+      OPEN_JOINS: { actions: 'noteOpenJoins' },
     },
     states: {
       lifecycle: {
@@ -178,6 +182,7 @@ export const nodeChart = defineChart<NodeContext>({
       bound,
       labels: { ...labels, ...bound.labels },
     }),
+    noteOpenJoins: (_, { openJoins }: On<NodeEvent, 'OPEN_JOINS'>) => ({ openJoins }),
     noteSince: (_, { at }: Liveness) => ({ sinceMs: at.wallMs }),
   },
   instructions: {

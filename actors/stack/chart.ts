@@ -222,8 +222,8 @@ export const stackChart = defineChart<Context>({
     }),
     askForPlan: context => ({ ...newTask(context, 'plan'), plan: null }),
     askForApply: context => newTask(context, 'apply'),
-    assign: ({ runner, lease, task, order, touched }, { node, groups }: Event<'ASSIGN'>) => ({
-      runner: { node, groups },
+    assign: ({ runner, lease, task, order, touched }, { node, groups, offer }: Event<'ASSIGN'>) => ({
+      runner: { node, groups, ...(offer && { offer }) },
       lease: runner?.node === node ? lease : lease + 1,
       task: task && { ...task, isAssigned: true },
       touched: task?.do === 'apply' ? order : touched,

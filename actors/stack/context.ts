@@ -78,6 +78,14 @@ export interface Order {
   readonly askedBy?: string
 }
 
+/** The runner that a task was given to. */
+export interface Assignment {
+  readonly node: string
+  readonly groups: readonly string[]
+  /** The task's offer version and the record that declared it. The offer itself keeps only its newest versions. */
+  readonly offer?: { readonly digest: Digest; readonly seq: number }
+}
+
 /** What a runner is to do. */
 export interface StackTask {
   readonly id: string
@@ -136,7 +144,7 @@ export interface StackContext {
   readonly applied: Order | null
   readonly previous: Order | null
   /** With the groups that it was in: only a node that shares one is trusted with the state after it. */
-  readonly runner: { readonly node: string; readonly groups: readonly string[] } | null
+  readonly runner: Assignment | null
   readonly lease: number
   readonly tasks: number
   readonly task: StackTask | null
@@ -175,7 +183,7 @@ export interface GivenOut {
 
 export type StackEvent =
   | { readonly type: 'ORDER'; readonly order: Order }
-  | { readonly type: 'ASSIGN'; readonly node: string; readonly groups: readonly string[] }
+  | ({ readonly type: 'ASSIGN' } & Assignment)
   | ({ readonly type: 'RESOLVED' } & Resolution)
   | { readonly type: 'MIRRORED'; readonly state: NonNullable<StackContext['state']> }
   | { readonly type: 'DELIVERED'; readonly delivery: Delivery }

@@ -20,6 +20,10 @@ export interface TokenContext {
   readonly expiresAtMs: number
   readonly createdAtMs: number
   readonly by: string
+  /** The record that created it. Absent before fold version 12. */
+  readonly createdSeq?: number
+  /** The serial of the API key that created it. A later key with the same name has another one. */
+  readonly keySerial?: string
 }
 
 interface Redeem {

@@ -110,6 +110,10 @@ export const SINCE = {
   processHealth: 12,
   /** A promotion that names a wave is refused at any other wave. */
   promotionNamesWave: 12,
+  /** Tokens and offer versions are bound to one group, not to its name. A token needs its creator's rights. */
+  groupIdentity: 12,
+  /** Open requests and valid tokens are limited for each person. */
+  limitsPerPerson: 12,
   /** The cluster records its access mode. `hasOwnership` lists the rules that start with it. */
   accessMode: 12,
 } as const

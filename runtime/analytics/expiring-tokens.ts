@@ -1,5 +1,7 @@
 import type { TokenContext } from '../../actors/token/chart.ts'
 import { groupAddress, tokenAddress } from '../../actors/vocabulary/addresses.ts'
+import { hasItsGroup, whyTokenInvalid } from '../engine/routes/token-validity.ts'
+import { isGoverned } from '../governance/access.ts'
 import { contextOf, isDone } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -12,7 +14,10 @@ const EXPIRES_SOON = { withinMs: 30 * DAY_MS, withinShare: 0.2 }
 /** An ordinary token for several nodes with this lifetime usually belongs to an autoscaling group. */
 const LONG_LIFE_MS = 30 * DAY_MS
 
-/** Raises an alert for each token that future nodes depend on, from shortly before its expiry until it is replaced. */
+/**
+ * Raises an alert for each token that future nodes depend on, until it is replaced. The alert starts shortly before the
+ * token expires, or when its creator loses the right to it.
+ */
 export function expiringTokens(clock: Pick<Clock, 'wallMs'>): Condition {
   return {
     kind: 'expiring-token',
@@ -23,16 +28,18 @@ export function expiringTokens(clock: Pick<Clock, 'wallMs'>): Condition {
         .filter(record => !isDone(record))
         .map(record => contextOf(record))
         .filter(token => isForFutureNodes(token) && hasGroup(view, token))
-      const expiring = tokens.filter(token => expiresSoon(token, clock.wallMs()))
+      const invalid = new Map(tokens.map(token => [token, whyTokenInvalid(view, token, clock.wallMs())]))
+      const expiring = tokens.filter(token => invalid.get(token) ?? expiresSoon(token, clock.wallMs()))
       if (expiring.length === 0) return []
       const lastExpiryMs = new Map<string, number>()
       for (const token of tokens.toSorted((a, b) => a.expiresAtMs - b.expiresAtMs))
-        lastExpiryMs.set(purposeOf(token), token.expiresAtMs)
+        if (invalid.get(token) === undefined) lastExpiryMs.set(purposeOf(token), token.expiresAtMs)
       // Nodes that still hold an ephemeral token suggest that their Secret has not been updated.
       const isReplaced = (token: TokenContext): boolean =>
-        lastExpiryMs.get(purposeOf(token)) !== token.expiresAtMs &&
+        lastExpiryMs.has(purposeOf(token)) &&
+        (invalid.get(token) !== undefined || lastExpiryMs.get(purposeOf(token)) !== token.expiresAtMs) &&
         (token.ephemeral !== true || token.redeemedBy.length === 0)
-      return expiring.filter(token => !isReplaced(token)).map(findingOf)
+      return expiring.filter(token => !isReplaced(token)).map(token => findingOf(token, invalid.get(token)))
     },
   }
 }
@@ -42,8 +49,9 @@ function isForFutureNodes({ ephemeral, uses, redeemedBy, createdAtMs, expiresAtM
   return uses > 1 && redeemedBy.length < uses && expiresAtMs - createdAtMs >= LONG_LIFE_MS
 }
 
-function hasGroup(view: StateView, { group }: TokenContext): boolean {
-  if (group === undefined) return true
+function hasGroup(view: StateView, token: TokenContext): boolean {
+  const { group } = token
+  if (group === undefined || isGoverned(view)) return hasItsGroup(view, token)
   const record = view.get(groupAddress(group))
   return record !== undefined && !isDone(record)
 }
@@ -59,12 +67,13 @@ function purposeOf({ group, binds, ephemeral }: TokenContext): string {
   return JSON.stringify([group, binds?.namespace, labels, ephemeral])
 }
 
-function findingOf({ id, group, expiresAtMs }: TokenContext): Finding {
+function findingOf({ id, group, expiresAtMs }: TokenContext, whyInvalid: string | undefined): Finding {
   const until = isoTime(expiresAtMs)
   const token = group === undefined ? `token ${id}` : `token ${id} of group ${group}`
+  const when = whyInvalid === undefined ? `after ${until}` : `because ${whyInvalid}`
   return {
     subject: tokenAddress(id),
-    summary: `no node can join with ${token} after ${until}: deploy a new token, then run konor token revoke ${id}`,
+    summary: `no node can join with ${token} ${when}: deploy a new token, then run konor token revoke ${id}`,
     evidence: { until, ...(group !== undefined && { group }) },
   }
 }

@@ -12,6 +12,7 @@ import type { Control } from '../control/control.ts'
 import type { Leader } from '../engine/leader.ts'
 import type { PresetName } from '../gossip/core/config.ts'
 import type { IdentityProvider } from '../identity/identity-provider.ts'
+import { isGoverned } from '../governance/access.ts'
 import { personOf } from '../governance/person.ts'
 import type { Kind } from '../kinds/kind.ts'
 import { KINDS } from '../kinds/kinds.ts'
@@ -134,9 +135,7 @@ function openRehearsals(
     newId: () => newId(clock, random),
     // Without access control all keys count as one caller.
     callerOf: principal =>
-      leader.view.count('namespace') > 0
-        ? personOf(leader.view, principal)
-        : { identity: '', isOperator: true },
+      isGoverned(leader.view) ? personOf(leader.view, principal) : { identity: '', isOperator: true },
     async sceneOf(sources, principal) {
       const documents = parseManifests(sources, kinds)
       const { diff } = await control.preview(sources, { principal, scopes: ['read'] })

@@ -1305,7 +1305,7 @@ export interface Team {
 
 export interface Token {
   readonly id: string
-  readonly state: "active" | "exhausted" | "revoked" | "expired"
+  readonly state: "active" | "exhausted" | "revoked" | "expired" | "invalid"
   readonly uses: number
   readonly used: number
   /** ISO 8601, UTC */
@@ -1315,6 +1315,8 @@ export interface Token {
   readonly by: string
   /** that it adds */
   readonly group?: string
+  /** why it is invalid: its group was deleted, or its creator lost the right to create it */
+  readonly reason?: string
   readonly binds?: {
     readonly labels: { readonly [key: string]: string }
     /** whose machines; left out for those of the cluster itself */

@@ -288,7 +288,9 @@ export interface TokenView {
   readonly id: string
   readonly group?: string
   readonly binds?: NodeLabels
-  readonly state: 'active' | 'exhausted' | 'revoked' | 'expired'
+  readonly state: 'active' | 'exhausted' | 'revoked' | 'expired' | 'invalid'
+  /** Why it is `invalid`. */
+  readonly reason?: string
   readonly uses: number
   readonly used: number
   /** Its nodes are forgotten when they end, and `used` counts those that are there. */

@@ -159,12 +159,23 @@ export class TestEngine {
     return (body as { job: string }).job
   }
 
+  async deleteGroup(group: string): Promise<void> {
+    const job = plainJob(this.request('group.delete', {}, FIRST), 'delete-group', [group], [`group/${group}`])
+    await this.submit(FIRST, 'delete-group', { job, group })
+    await this.quiet()
+  }
+
   /** Joins nodes to a group by a token with as many uses. */
   async join(group: string, ...nodes: readonly string[]): Promise<void> {
+    await this.joinAs(ADMIN, group, ...nodes)
+  }
+
+  /** The same with a token that this caller creates. */
+  async joinAs(by: Caller, group: string, ...nodes: readonly string[]): Promise<void> {
     const id = `t-${group}-${nodes.join('-')}`
     const secretDigest = digestOfBytes(Buffer.from(id))
     const expiresAtMs = this.clock.wallMs() + 3_600_000
-    await this.submit(ADMIN, 'create-token', {
+    await this.submit(by, 'create-token', {
       id,
       group,
       uses: nodes.length,

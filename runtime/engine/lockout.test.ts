@@ -10,7 +10,7 @@ import { idempotencyOf, inputOf } from './input-of.ts'
 import { plainJob } from './prepare-apply.ts'
 import { JOBS_OPEN_MAX } from './routes/declare.ts'
 import { rollbackRoute } from './routes/rollout.ts'
-import { PROPOSALS_OPEN_MAX } from './routes/requests.ts'
+import { PROPOSALS_OPEN_MAX } from './routes/request-limits.ts'
 import { TOKENS_MAX } from './routes/tokens.ts'
 import type { Caller } from '../control/caller.ts'
 

@@ -69,9 +69,13 @@ export function heldBy(view: StateView, group: string, node: string): 'token' | 
   return subscription && (subscription.via ?? 'token')
 }
 
-/** The number of the key with which the nodes of a group pass its values to one another. */
+/**
+ * The number of the key with which the nodes of a group pass its values to one another. It starts at the record that
+ * created the group, so the key in a token of an earlier group with this name opens nothing.
+ */
 export function rekeyedOf(view: StateView, group: string): number {
-  return groupNamed(view, group)?.rekeyed ?? 0
+  const { createdSeq = 0, rekeyed = 0 } = groupNamed(view, group) ?? {}
+  return createdSeq + rekeyed
 }
 
 /** Who comes and who goes when groups are declared like this. A group in which nobody moves is left out. */

@@ -177,3 +177,14 @@ export function isLockedOut(view: StateView, name: string): boolean {
   const record = currentRecord(view, name)
   return record !== undefined && isIn(record, 'locked')
 }
+
+/** A test for the principals that are the same person as `principal`. It looks each principal up once. */
+export function sameIdentityAs(view: StateView, principal: string): (other: string) => boolean {
+  const { identity } = personOf(view, principal)
+  const known = new Map<string, boolean>()
+  return other => {
+    const isSame = known.get(other) ?? personOf(view, other).identity === identity
+    known.set(other, isSame)
+    return isSame
+  }
+}

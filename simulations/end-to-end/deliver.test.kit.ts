@@ -40,7 +40,9 @@ export async function startDelivery(t: ExecutionContext, api: KubernetesApi, arg
   const argo = new PlayedArgo(t, api, repository.git)
   await apply('Source', { name: 'team' }, { url: repository.url, target: true })
   const outputs = argocd ? { outputs: { size: 'ConfigMap/{name}#size' } } : {}
-  const engines = [{ helm: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...outputs }]
+  const engines = [
+    { helm: 'web', runners: 'runners', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...outputs },
+  ]
   await apply(
     'Offer',
     { name: 'web' },

@@ -68,10 +68,9 @@ withTerraform(
 withTerraform(
   'another runner of its group takes the state of one that is gone; a stranger never does',
   async t => {
-    const { runner, order, world, ended, inState, steer, ask, deployment, diff } = await startPlatform(
-      t,
-      'terraform',
-    )
+    const { runner, order, world, ended, inState, steer, ask, deployment, diff, apply, offer } =
+      await startPlatform(t, 'terraform')
+    await apply('Offer', { name: 'postgres' }, { ...offer, engines: [{ terraform: 'db' }] })
     const first = await runner('r1', 'runners')
     await ended(await order())
     await runner('stranger', 'shop')

@@ -70,7 +70,12 @@ async function threeTeams(t: ExecutionContext) {
   await declare(
     'Offer',
     { name: 'network' },
-    { for: ['platform'], form: { properties: { id: {} } }, engines: [{ terraform: 'm' }], files },
+    {
+      for: ['platform'],
+      form: { properties: { id: {} } },
+      engines: [{ terraform: 'm', runners: 'runners' }],
+      files,
+    },
   )
   const form = { properties: { on: { type: 'string' }, key: {}, public: {}, resource: {} } }
   for (const name of ['postgres', 'service', 'cache', 'bucket', 'queue'])
@@ -80,7 +85,7 @@ async function threeTeams(t: ExecutionContext) {
       {
         for: name === 'queue' ? ['shop'] : ['everyone'],
         form,
-        engines: [{ script: 'm' }],
+        engines: [{ script: 'm', runners: 'runners' }],
         files: scripts(world.folder),
       },
     )

@@ -32,7 +32,7 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
   for (const name of ['runners', 'shop'])
     await apply('Group', { name }, { sets: ['/base'], policy: 'eventual' })
   const form = { properties: { world: { type: 'string' }, size: { enum: ['small', 'large'] }, note: {} } }
-  const offer = { form, engines: [{ [engine]: 'db' }], files }
+  const offer = { form, engines: [{ [engine]: 'db', runners: 'runners' }], files }
   await apply('Offer', { name: 'postgres' }, offer)
   const tokenOf = async (group: string) =>
     (await ask<{ token: string }>('POST', `groups/${group}/tokens`, {})).token

@@ -153,7 +153,7 @@ export const engineErrors = errorTable({
     exit: 5,
     retryable: false,
     title: 'The token is not valid',
-    help: 'The message says whether it was revoked, expired, is used up, or is not known. Create one with `konor token create GROUP`.',
+    help: 'The token is revoked, expired, used up or unknown, or it has lost its group or its creator’s rights. Create a new one with `konor token create GROUP`.',
   },
   KONOR_ENGINE_NAME_TAKEN: {
     status: 409,

@@ -192,7 +192,7 @@ const gossip = object({
 const token = object(
   {
     id: text(),
-    state: oneOf('active', 'exhausted', 'revoked', 'expired'),
+    state: oneOf('active', 'exhausted', 'revoked', 'expired', 'invalid'),
     uses: integer,
     used: integer,
     expiresAt: time,
@@ -201,6 +201,7 @@ const token = object(
   },
   {
     group: text('that it adds'),
+    reason: text('why it is invalid: its group was deleted, or its creator lost the right to create it'),
     binds: nodeLabels,
     nodes: array(text('one of the last nodes that joined with it, the newest first')),
     ephemeral: { ...boolean, description: 'its nodes are forgotten when they end, and give their use back' },

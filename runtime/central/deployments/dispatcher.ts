@@ -9,6 +9,7 @@ import { givenNow, holdOf, holdText, usersOf } from '../../engine/dependencies.t
 import type { SealingLeader } from '../../engine/leader.ts'
 import { type OfferContent, offerIn } from '../../engine/orders.ts'
 import { appliedValues, openedValues } from '../../engine/resolve-order.ts'
+import { mayRun, offerDeclaration, runnerAccess } from '../../engine/runner-access.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { LongMessages } from '../../links/long-messages.ts'
 import {
@@ -161,9 +162,10 @@ export class Dispatcher {
   async #preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview> {
     const { leader, clock, random } = this.#options
     const stack = contextAt(leader.view, stackAddress(path))
-    const node = this.#choose(order, stack)
+    const node = this.#choose(path, order, stack)
     const link = this.#runners.get(node ?? '')?.link
-    if (node === undefined || link === undefined) return { path, unplanned: noRunnerText(order) }
+    if (node === undefined || link === undefined)
+      return { path, unplanned: noRunnerText(leader.view, path, order) }
     if (this.#previews.count(({ rank }) => rank === 'diff') >= PREVIEWS_MAX)
       return { path, unplanned: `${PREVIEWS_MAX} plans are being made already` }
     const id = newId(clock, random)
@@ -177,7 +179,7 @@ export class Dispatcher {
 
   /** A daily look begins only where nothing else is planned. An apply may take hours, and does not count. */
   roomToLook(stack: StackContext): 'free' | 'busy' | 'no-runner' {
-    const node = stack.applied === null ? undefined : this.#choose(stack.applied, stack)
+    const node = stack.applied === null ? undefined : this.#choose(stack.path, stack.applied, stack)
     const told = this.#runners.get(node ?? '')?.told
     if (told === undefined) return 'no-runner'
     const isPlanned = (path: string) =>
@@ -194,9 +196,9 @@ export class Dispatcher {
     const { leader, clock, random } = this.#options
     const { path, applied } = stack
     if (applied === null) throw new TypeError('only what was applied is looked at')
-    const node = this.#choose(applied, stack)
+    const node = this.#choose(path, applied, stack)
     const link = this.#runners.get(node ?? '')?.link
-    if (node === undefined || link === undefined) return noRunnerText(applied)
+    if (node === undefined || link === undefined) return noRunnerText(leader.view, path, applied)
     const id = newId(clock, random)
     return this.#previews.ask({ id, node, link, rank }, async () => ({
       ...(await this.#taskOf(path, applied, stack, { id, do: 'preview' })),
@@ -269,14 +271,18 @@ export class Dispatcher {
     }
     // An apply never moves: what its runner has done with it, no other one knows.
     const isBound = task.do === 'apply' && task.isAssigned
-    const node = isBound ? runner?.node : this.#choose(order, stack)
+    const node = isBound ? runner?.node : this.#choose(path, order, stack)
     if (node === undefined) return undefined
     if (!task.isAssigned || node !== runner?.node) {
       const isFrozen = task.do === 'apply' && contextAt(leader.view, CLUSTER)?.frozen !== null
-      return isFrozen ? undefined : record({ type: 'ASSIGN', node, groups: this.#groupsOf(node) })
+      if (isFrozen) return undefined
+      const offer = offerDeclaration(leader.view, path, order)
+      return record({ type: 'ASSIGN', node, groups: this.#groupsOf(node), ...(offer && { offer }) })
     }
     const linked = this.#runners.get(node)
-    if (linked !== undefined && canDo(linked, order)) return this.#tell(linked, stack)
+    // An apply stays with the name of its runner, and another machine may have taken that name.
+    const isAllowed = mayRun(leader.view, runnerAccess(leader.view, path, order), node)
+    if (linked !== undefined && canDo(linked, order) && isAllowed) return this.#tell(linked, stack)
     return task.isLost || !this.#isGone(node) ? undefined : record({ type: 'LOST' })
   }
 
@@ -295,13 +301,16 @@ export class Dispatcher {
   }
 
   /** Its own runner, as long as that has the state; else the linked one with the fewest tasks that may have it. */
-  #choose(order: Order, stack: StackContext | undefined): string | undefined {
+  #choose(path: string, order: Order, stack: StackContext | undefined): string | undefined {
+    const { view } = this.#options.leader
+    const access = runnerAccess(view, path, order)
     const { runners } = order
     const own = stack?.runner ?? null
     const isHeld = own !== null && stack?.touched !== null
     const able = [...this.#runners].filter(([node, linked]) => {
       const groups = this.#groupsOf(node)
       if (!canDo(linked, order) || (runners !== null && !groups.includes(runners))) return false
+      if (!mayRun(view, access, node)) return false
       // Any node can say that it has an engine, but only a token brings it into a group.
       return (
         !isHeld || runners !== null || node === own.node || groups.some(group => own.groups.includes(group))

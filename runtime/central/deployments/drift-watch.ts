@@ -147,7 +147,7 @@ export class DriftWatch {
     const { leader } = this.#options
     for (const path of paths.toReversed()) {
       const stack = contextAt(leader.view, stackAddress(path))
-      const why = stack?.applied && noRunnerText(stack.applied)
+      const why = stack?.applied && noRunnerText(this.#options.leader.view, stack.path, stack.applied)
       if (!why || stack.unlooked?.why === why || this.#lateMs(stack) < 0) continue
       this.#run(stack, () => recordLook(leader, stack, why))
       return true

@@ -6,6 +6,7 @@ import { countChanges, type EngineName, type ResourceChange } from '../../../act
 import type { TeardownContext } from '../../../simulations/kit/teardown-context.ts'
 import type { Caller } from '../../control/caller.ts'
 import { FIRST, TestEngine } from '../../engine/engine.test.kit.ts'
+import { groupNamed } from '../../engine/lookups.ts'
 import { contextAt, valueOf } from '../../kernel/actor-record.ts'
 import type { LongMessages } from '../../links/long-messages.ts'
 import {
@@ -26,6 +27,14 @@ import { recordLook } from './record-look.ts'
 
 export function manifest(kind: string, metadata: object, spec: object): string {
   return `${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n---\n`
+}
+
+/** A group with one empty ConfigSet. */
+export function runnerGroup(name: string, path: string): string {
+  return (
+    manifest('ConfigSet', { path }, { entries: {} }) +
+    manifest('Group', { name }, { sets: [path], policy: 'eventual' })
+  )
 }
 
 export function thing(path: string, chosen: object = {}, more: object = {}): string {
@@ -100,8 +109,12 @@ export async function playedPlatform(
     return settled(leader.submit(preparation => prepare(preparation, request, path)))
   }
   const form = { properties: { count: { type: 'integer' } }, additionalProperties: true }
+  if (groupNamed(leader.view, 'runners') === undefined) {
+    await engine.apply(runnerGroup('runners', '/runners'), {}, FIRST)
+    await engine.joinAs(FIRST, 'runners', 'r1')
+  }
   await engine.apply(
-    manifest('Offer', { name: 'thing' }, { form, engines: [{ script: '/thing' }] }),
+    manifest('Offer', { name: 'thing' }, { form, engines: [{ script: '/thing', runners: 'runners' }] }),
     {},
     FIRST,
   )

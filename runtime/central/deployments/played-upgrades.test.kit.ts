@@ -18,7 +18,11 @@ export function dbOffer(defaults: object, more: object = { upgrade: { policy: 'w
     Object.entries(defaults).map(([name, value]) => [name, { default: value }]),
   )
   const form = { properties, additionalProperties: true }
-  return manifest('Offer', { name: 'db' }, { form, engines: [{ script: '/db' }], ...more })
+  return manifest(
+    'Offer',
+    { name: 'db' },
+    { form, engines: [{ script: '/db', runners: 'runners' }], ...more },
+  )
 }
 
 /** A played platform with the offer `db` at version 1, whose upgrades go by a gradual policy with these options. */

@@ -1,4 +1,6 @@
 import type { Order } from '../../../actors/stack/context.ts'
+import { runnerAccess } from '../../engine/runner-access.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import type { LongMessages } from '../../links/long-messages.ts'
 import {
   encodeRunnerMessage,
@@ -24,8 +26,10 @@ interface Asked {
   readonly rank: Rank
 }
 
-export function noRunnerText({ engine }: Order): string {
-  return `no agent with --engine ${engine} that may plan it has a link now`
+export function noRunnerText(view: StateView, path: string, order: Order): string {
+  const access = runnerAccess(view, path, order)
+  if (access.to === 'none') return access.why
+  return `no agent with --engine ${order.engine} that may plan it has a link now`
 }
 
 /** The plans that runners are making on copies of states. They are in no journal: a new leader asks anew. */

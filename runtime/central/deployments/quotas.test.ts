@@ -40,7 +40,7 @@ test('a job fits as a whole or not at all, also under a quota that it declares i
 test('above a lowered quota what exists can be changed, and cannot become an offer that has no room', async t => {
   const { apply } = await playedPlatform(t)
   await apply(
-    manifest('Offer', { name: 'dear' }, { engines: [{ script: '/dear' }] }) +
+    manifest('Offer', { name: 'dear' }, { engines: [{ script: '/dear', runners: 'runners' }] }) +
       thing('/shop/a') +
       thing('/shop/b', { fail: 'plan' }),
   )

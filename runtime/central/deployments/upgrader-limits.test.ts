@@ -96,6 +96,7 @@ test('an order behind a broken deployment is said to wait for a person, up and b
 
 test('upgrades that have ended leave no run of their policy behind, and no turn of what is gone', async t => {
   const { apply, pass, engine, forget, upgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  const runsOfGroups = engine.leader.view.count('policy-run')
   await apply(db('/a'))
   for (const defaults of [{ release: 2 }, { fail: 'plan' }, { size: 2 }]) {
     await apply(dbOffer(defaults))
@@ -105,5 +106,5 @@ test('upgrades that have ended leave no run of their policy behind, and no turn 
   await pass(1)
   t.regex(upgrade().reason, /has seen none ready/)
   const { view } = engine.leader
-  t.deepEqual([upgrade().number, view.count('policy-run'), view.count('turn')], [3, 0, 0])
+  t.deepEqual([upgrade().number, view.count('policy-run'), view.count('turn')], [3, runsOfGroups, 0])
 })

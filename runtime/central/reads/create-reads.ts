@@ -3,6 +3,7 @@ import { identityAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResetView, ControlReads } from '../../control/reads.ts'
 import { freezeOf } from '../../engine/lookups.ts'
+import { whyTokenInvalid } from '../../engine/routes/token-validity.ts'
 import { hindranceAt, stepHindrances } from '../../engine/hindrances.ts'
 import type { Leader } from '../../engine/leader.ts'
 import type { TokenView } from '../../control/views.ts'
@@ -138,14 +139,17 @@ const TOKEN_NODES_MAX = 20
 /** A subscription token, never its secret. That it expired is a matter of the wall clock at `wallMs`. */
 function tokenView(view: StateView, record: ActorRecord<'token'>, wallMs: number): TokenView {
   const { id, uses, redeemedBy, expiresAtMs, createdAtMs, by, ephemeral } = contextOf(record)
-  const state = stateText(record) as TokenView['state']
+  const stored = stateText(record) as TokenView['state']
+  const state = stored === 'active' && wallMs >= expiresAtMs ? 'expired' : stored
+  const isUsable = state === 'active' || (state === 'exhausted' && ephemeral === true)
+  const reason = isUsable ? whyTokenInvalid(view, contextOf(record), wallMs) : undefined
   const nodes = redeemedBy
     .slice(-TOKEN_NODES_MAX)
     .flatMap(key => contextAt(view, identityAddress(key))?.node ?? [])
   return {
     id,
     ...grantOf(contextOf(record)),
-    state: state === 'active' && wallMs >= expiresAtMs ? 'expired' : state,
+    ...(reason === undefined ? { state } : { state: 'invalid', reason }),
     uses,
     used: redeemedBy.length,
     ...(ephemeral && { ephemeral }),

@@ -3,7 +3,7 @@ import { planText, restingState } from '../../../actors/stack/chart.ts'
 import type { StackContext } from '../../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { CLUSTER, jobAddress, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { changesText, isLoss } from '../../../actors/vocabulary/engine-plan.ts'
 import {
@@ -40,7 +40,8 @@ import { isoTime } from '../../ports/iso-time.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { argoWaitText, deliveryField } from './delivery-view.ts'
 import { listDeployments } from './deployment-list.ts'
-import { livenessOf, notFound } from './look-up.ts'
+import { notFound } from './look-up.ts'
+import { runnerWait } from './runner-wait.ts'
 import { pageOf } from './page-of.ts'
 import { behindOf } from './upgrade-words.ts'
 
@@ -161,7 +162,8 @@ export function conditionOf(
     const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
     if (frozen)
       return { state, waitsFor: `konor thaw: ${frozen.by} has frozen the cluster`, needsPerson: true }
-    return { state, waitsFor: runnerText(view, stack) + argoWaitText(stack), needsPerson: false }
+    const { text, needsPerson } = runnerWait(view, stack)
+    return { state, waitsFor: text + argoWaitText(stack), needsPerson }
   }
   if (isDue(view, stack)) {
     const hold = holdOf(view, path, stack.declared)
@@ -358,18 +360,4 @@ function orderChanges({ order, applied }: StackContext): string {
   if (order.offer.version !== applied.offer.version)
     shown.unshift(`version ${order.offer.version} of ${order.spec.uses} in place of ${applied.offer.version}`)
   return shown.length === 0 ? '' : `, ordered now: ${shown.join(', ')}`
-}
-
-function runnerText(view: StateView, { order, task, runner, touched }: StackContext): string {
-  const engine = order?.engine
-  const node = runner === null ? undefined : view.get(nodeAddress(runner.node))
-  const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
-  if (task?.isAssigned === true) {
-    const doing = task.abortedBy === null ? task.do : 'stop'
-    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness === 'left' ? 'stopped' : liveness}`}`
-  }
-  if (touched !== null && liveness !== 'removed')
-    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}`
-  const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
-  return `an agent with --engine ${engine}${order?.options?.deliver ? ', of a release that has deliver,' : ''}${groups === undefined ? '' : ` in the group ${groups}`} to take it`
 }

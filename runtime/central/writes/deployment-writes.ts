@@ -20,6 +20,7 @@ import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.
 import { isUnknown } from '../../engine/routes/stacks.ts'
 import { resolveOrder } from '../../engine/resolve-order.ts'
 import { denialsOf, denialText, refuseDenied } from '../../engine/rules.ts'
+import { isGoverned } from '../../governance/access.ts'
 import { hiddenAt, kept } from '../../governance/reader.ts'
 import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -218,7 +219,7 @@ export function deploymentWarnings(
     .filter(({ spec }) => (spec as unknown as OfferSpec).engines.some(({ runners }) => runners === undefined))
     .map(
       ({ name }) =>
-        `offer ${name} names no group as its runners: any node that says --engine may be given its work`,
+        `offer ${name} names no group as its runners: any node with --engine may be given its work${isGoverned(view) ? ', and its deployments in a Namespace wait' : ''}`,
     )
   const alike = plainOf(documents, 'deployment').flatMap(({ name: path, spec: given }) => {
     const spec = given as unknown as DeploymentSpec

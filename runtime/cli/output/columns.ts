@@ -89,6 +89,7 @@ export const tokenColumns: readonly Column<TokenView>[] = [
   { title: 'BY', cell: token => token.by, wide: true },
   { title: 'EXPIRES', cell: token => token.expiresAt },
   { title: 'BINDS', cell: ({ binds }) => binds && labelsText(binds) },
+  { title: 'REASON', cell: token => token.reason, sparse: true },
 ]
 
 export const apiKeyColumns: readonly Column<ApiKeyView>[] = [

@@ -14,7 +14,7 @@ import {
 } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -32,6 +32,7 @@ import {
 } from './declare-body.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { refuseListedSet, refuseNamespaceOfMachines, refuseOnlyNamespace } from './in-use.ts'
+import { recordClaims } from './open-groups.ts'
 import { overQuota } from './quotas.ts'
 import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
@@ -45,7 +46,7 @@ export const JOBS_OPEN_MAX = 10_000
  * Declares atomically and accepts the job, in one record: every base must still hold, or nothing happens. So
  * two racing writes cannot both pass, and reading a path gives the new head as soon as the job is accepted.
  */
-export const declareRoute: Route = (view, input, _, position) => {
+export const declareRoute: Route = (view, input, at, position) => {
   const body = input.body as unknown as DeclareBody
   const { documents = [] } = body
   const audit: Audit = {
@@ -90,7 +91,8 @@ export const declareRoute: Route = (view, input, _, position) => {
       ...body.sets.map(change =>
         declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
       ),
-      ...body.groups.map(group => declareGroup(view, group)),
+      ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
+      ...recordClaims(view, input.by, body.groups, position.foldVersion),
       ...moveNodes(view, moves),
       ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
       ...remember(view, input, position, { job: body.job.id }),
@@ -198,12 +200,18 @@ function declared(
     : tell(address, { type: event, ...body })
 }
 
-function declareGroup(view: StateView, group: DeclareBody['groups'][number]): Instruction {
+function declareGroup(
+  view: StateView,
+  group: DeclareBody['groups'][number],
+  at: Stamp,
+  foldVersion: number,
+): Instruction {
   const record = view.get(groupAddress(group.name))
   if (record !== undefined && !isDone(record))
     return tell(groupAddress(group.name), { type: 'RESPEC', ...group })
   const lastRevision = record === undefined ? 0 : contextOf(record).lastRevision
-  return spawn(groupAddress(group.name), { ...group, lastRevision })
+  const identity = foldVersion >= SINCE.groupIdentity && { createdSeq: at.seq }
+  return spawn(groupAddress(group.name), { ...group, lastRevision, ...identity })
 }
 
 function authorOf(by: string, { id, message }: DeclareBody['job'], foldVersion: number) {

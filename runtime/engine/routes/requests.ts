@@ -1,5 +1,5 @@
 import type { Approval, RequestContext, Wording } from '../../../actors/request/chart.ts'
-import { type Address, addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { groupAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -25,9 +25,7 @@ import type { DeclareBody } from './declare-body.ts'
 import { firstOf, lacks } from './role-checks.ts'
 import { type Idempotency, remember, settledBefore } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
-
-/** Requests that may be open at once. */
-export const PROPOSALS_OPEN_MAX = 1_000
+import { roomForRequest } from './request-limits.ts'
 
 /** Notices that may wait for webhooks at once. */
 export const NOTICES_WAITING_MAX = 1_000
@@ -70,16 +68,14 @@ export const requestRoute: Route = (view, input, _, position) => {
     return { instructions: [], reply: { request: id } }
   const { by } = input
   if (step === 'create') {
-    const open = view.count('proposal') - view.ended('proposal').length
-    const left =
-      open < PROPOSALS_OPEN_MAX || position.foldVersion < SINCE.leftRequestsMakeRoom ? [] : leftRequests(view)
-    if (open - left.length >= PROPOSALS_OPEN_MAX) return tooMany(audit)
+    const room = roomForRequest(view, by, position.foldVersion)
+    if ('code' in room) return { refuse: room, audit }
     const title = body.title ?? ''
     const born = spawn(address, { id, by, title, ...worded(view, wording) })
     const reply = { request: id }
-    const withdrawn = left
-      .slice(0, open - PROPOSALS_OPEN_MAX + 1)
-      .map(one => tell(one, { type: 'WITHDRAW', by: 'system', reason: 'it made room for a new request' }))
+    const withdrawn = room.map(one =>
+      tell(one, { type: 'WITHDRAW', by: 'system', reason: 'it made room for a new request' }),
+    )
     return { audit, reply, instructions: [...remember(view, input, position, reply), born, ...withdrawn] }
   }
   const event = {
@@ -126,15 +122,6 @@ function toldOf(view: StateView, what: readonly (Pick<Wording, 'base'> | undefin
   const hasRoom = view.count('notice') + notify.length <= NOTICES_WAITING_MAX
   if (notify.length === 0) return {}
   return { notify: notify as unknown as CborValue, ...(hasRoom ? {} : { isCrowded: true }) }
-}
-
-/** Requests that nobody took up again after they were rejected or became stale, the oldest first. */
-function leftRequests(view: StateView): readonly Address[] {
-  return view
-    .list('proposal')
-    .filter(record => isIn(record, 'rejected') || isIn(record, 'stale'))
-    .sort((a, b) => a.changedSeq - b.changedSeq)
-    .map(({ address }) => address)
 }
 
 function contextAt(view: StateView, id: string): RequestContext | undefined {
@@ -310,13 +297,4 @@ export function tellOpenRequests(view: StateView, body: DeclareBody, by: string)
       return moved === undefined ? [] : [tell(record.address, { type: 'MOVED', by, reason })]
     })
   return [...published, ...stale]
-}
-
-function tooMany(audit: Audit): Routed {
-  return refuse(
-    'KONOR_ENGINE_QUEUE_FULL',
-    `${PROPOSALS_OPEN_MAX} requests are open already: publish or withdraw some`,
-    { bound: 'PROPOSALS_OPEN_MAX', max: PROPOSALS_OPEN_MAX },
-    audit,
-  )
 }

@@ -4,22 +4,28 @@ import {
   subscriptionAddress,
   tokenAddress,
 } from '../../../actors/vocabulary/addresses.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
+import { type Address, hasKind } from '../../../actors/vocabulary/address.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
 import { grantOf, type TokenContext } from '../../../actors/token/chart.ts'
+import { isGoverned } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { personOf, sameIdentityAs } from '../../governance/person.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../lookups.ts'
 import { heldBy } from '../selection.ts'
 import { remember, settledBefore } from './idempotency.ts'
+import { recordOpenJoin } from './open-groups.ts'
 import { notFound, refuse } from './refusals.ts'
 import { bindLabels } from './selectors.ts'
+import { whyTokenInvalid } from './token-validity.ts'
 
 /** Tokens that may be in force at once. */
 export const TOKENS_MAX = 10_000
+/** The share of one person who is no operator, in a cluster with access control. */
+export const TOKENS_PER_PERSON_MAX = 1_000
 /**
  * Tokens that are used up or ran out, and are kept once there are `TOKENS_MAX` in all: the agent that came last with
  * one may have lost its answer and come again.
@@ -41,6 +47,11 @@ export const createTokenRoute: Route = (view, input, at, position) => {
   const namespace = token.binds?.namespace
   if (namespace !== undefined && namespacesOf(view, namespace)[0]?.path !== namespace)
     return notFound('namespace', namespace, audit)
+  if (position.foldVersion >= SINCE.limitsPerPerson && hasTooManyTokens(view, input.by, at)) {
+    const message = `you have ${TOKENS_PER_PERSON_MAX} tokens in force already: revoke some`
+    const details = { bound: 'TOKENS_PER_PERSON_MAX', max: TOKENS_PER_PERSON_MAX }
+    return refuse('KONOR_ENGINE_QUEUE_FULL', message, details, audit)
+  }
   const alive = view.count('token') - view.ended('token').length
   const spent =
     alive < TOKENS_MAX || position.foldVersion < SINCE.spentTokensMakeRoom ? [] : spentTokens(view, at)
@@ -62,9 +73,31 @@ export const createTokenRoute: Route = (view, input, at, position) => {
         expiresAtMs,
         by: input.by,
         ...life,
+        ...(position.foldVersion >= SINCE.groupIdentity && basisOf(view, input.by, at)),
       }),
     ],
   }
+}
+
+function basisOf(view: StateView, by: string, at: Stamp): Pick<TokenContext, 'createdSeq' | 'keySerial'> {
+  const address = by as Address
+  const key = hasKind(address, 'key') ? contextAt(view, address) : undefined
+  return { createdSeq: at.seq, ...(key && { keySerial: key.serial }) }
+}
+
+function hasTooManyTokens(view: StateView, by: string, at: Stamp): boolean {
+  if (view.count('token') < TOKENS_PER_PERSON_MAX || !isGoverned(view) || personOf(view, by).isOperator)
+    return false
+  const isTheirs = sameIdentityAs(view, by)
+  const own = view
+    .list('token')
+    .filter(one => !isDone(one) && !isSpent(one, at) && isTheirs(contextOf(one).by))
+  return own.length >= TOKENS_PER_PERSON_MAX
+}
+
+function isSpent(record: ActorRecord<'token'>, at: Stamp): boolean {
+  const { ephemeral, expiresAtMs } = contextOf(record)
+  return (isIn(record, 'exhausted') && ephemeral !== true) || expiresAtMs < at.wallMs
 }
 
 /** Nothing for an ordinary token, whose records stay as they always were. */
@@ -76,12 +109,7 @@ function lifeOf({ ephemeral }: Pick<TokenContext, 'ephemeral'>): Pick<TokenConte
 function spentTokens(view: StateView, at: Stamp): readonly Address[] {
   return view
     .list('token')
-    .filter(record => !isDone(record))
-    .filter(
-      record =>
-        (isIn(record, 'exhausted') && contextOf(record).ephemeral !== true) ||
-        contextOf(record).expiresAtMs < at.wallMs,
-    )
+    .filter(record => !isDone(record) && isSpent(record, at))
     .sort((a, b) => a.changedSeq - b.changedSeq)
     .map(({ address }) => address)
 }
@@ -107,7 +135,7 @@ interface RedeemBody {
  * Redeems a token for a key: a new node, or a further group or labels for the node of that key. Idempotent per
  * (token, key): the same key again gets the same answer, also when no use is left.
  */
-export const redeemRoute: Route = (view, input, at) => {
+export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
   const body = input.body as unknown as RedeemBody
   const audit: Audit = {
     action: 'token.redeem',
@@ -127,6 +155,8 @@ export const redeemRoute: Route = (view, input, at) => {
     if (at.wallMs > token.expiresAtMs)
       return refused('expired', `the token expired at ${new Date(token.expiresAtMs).toISOString()}`, audit)
   }
+  const invalid = whyTokenInvalid(view, token, at.wallMs, foldVersion)
+  if (invalid !== undefined) return refused('invalid', `the token is no longer valid: ${invalid}`, audit)
   const known = view.get(identityAddress(body.key))
   const node = known === undefined ? body.name : contextOf(known).node
   const existing = view.get(nodeAddress(node))
@@ -147,6 +177,7 @@ export const redeemRoute: Route = (view, input, at) => {
       ...(lives ? [] : [spawn(nodeAddress(node), { name: node, key: body.key, ...lifeOf(token) })]),
       tell(tokenAddress(body.token), { type: 'REDEEM', key: body.key }),
       ...(group === undefined ? [] : addGroup(view, group, node)),
+      ...(group === undefined ? [] : recordOpenJoin(view, { node, group, by: token.by }, foldVersion)),
       ...binding,
     ],
   }
@@ -160,7 +191,7 @@ function addGroup(view: StateView, group: string, node: string): Instruction[] {
 }
 
 function refused(
-  reason: 'unknown' | 'revoked' | 'exhausted' | 'expired',
+  reason: 'unknown' | 'revoked' | 'exhausted' | 'expired' | 'invalid',
   message: string,
   audit: Audit,
 ): Routed {

@@ -2118,6 +2118,7 @@ const (
 	TokenStateActive    TokenState = "active"
 	TokenStateExhausted TokenState = "exhausted"
 	TokenStateExpired   TokenState = "expired"
+	TokenStateInvalid   TokenState = "invalid"
 	TokenStateRevoked   TokenState = "revoked"
 )
 
@@ -2129,6 +2130,8 @@ func (e TokenState) Valid() bool {
 	case TokenStateExhausted:
 		return true
 	case TokenStateExpired:
+		return true
+	case TokenStateInvalid:
 		return true
 	case TokenStateRevoked:
 		return true
@@ -5823,12 +5826,15 @@ type Token struct {
 	ExpiresAt time.Time `json:"expiresAt"`
 
 	// Group that it adds
-	Group *string    `json:"group,omitempty"`
-	ID    string     `json:"id"`
-	Nodes []string   `json:"nodes,omitempty"`
-	State TokenState `json:"state"`
-	Used  int64      `json:"used"`
-	Uses  int64      `json:"uses"`
+	Group *string  `json:"group,omitempty"`
+	ID    string   `json:"id"`
+	Nodes []string `json:"nodes,omitempty"`
+
+	// Reason why it is invalid: its group was deleted, or its creator lost the right to create it
+	Reason *string    `json:"reason,omitempty"`
+	State  TokenState `json:"state"`
+	Used   int64      `json:"used"`
+	Uses   int64      `json:"uses"`
 }
 
 // TokenState defines model for Token.State.

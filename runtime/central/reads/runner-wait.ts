@@ -1,0 +1,41 @@
+import type { StackContext } from '../../../actors/stack/context.ts'
+import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { mayRun, runnerAccess } from '../../engine/runner-access.ts'
+import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { livenessOf } from './look-up.ts'
+
+/** What a deployment with an open task waits for. The text completes "waits for". */
+export function runnerWait(
+  view: StateView,
+  stack: StackContext,
+): { readonly text: string; readonly needsPerson: boolean } {
+  const { path, order, runner } = stack
+  const usual = { text: runnerText(view, stack), needsPerson: false }
+  if (order === null || order.isForgetting) return usual
+  const access = runnerAccess(view, path, order)
+  if (access.to === 'none') return { text: `a runner group: ${access.why}`, needsPerson: true }
+  if (access.to === 'any' || (runner !== null && mayRun(view, access, runner.node))) return usual
+  const agent = `an agent with --engine ${order.engine} in the group ${access.group}`
+  if (access.to === 'operator-nodes')
+    return { text: `${agent} that joined with an operator's token. ${access.why}`, needsPerson: false }
+  const isIgnored = (node: string): boolean => !mayRun(view, access, node)
+  const members = view.listBelow(`sub/${access.group}/`).map(record => contextOf(record).node)
+  if (!members.some(isIgnored)) return usual
+  const hint = 'Nodes that joined that group while any key could do so need a new token'
+  return { text: `${usual.text}. ${hint}`, needsPerson: false }
+}
+
+function runnerText(view: StateView, { order, task, runner, touched }: StackContext): string {
+  const engine = order?.engine
+  const node = runner === null ? undefined : view.get(nodeAddress(runner.node))
+  const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
+  if (task?.isAssigned === true) {
+    const doing = task.abortedBy === null ? task.do : 'stop'
+    return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness === 'left' ? 'stopped' : liveness}`}`
+  }
+  if (touched !== null && liveness !== 'removed')
+    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}`
+  const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
+  return `an agent with --engine ${engine}${order?.options?.deliver ? ', of a release that has deliver,' : ''}${groups === undefined ? '' : ` in the group ${groups}`} to take it`
+}
