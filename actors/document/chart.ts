@@ -11,7 +11,7 @@ export const DOCUMENT_VERSIONS_KEPT_MAX = 50
 
 export interface DocumentVersion {
   readonly version: number
-  /** Over labels and spec. */
+  /** Over owner, labels and spec. */
   readonly digest: Digest
   readonly deleted: boolean
   readonly atMs: number
@@ -26,6 +26,8 @@ export interface DocumentContext {
   readonly kind: string
   /** Its name, or its path. */
   readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string | undefined
   readonly labels: Readonly<Record<string, string>>
   readonly spec: Readonly<Record<string, CborValue>>
   /** The declared head; a deletion is a version of its own. */
@@ -34,7 +36,8 @@ export interface DocumentContext {
   readonly versions: readonly DocumentVersion[]
 }
 
-type Declared = Pick<DocumentContext, 'labels' | 'spec'> & Pick<DocumentVersion, 'digest' | 'by' | 'job'>
+type Declared = Pick<DocumentContext, 'namespace' | 'labels' | 'spec'> &
+  Pick<DocumentVersion, 'digest' | 'by' | 'job'>
 
 interface At {
   readonly at: Stamp
@@ -45,10 +48,10 @@ export const documentChart = defineChart<DocumentContext>({
   kind: 'document',
   name: DOCUMENT_CHART,
   initialContext(input, at) {
-    const { kind, name, labels, spec, digest, by, job } = input as unknown as Declared &
+    const { kind, name, namespace, labels, spec, digest, by, job } = input as unknown as Declared &
       Pick<DocumentContext, 'kind' | 'name'>
     const head = { version: 1, digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(kind, at) }
-    return { kind, name, labels, spec, head, versions: [head] }
+    return { kind, name, ...(namespace !== undefined && { namespace }), labels, spec, head, versions: [head] }
   },
   config: {
     initial: 'declared',
@@ -67,7 +70,8 @@ export const documentChart = defineChart<DocumentContext>({
   },
   guards: {},
   updates: {
-    advance: (context, { labels, spec, digest, by, job, at }: Declared & At) => ({
+    advance: (context, { namespace, labels, spec, digest, by, job, at }: Declared & At) => ({
+      namespace,
       labels,
       spec,
       ...pushed(context, { digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(context.kind, at) }),

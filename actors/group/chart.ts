@@ -4,7 +4,14 @@ import { defineChart, type On } from '../vocabulary/chart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import type { GroupOutcome } from '../vocabulary/group-plan.ts'
 import { emit, type Instruction, tell } from '../vocabulary/instruction.ts'
-import { recountNodes, recountProgramNodes, type GroupContext, type GroupEvent } from './context.ts'
+import {
+  recountNodes,
+  recountProgramNodes,
+  type GroupContext,
+  type GroupEvent,
+  type GroupSpec,
+  specOf,
+} from './context.ts'
 import { beginRollout, commitCandidate, dropCandidate, restoreContent } from './revisions.ts'
 
 /** Furthest that an agent's report may push a group's revision counter: what a restored backup can have missed. */
@@ -32,10 +39,7 @@ export const groupChart = defineChart<GroupContext>({
   retain: GROUPS_KEPT_MAX,
   initialContext(input) {
     // A group that is made again goes on counting where the deleted one stopped: revisions are never reused.
-    const spec = input as unknown as Pick<
-      GroupContext,
-      'name' | 'sets' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector' | 'lastRevision'
-    >
+    const spec = input as unknown as GroupSpec & Pick<GroupContext, 'name' | 'lastRevision'>
     return {
       ...spec,
       retry: 0,
@@ -202,14 +206,7 @@ export const groupChart = defineChart<GroupContext>({
     isAheadOfCommitted: (context, event: SubEvent) => context.committed !== null && isAhead(context, event),
   },
   updates: {
-    respec: (_, { sets, policy, labels, absentAfter, processes, selector }: On<GroupEvent, 'RESPEC'>) => ({
-      sets,
-      policy,
-      labels,
-      absentAfter,
-      processes,
-      selector,
-    }),
+    respec: (_, event: On<GroupEvent, 'RESPEC'>) => specOf(event),
     noteClaim: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     countRetry: ({ retry }) => ({ retry: retry + 1 }),

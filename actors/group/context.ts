@@ -53,6 +53,8 @@ export interface Shown {
  */
 export interface GroupContext {
   readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string | undefined
   readonly sets: readonly string[]
   /** Name of a declared or built-in policy. */
   readonly policy: string
@@ -112,16 +114,27 @@ export interface GroupContext {
   readonly reason: string | null
 }
 
+/** What the manifest of a group declares. */
+export type GroupSpec = Pick<
+  GroupContext,
+  'namespace' | 'sets' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector'
+>
+
+/** Names every field, so that one which a new manifest omits is cleared. */
+export function specOf({
+  namespace,
+  sets,
+  policy,
+  labels,
+  absentAfter,
+  processes,
+  selector,
+}: GroupSpec): GroupSpec {
+  return { namespace, sets, policy, labels, absentAfter, processes, selector }
+}
+
 export type GroupEvent =
-  | {
-      readonly type: 'RESPEC'
-      readonly sets: readonly string[]
-      readonly policy: string
-      readonly labels: Readonly<Record<string, string>>
-      readonly absentAfter?: string
-      readonly processes?: readonly string[]
-      readonly selector?: NodeLabels
-    }
+  | ({ readonly type: 'RESPEC' } & GroupSpec)
   | { readonly type: 'REKEY' }
   | { readonly type: 'CLAIM' }
   | { readonly type: 'ROLL'; readonly job: string; readonly kind: RevisionKind; readonly plan: GroupPlan }

@@ -4,6 +4,8 @@ import { emit } from '../vocabulary/instruction.ts'
 
 export interface DeclaredPolicyContext {
   readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string | undefined
   /** The built-in policy whose chart decides. */
   readonly uses: string
   readonly with: Readonly<Record<string, CborValue>>
@@ -46,11 +48,12 @@ export const policyChart = defineChart<DeclaredPolicyContext>({
       _,
       event: Pick<
         DeclaredPolicyContext,
-        'uses' | 'with' | 'machine' | 'unverified' | 'bounded' | 'digest' | 'by'
+        'namespace' | 'uses' | 'with' | 'machine' | 'unverified' | 'bounded' | 'digest' | 'by'
       > & {
         readonly at: { readonly wallMs: number }
       },
     ) => ({
+      namespace: event.namespace,
       uses: event.uses,
       with: event.with,
       machine: event.machine,

@@ -27,6 +27,8 @@ export interface Wording {
   readonly base: Readonly<Record<Address, number>>
   /** The digest of its compiled plan; null where that cannot be compiled. */
   readonly plan: Digest | null
+  /** Namespaces that have to approve it because it changes what they own, or what their groups run. */
+  readonly affects?: readonly string[] | undefined
   /** Approvals that it needs at least. */
   readonly needed: number
   readonly problems: readonly DraftProblem[]
@@ -181,12 +183,13 @@ export const requestChart = defineChart<RequestContext>({
   updates: {
     rewrite(
       { authors, ...before },
-      { content, base, plan, needed, problems, title, by, at, ...how }: Written,
+      { content, base, affects, plan, needed, problems, title, by, at, ...how }: Written,
     ) {
       const isAsWritten = how.isAsWritten === true || content === before.content
       return {
         content,
         base,
+        affects,
         plan,
         needed,
         problems,

@@ -164,6 +164,8 @@ export interface Check {
     /** that brought it as it is */
     readonly commit?: string
   }
+  /** the Namespace that owns it */
+  readonly namespace?: string
 }
 
 export interface ConfigSet {
@@ -485,6 +487,8 @@ export interface Group {
     readonly programs: number
     readonly absent?: number
   }
+  /** the Namespace that owns it */
+  readonly namespace?: string
   /** how long a node may be offline before the group does without it */
   readonly absentAfter?: string
   readonly processes?: ReadonlyArray<string>
@@ -850,6 +854,8 @@ export interface Offer {
     /** that brought it as it is */
     readonly commit?: string
   }
+  /** the Namespace that owns it */
+  readonly namespace?: string
 }
 
 export interface Path {
@@ -910,6 +916,8 @@ export interface Policy {
     /** that brought it as it is */
     readonly commit?: string
   }
+  /** the Namespace that owns it */
+  readonly namespace?: string
   /** what a built-in one does */
   readonly summary?: string
   /** of a built-in one: the JSON Schema of `with` */
@@ -1075,6 +1083,7 @@ export interface Request {
   readonly createdAt: string
   /** ISO 8601, UTC */
   readonly changedAt: string
+  readonly affects?: ReadonlyArray<string>
   /** manifests; a list leaves out those over 1 MiB */
   readonly documents?: string
   readonly reason?: string
@@ -1267,6 +1276,8 @@ export interface Source {
   readonly interval?: string
   /** it is only delivered to: central does not read it */
   readonly target?: boolean
+  /** the Namespace that owns it */
+  readonly namespace?: string
 }
 
 export interface Sync {

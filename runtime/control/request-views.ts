@@ -27,6 +27,8 @@ export interface RequestView {
   readonly plan: { readonly digest: Digest | null }
   readonly approvals: readonly { readonly by: string; readonly at: string; readonly digest: Digest }[]
   readonly needed: number
+  /** Namespaces that have to approve it, because of what they own or what their groups run. */
+  readonly affects?: readonly string[]
   /** The versions that it was made from. */
   readonly base: Readonly<Record<string, number>>
   readonly problems: readonly { readonly message: string; readonly pointer?: string }[]

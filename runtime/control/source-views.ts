@@ -26,6 +26,8 @@ export type SourceState = 'unknown' | 'synced' | 'partial' | 'unreadable' | 'tar
 export interface SourceView extends SourceSpec {
   readonly kind: 'Source'
   readonly name: string
+  /** The Namespace that owns it. */
+  readonly namespace?: string
   readonly labels: Readonly<Record<string, string>>
   readonly version: number
   readonly updatedAt: string

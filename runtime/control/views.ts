@@ -184,6 +184,8 @@ export interface GroupView {
   }
   /** How long a node may be offline before it is absent. */
   readonly absentAfter?: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string
   /** `spec.nodes` and `spec.nodesOf`. */
   readonly selector?: NodeLabels
   /** Programs that each node should run. */
@@ -318,6 +320,8 @@ export interface PolicyView {
   /** Why it is not proved, though nothing refuted it. */
   readonly bounded?: string
   readonly source?: FromSource
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string
 }
 
 /** Where a document comes from: `source` in the view of a document or policy that a source owns. */

@@ -1,11 +1,17 @@
 import type { NodeLabels } from '../../actors/vocabulary/node-labels.ts'
 import type { DocumentContext } from '../../actors/document/chart.ts'
 import type { JobDocument } from '../../actors/job/context.ts'
-import { type Address, configSetAddress, documentAddress } from '../../actors/vocabulary/address.ts'
+import {
+  type Address,
+  addressNamed,
+  configSetAddress,
+  documentAddress,
+} from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Digest, digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { ownerField } from '../governance/access.ts'
 import { notifyIn } from '../governance/notify.ts'
 import { type SealEntries, sealEntries, sealNotify } from '../governance/seal-entries.ts'
 import type { Blob } from '../journal/journal.ts'
@@ -19,6 +25,7 @@ import {
   type ManifestDocument,
   type PlainDocument,
 } from '../manifest/manifest-document.ts'
+import { referencesOf } from '../manifest/references.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
 import type { Preparation } from './leader.ts'
 import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from './routes/declare-body.ts'
@@ -160,20 +167,25 @@ export function declaredDocument(view: StateView, kind: string, name: string): D
 export function documentChanges(view: StateView, documents: readonly ManifestDocument[]): DocumentChange[] {
   const together = new Set(documents.map(addressOfDocument))
   return documents.flatMap(document => {
-    if (document.kind !== 'Plain') return []
     refuseDangling(view, document, together)
+    if (document.kind !== 'Plain') return []
     const { of: kind, name, labels, spec } = document
     const digest = documentDigest(document)
     if (declaredDocument(view, kind, name)?.head.digest === digest) return []
     return [
-      { kind, name, base: versionOf(view, documentAddress(kind, name)), declare: { digest, labels, spec } },
+      {
+        kind,
+        name,
+        base: versionOf(view, documentAddress(kind, name)),
+        declare: { digest, ...ownerField(document), labels, spec },
+      },
     ]
   })
 }
 
 /** All that a version of a plain document is. */
-export function documentContent({ labels, spec, files }: PlainDocument): CborValue {
-  return { labels, spec, ...(files && { files }) }
+export function documentContent({ labels, spec, files, ...rest }: PlainDocument): CborValue {
+  return { ...ownerField(rest), labels, spec, ...(files && { files }) }
 }
 
 export function documentDigest(document: PlainDocument): Digest {
@@ -209,8 +221,13 @@ export function plannedDocuments(
     .sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 
-function refuseDangling(view: StateView, document: PlainDocument, together: ReadonlySet<Address>): void {
-  const missing = document.refersTo.find(address => !together.has(address) && !isDeclared(view, address))
+function refuseDangling(view: StateView, document: ManifestDocument, together: ReadonlySet<Address>): void {
+  if (document.kind === 'ConfigSet') return
+  const owner = document.namespace === undefined ? [] : [addressNamed('namespace', document.namespace)]
+  const named = document.kind === 'Plain' ? referencesOf(document.references, document.spec) : []
+  const missing = [...owner, ...named.map(({ to }) => to)].find(
+    address => !together.has(address) && !isDeclared(view, address),
+  )
   if (missing === undefined) return
   const address = addressOfDocument(document)
   throw new KonorError(
@@ -276,6 +293,7 @@ export function declaredGroups(documents: readonly ManifestDocument[]): DeclareB
   const groups = documents.filter(document => document.kind === 'Group')
   return groups.map(({ name, sets, policy, labels, absentAfter, processes, ...spec }) => ({
     name,
+    ...ownerField(spec),
     sets,
     policy,
     labels,

@@ -88,7 +88,7 @@ export async function tellApprovals(engine: TestEngine): Promise<void> {
 /** A ConfigSet is deleted, and then the only namespace that keeps its history from others: that is refused. */
 export async function tellHistory(engine: TestEngine): Promise<void> {
   await engine.apply(declare('kept', 'eventual', '/kept', 'kept'))
-  const spec = { roles: { admin: ['everyone'] } }
+  const spec = { approvals: 0, roles: { admin: ['everyone'] } }
   const namespace = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/kept' }, spec }
   await engine.apply(JSON.stringify(namespace), {}, FIRST)
   const set = engine.request('configset.delete')

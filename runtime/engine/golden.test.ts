@@ -231,7 +231,7 @@ async function tellSince3(engine: TestEngine): Promise<void> {
     name: 'payments',
     labels: {},
     spec: { members: ['ana'] },
-    refersTo: [],
+    references: [],
     origin: { file: 'test.yaml', line: 1 },
   }
   const request = engine.request('apply')

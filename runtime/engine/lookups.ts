@@ -1,5 +1,8 @@
 import type { GroupContext } from '../../actors/group/context.ts'
-import { CLUSTER, groupAddress } from '../../actors/vocabulary/addresses.ts'
+import type { DeclaredPolicyContext } from '../../actors/policy/chart.ts'
+import type { OfferSpec } from '../../actors/stack/offer.ts'
+import { CLUSTER, groupAddress, policyAddress } from '../../actors/vocabulary/addresses.ts'
+import { namedBy } from '../../policies/resolve-policy.ts'
 import { contextOf, isDone } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView, Total } from '../kernel/kernel-state.ts'
 import type { Freeze } from '../../actors/cluster/chart.ts'
@@ -9,6 +12,31 @@ import { planBytesOf } from '../planner/plan.ts'
 export function groupNamed(view: StateView, name: string): GroupContext | undefined {
   const record = view.get(groupAddress(name))
   return record === undefined || isDone(record) ? undefined : contextOf(record)
+}
+
+/** A policy that is declared, and not deleted. */
+export function declaredPolicy(view: StateView, name: string): DeclaredPolicyContext | undefined {
+  const record = view.get(policyAddress(name))
+  return record === undefined || isDone(record) ? undefined : contextOf(record)
+}
+
+/** The groups and offers that these policies steer, directly or after another policy hands over to them. */
+export function usersOfPolicies(
+  view: StateView,
+  names: readonly string[],
+): { readonly groups: readonly string[]; readonly offers: readonly string[] } {
+  if (names.length === 0) return { groups: [], offers: [] }
+  const steering = new Set(names)
+  const others = view.list('policy').map(one => contextOf(one))
+  // A set visits what is added to it on the way.
+  for (const next of steering)
+    for (const other of others) if (namedBy(other.with).includes(next)) steering.add(other.name)
+  const groups = [...steering].flatMap(policy => groupsUsing(view, policy)).map(({ name }) => name)
+  const offers = view
+    .list('offer')
+    .map(record => contextOf(record))
+    .filter(({ spec }) => steering.has((spec as Partial<OfferSpec>).upgrade?.policy ?? ''))
+  return { groups: groups.toSorted(), offers: offers.map(({ name }) => name) }
 }
 
 /** The freeze that holds everything up; null when there is none. */

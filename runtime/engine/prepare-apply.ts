@@ -5,12 +5,14 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Caller } from '../control/caller.ts'
 import type { ApplyOptions, EntryChange } from '../control/writes.ts'
+import { ownerField } from '../governance/access.ts'
 import { hiddenFrom } from '../governance/reader.ts'
 import { refuseMisfits } from '../governance/schemas.ts'
 import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
 import type { Blob } from '../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
+import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsBehindHead, liveVersions } from './baseline.ts'
 import { type CompiledJob, compileJob, headOf, policyNamed } from './compile-job.ts'
 import {
@@ -34,6 +36,7 @@ import { ordersOf, refuseEditedOutputs, withOutputsKept } from './orders.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
   type DeclareBody,
+  DRAFT_ACTION,
   OUTPUTS_ACTION,
   packPlan,
   type PlacedOrder,
@@ -42,6 +45,7 @@ import {
   type SetChange,
   WITHDRAW_ACTION,
 } from './routes/declare-body.ts'
+import { gate } from './routes/gate.ts'
 import { pathsToRedeclare } from './redeclare.ts'
 import { refuseDenied } from './rules.ts'
 import { refuseUnfitPolicies } from './upgrade-policy.ts'
@@ -89,7 +93,14 @@ export function prepareApply(
 ): PreparedApply {
   const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
   if (hidden !== undefined)
-    return prepareHidden(request, firstChangeOf(hidden.path, {}, hidden.labels).change)
+    return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
+  // Before anything is evaluated: the error of a Rule or Schema would show what it says.
+  const references = addedReferences(preparation.view, given)
+  const { caller, orderedBy = caller.principal, action } = request
+  if (action === DRAFT_ACTION || orderedBy !== caller.principal)
+    refuseHidden(preparation.view, orderedBy, references)
+  else if (gate(preparation.view, prepareDenied(request, { references }).input))
+    return prepareDenied(request, { references })
   const isOfOutputs = [OUTPUTS_ACTION, WITHDRAW_ACTION].includes(request.action)
   const layered = isOfOutputs ? given : withOutputsKept(preparation, given, wishes)
   const declared = sealedDocuments(preparation, layered, MODES[request.action])
@@ -134,6 +145,7 @@ export function prepareApply(
     sets: changes,
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
+    ...(references.length > 0 && { references }),
     ...(plain.length === 0 ? {} : { documents: plain }),
     ...(orders.length > 0 && { orders }),
     retry: isRepeat ? retry : [],
@@ -193,8 +205,9 @@ function declaredPolicies(
   documents: readonly ManifestDocument[],
 ): DeclareBody['policies'] {
   const policies = documents.filter(document => document.kind === 'Policy')
-  return policies.map(({ name, uses, with: options, machine, unverified, bounded }) => ({
+  return policies.map(({ name, uses, with: options, machine, unverified, bounded, ...rest }) => ({
     name,
+    ...ownerField(rest),
     uses,
     with: options,
     ...(machine === undefined ? {} : { machine: machine as unknown as CborValue }),
@@ -215,15 +228,19 @@ function namedIn(wishes: readonly PathWish[]): Pick<JobInput, 'edits' | 'brought
 }
 
 /** A change that the fold refuses, and notes in the audit. It reads no state, so it gives none away. */
-function prepareHidden(request: JobRequest, change: SetChange): Prepared {
+function prepareDenied(
+  request: JobRequest,
+  denied: Partial<Pick<DeclareBody, 'sets' | 'references'>>,
+): Prepared {
   const body: DeclareBody = {
     job: plainJob(request, 'apply', [], []),
-    sets: [change],
+    sets: [],
     groups: [],
     policies: [],
     retry: [],
     idempotency: idempotencyOf(request.caller),
     action: request.action,
+    ...denied,
   }
   return { input: inputOf(request.caller, 'declare', body) }
 }
@@ -262,7 +279,7 @@ export function prepareDeleteSet(
   force = true,
 ): Prepared {
   if (hiddenFrom(preparation.view, request.caller.principal, [documentAt(path, {}, {})]) !== undefined)
-    return prepareHidden(request, { path, base: 0, declare: null })
+    return prepareDenied(request, { sets: [{ path, base: 0, declare: null }] })
   const head = headOf(preparation.view, path)
   if (head === undefined || 'tombstone' in head) {
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ConfigSet ${path}`, { details: { path } })

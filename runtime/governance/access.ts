@@ -36,6 +36,13 @@ export function ownerOf(view: StateView, address: Address): string | undefined {
   return (record.snapshot.context as { readonly namespace?: string }).namespace
 }
 
+/** To spread into a record or a view, which omit `namespace` where there is no owner. */
+export function ownerField({ namespace }: { readonly namespace?: string | undefined }): {
+  readonly namespace?: string
+} {
+  return namespace === undefined ? {} : { namespace }
+}
+
 /** The paths whose roles decide about a group: its owning Namespace, or else its layers. */
 export function groupPaths(view: StateView, group: string): readonly string[] {
   const record = view.get(groupAddress(group))

@@ -66,12 +66,12 @@ export async function governed(t: ExecutionContext, more: Partial<CentralOptions
   return { first, person, withNewKey, withKey, control, url, close: () => running.close() }
 }
 
-/** Manifests from `KIND NAME-OR-PATH {spec}` lines. */
+/** Manifests from `KIND NAME-OR-PATH {spec}` lines. `NAME@/bank` gives a document an owning Namespace. */
 export function manifests(...lines: readonly string[]): string {
   return lines
     .map(line => {
-      const [, kind, name, spec] = /^(\w+) (\S+) (.*)$/s.exec(line) ?? []
-      const metadata = name?.startsWith('/') ? { path: name } : { name }
+      const [, kind, name, namespace, spec] = /^(\w+) ([^\s@]+)(?:@(\S+))? (.*)$/s.exec(line) ?? []
+      const metadata = name?.startsWith('/') ? { path: name } : { name, namespace }
       return `apiVersion: konorkestra/v1\nkind: ${kind}\nmetadata: ${JSON.stringify(metadata)}\nspec: ${spec}\n`
     })
     .join('---\n')

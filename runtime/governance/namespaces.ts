@@ -63,7 +63,7 @@ export function namespacePaths(view: StateView): readonly string[] {
 
 /** The highest role that a person has in any of these namespaces. */
 export function roleIn(namespaces: readonly Namespace[], person: Person): Role | undefined {
-  if (person.isOperator) return 'admin'
+  if (person.isOperator || namespaces.some(({ path }) => path === person.adminOf)) return 'admin'
   const has = (role: Role): boolean =>
     namespaces.some(({ spec }) => spec.roles?.[role]?.some(team => person.teams.has(team)))
   const role = ROLES.findLast(has)

@@ -2,7 +2,7 @@ import { type Address, kindOf, restOf } from '../../actors/vocabulary/address.ts
 import { CLUSTER, personAddress } from '../../actors/vocabulary/addresses.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { accessOf } from './access.ts'
+import { accessOf, ownerOf } from './access.ts'
 import { ruleText } from './claim-rules.ts'
 import type { TeamSpec } from './vocabulary.ts'
 
@@ -15,6 +15,8 @@ export interface Person {
   readonly teams: ReadonlySet<string>
   /** Admin everywhere: the root key, the team of `--operators`, Sources without an owner, and the cluster itself. */
   readonly isOperator: boolean
+  /** Of a Source: the Namespace that owns it. */
+  readonly adminOf?: string
   /** A key that was made to read only, whatever its teams may do. */
   readonly isReader: boolean
 }
@@ -35,9 +37,7 @@ export function isPerson(principal: string): boolean {
 
 export function personOf(view: StateView, principal: string): Person {
   if (kindOf(principal as Address) === 'person') return signedIn(view, principal)
-  // Only an operator declares a source, and it acts for that operator.
-  if (kindOf(principal as Address) === 'source')
-    return { principal, identity: principal, teams: new Set([EVERYONE]), isOperator: true, isReader: false }
+  if (kindOf(principal as Address) === 'source') return sourceAsPerson(view, principal)
   const name = restOf(principal as Address)
   if (kindOf(principal as Address) === 'team')
     return {
@@ -63,6 +63,13 @@ export function personOf(view: StateView, principal: string): Person {
     isOperator: isRoot || (key?.readOnly === false && hasOperators(view, teams)),
     isReader: key?.readOnly === true,
   }
+}
+
+/** Only an operator declares a Source. It acts for that operator, unless the operator gave it to a Namespace. */
+function sourceAsPerson(view: StateView, principal: string): Person {
+  const adminOf = ownerOf(view, principal as Address)
+  const rights = adminOf === undefined ? { isOperator: true } : { isOperator: false, adminOf }
+  return { principal, identity: principal, teams: new Set([EVERYONE]), isReader: false, ...rights }
 }
 
 /**

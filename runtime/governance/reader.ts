@@ -4,13 +4,13 @@ import { type Address, addressNamed, hasKind, kindOf, restOf } from '../../actor
 import { CLUSTER, groupAddress, stackAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../actors/vocabulary/names.ts'
-import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
+import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Wording } from '../../actors/request/chart.ts'
 import { builtInPolicies } from '../../policies/built-in.ts'
-import { isStrict, ownerOf } from './access.ts'
+import { groupPaths, isStrict, ownerOf } from './access.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
 import { EVERYONE, isPerson, type Person, personOf } from './person.ts'
 import {
@@ -233,9 +233,10 @@ function maySeeRequest(
 ): boolean {
   const request = view.get(address)
   if (request === undefined) return false
-  const { authors, base } = contextOf(request)
+  const { authors, base, affects = [] } = contextOf(request)
   const paths = requestPaths(view, { base })
   if (authors.some(by => personOf(view, by).identity === person.identity)) return true
+  if (affects.some(path => may('publisher', path))) return true
   if (paths.length === 0) return false
   const governed = paths.filter(path => namespacesOf(view, path).length > 0)
   return governed.every(path => may('editor', path)) || governed.some(path => may('publisher', path))
@@ -281,16 +282,24 @@ export function kept(what: string): KonorError {
   )
 }
 
-/** What a role is needed for: the paths that a request changes, and those that its groups layer. */
+/** Where the authors of a request need a role: at the paths that it changes, and at those that govern its documents. */
 export function requestPaths(view: StateView, { base }: Pick<Wording, 'base'>): readonly string[] {
   const paths = Object.keys(base).flatMap(address =>
-    address.startsWith('configset/') ? [`/${restOf(address as Address)}`] : layeredBy(view, address),
+    address.startsWith('configset/')
+      ? [`/${restOf(address as Address)}`]
+      : governing(view, address as Address),
   )
   return [...new Set(paths)]
 }
 
-/** Of a group that is not there yet it is not known here what it is to layer. */
-function layeredBy(view: StateView, group: string): readonly string[] {
-  const record = view.get(group as Address<'group'>)
-  return record === undefined || isDone(record) ? [] : contextOf(record).sets
+/** Whose publishers review a request. */
+export function reviewPaths(view: StateView, wording: Pick<Wording, 'base' | 'affects'>): readonly string[] {
+  return [...new Set([...requestPaths(view, wording), ...(wording.affects ?? [])])]
+}
+
+/** Nothing governs a document that does not exist yet. */
+function governing(view: StateView, address: Address): readonly string[] {
+  if (kindOf(address) === 'group') return groupPaths(view, restOf(address))
+  const owner = ownerOf(view, address)
+  return owner === undefined ? [] : [owner]
 }

@@ -222,8 +222,8 @@ test('a draft with a mistake in its manifests is for those who may edit their pa
   t.deepEqual(unread.base, {})
   const group = await draft(manifests('Group new { sets: [/app], policy: eventual }'))
   t.deepEqual(group.base, { 'group/new': 0 })
-  const policy = await draft(manifests('Policy quick { uses: eventual, with: { floor: 1 } }'))
-  t.is((await ana('POST', `requests/${policy.id}/publish`, { breakGlass: 'we need it' })).status, 422)
+  const team = await draft(manifests('Team leads { members: [ana] }'))
+  t.is((await ana('POST', `requests/${team.id}/publish`, { breakGlass: 'we need it' })).status, 422)
   const statuses = async (id: string, by: Ask) => {
     const { items } = (await by('GET', 'requests')).body
     const isListed = items.some((one: { readonly id: string }) => one.id === id)

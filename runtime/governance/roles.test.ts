@@ -82,8 +82,12 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
         await ask('POST', 'freeze')
         return ask('POST', 'thaw')
       },
-      'change how a rollout goes': ask =>
-        ask('POST', 'apply', manifests(`Policy quick { uses: eventual, with: { floor: ${++floor} } }`)),
+      'change how a rollout goes': async ask => {
+        const documents = manifests(`Policy quick { uses: eventual, with: { floor: ${++floor} } }`)
+        const { id } = (await first('POST', 'requests', { documents, submit: true })).body
+        const approval = await ask('POST', `requests/${id}/approve`)
+        return approval.status >= 300 ? approval : ask('POST', `requests/${id}/publish`)
+      },
       'manage roles': ask =>
         ask('POST', 'apply', manifests(`Namespace ${inner}/app/below { owner: somebody, approvals: 1 }`)),
       'publish without approvals': async ask =>
@@ -260,7 +264,7 @@ test('a person who approves a change sees it, though a group also layers what is
       'Group both { sets: [/secret, /app], policy: eventual }',
       'Group open { sets: [/app], policy: eventual }',
       'Namespace /app { approvals: 1, roles: { editor: [devs], publisher: [leads] } }',
-      'Namespace /secret { roles: { viewer: [others] } }',
+      'Namespace /secret { approvals: 0, roles: { viewer: [others] } }',
     ),
   )
   t.is(declared.status, 202)

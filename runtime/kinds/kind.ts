@@ -1,8 +1,8 @@
-import type { Address } from '../../actors/vocabulary/address.ts'
 import type { StateReads } from '../control/reads.ts'
 import type { Page, PageRequest } from '../control/views.ts'
 import type { DocumentKind } from '../manifest/document-kind.ts'
 import type { Schema } from '../manifest/json-schema.ts'
+import type { ReferenceRule } from '../manifest/references.ts'
 import type { Column } from './column.ts'
 import type { Part } from './part.ts'
 
@@ -20,8 +20,8 @@ export interface Kind<View = unknown> extends DocumentKind {
   readonly components: Readonly<Record<string, Schema>>
   /** Left out: its routes are of a form of their own, and declared where that is. */
   readonly routes?: KindRoutes<View>
-  /** What has to be declared as long as one with this `spec` is; left out: nothing. */
-  refersTo?(spec: unknown): readonly Address[]
+  /** Where its `spec` names other things. */
+  readonly references?: readonly ReferenceRule[]
   nameOf(view: View): string
   readonly columns: readonly Column<View>[]
   /** What a description shows besides the columns. */

@@ -30,7 +30,7 @@ const berth = plainKind<{ readonly crew: string }>({
   namedBy: 'path',
   spec: closed({ crew: nameSchema }),
   columns: [{ title: 'CREW', cell: ({ crew }) => crew }],
-  refersTo: ({ crew }) => [['crew', crew]],
+  references: [{ at: 'crew', kind: 'crew', needs: 'viewer' }],
 })
 
 const kinds = [...KINDS, crew, berth]

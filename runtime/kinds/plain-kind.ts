@@ -1,4 +1,3 @@
-import { type Address, addressNamed } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateReads } from '../control/reads.ts'
 import type { DocumentView, FromSource } from '../control/views.ts'
@@ -8,6 +7,7 @@ import { integer, mapOf, object, type Schema, text, time } from '../manifest/jso
 import { DOCUMENT_BYTES_MAX } from '../manifest/manifest-bounds.ts'
 import type { PlainDocument } from '../manifest/manifest-document.ts'
 import type { Problem } from '../manifest/problems.ts'
+import type { ReferenceRule } from '../manifest/references.ts'
 import type { Column } from './column.ts'
 import { defineKind, type Kind } from './kind.ts'
 import { dataOf } from './part.ts'
@@ -30,12 +30,20 @@ export interface PlainKind<Spec> {
   readonly columns: readonly Column<Spec>[]
   /** What is wrong with a spec that its schema cannot say; pointers begin at the document. */
   check?(spec: Spec, checks: Checks, name: string): readonly Problem[]
-  /** What has to be declared with it, and cannot be deleted before it. */
-  refersTo?(spec: Spec): readonly Reference[]
+  /** Where it names other things. Each has to be declared, cannot be deleted before it, and is authorized. */
+  readonly references?: readonly ReferenceRule[]
+  /** Its documents take `metadata.namespace`. */
+  readonly isOwnable?: true
 }
 
-/** A declared thing: `['team', 'payments-devs']`. */
-export type Reference = readonly [kind: string, name: string]
+/** The field `namespace` in the view of a document that has an owner. */
+export const owningNamespace = text('the Namespace that owns it')
+
+export const namespaceColumn: Column<object> = {
+  title: 'NAMESPACE',
+  sparse: true,
+  cell: ({ namespace }: { readonly namespace?: string }) => namespace,
+}
 
 /** What central says of every document itself, beside the members of its `spec`. */
 const OWN = { kind: text(), labels: mapOf(text()), version: integer, updatedAt: time, by: text() }
@@ -60,14 +68,13 @@ export function shortCommit(commit: string | undefined): string | undefined {
  * kind with behaviour has an actor of its own and is a `defineKind`.
  */
 export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
-  const { kind, plural, namedBy, spec, status } = shape
+  const { kind, plural, namedBy, spec, status, references = [], isOwnable = false } = shape
   const singular = kind.toLowerCase()
   const { properties = {}, required = [] } = spec as MemberSchemas
-  const isOwn = (name: string): boolean => (name in OWN || name === 'source') && !shape.hasOwnView
+  const isOwn = (name: string): boolean =>
+    (name in OWN || name === 'source' || name === 'namespace') && !shape.hasOwnView
   const taken = Object.keys(properties).find(name => isOwn(name) || name === namedBy)
   if (taken !== undefined) throw new TypeError(`${kind}: spec.${taken} would hide what central says of it`)
-  const refersTo = (of: unknown): readonly Address[] =>
-    (shape.refersTo?.(of as Spec) ?? []).map(([kind, name]) => addressNamed(kind, name))
   const nameOf = (view: DocumentView): string => String(view[namedBy])
   const optional = Object.entries(properties).filter(([name]) => !required.includes(name))
   const always = Object.entries(properties).filter(([name]) => required.includes(name))
@@ -89,7 +96,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       name,
       labels,
       spec,
-      refersTo: refersTo(spec),
+      references,
       origin,
     }),
     check(document: PlainDocument, checks) {
@@ -101,7 +108,12 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     components: {
       [kind]: object(
         { [namedBy]: text(), ...Object.fromEntries(always), ...OWN },
-        { ...Object.fromEntries(optional), source: fromSource, ...(status && { status: status.schema }) },
+        {
+          ...Object.fromEntries(optional),
+          source: fromSource,
+          ...(isOwnable && { namespace: owningNamespace }),
+          ...(status && { status: status.schema }),
+        },
       ),
     },
     routes: {
@@ -112,7 +124,8 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       one: (control, name) => named(control, control.document(singular, name)),
       summaries: { list: `Every ${kind}`, one: `One ${kind}`, remove: `Delete a ${kind}` },
     },
-    refersTo,
+    references,
+    isOwnable,
     nameOf,
     columns: [
       { title: namedBy.toUpperCase(), cell: nameOf },
@@ -122,6 +135,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       { title: 'BY', cell: view => view.by, wide: true },
       { title: 'DECLARED', cell: view => view.updatedAt },
       sourceColumn,
+      namespaceColumn,
     ],
     parts: [
       dataOf('Spec', (view: DocumentView) =>

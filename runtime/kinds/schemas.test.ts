@@ -7,8 +7,7 @@ import { KINDS } from './kinds.ts'
 // The reader of manifests compiles these schemas and takes for granted that they are some.
 test('what each kind and each built-in policy takes is described by a schema', t => {
   const ajv = new Ajv2020({ strict: true })
-  for (const { kind, namedBy, spec } of KINDS)
-    t.true(ajv.validateSchema(documentSchema(kind, namedBy, spec)), `${kind}: ${ajv.errorsText()}`)
+  for (const one of KINDS) t.true(ajv.validateSchema(documentSchema(one)), `${one.kind}: ${ajv.errorsText()}`)
   for (const [name, { options }] of builtInPolicies)
     t.true(ajv.validateSchema(options), `${name}: ${ajv.errorsText()}`)
 })

@@ -11,6 +11,8 @@ export interface DocumentKind {
   readonly kind: string
   /** The field of `metadata` that tells one from another. */
   readonly namedBy: 'name' | 'path'
+  /** Its documents take `metadata.namespace`. */
+  readonly isOwnable?: boolean
   /** JSON Schema (2020-12) of `spec`. */
   readonly spec: Schema
   read(text: DocumentText): ManifestDocument

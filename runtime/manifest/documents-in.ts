@@ -89,8 +89,8 @@ function configSet(read: ReadDocument, view: Fields, items: readonly Fields[]): 
 /** A kind without behaviour shows the fields of its `spec` beside what central says of it. */
 function plain(read: ReadDocument, view: Fields): ReadDocument {
   const { kind, name, path, labels = {}, version: _, updatedAt: __, by: ___, ...rest } = view
-  const { source: _source, status: _status, ...spec } = rest
-  const metadata = { ...(path === undefined ? { name: name ?? null } : { path }), labels }
+  const { source: _source, status: _status, namespace: _owner, ...spec } = rest
+  const metadata = { ...(path === undefined ? { name: name ?? null } : { path }), ...ownerIn(view), labels }
   return {
     value: { apiVersion: API_VERSION, kind: kind ?? null, metadata, spec },
     lineOf: pointer => read.lineOf(pointerOf(stepsOf(pointer).slice(1))),
@@ -119,6 +119,10 @@ export function deploymentDocument(view: Readonly<Partial<Record<OrderField, unk
   }
 }
 
+function ownerIn({ namespace }: Fields): Fields {
+  return namespace === undefined ? {} : { namespace }
+}
+
 function isEmpty(value: unknown): boolean {
   return typeof value === 'object' ? Object.keys(value ?? {}).length === 0 : (value ?? '') === ''
 }
@@ -126,7 +130,7 @@ function isEmpty(value: unknown): boolean {
 function named(read: ReadDocument, kind: string, view: Fields, fields: readonly string[]): ReadDocument {
   const given = fields.filter(field => (view[field] ?? null) !== null)
   const spec = Object.fromEntries(given.map(field => [field, view[field] ?? null]))
-  const metadata = { name: view['name'] ?? null, labels: view['labels'] ?? {} }
+  const metadata = { name: view['name'] ?? null, ...ownerIn(view), labels: view['labels'] ?? {} }
   return {
     value: { apiVersion: API_VERSION, kind, metadata, spec },
     lineOf: pointer => read.lineOf(pointerOf(stepsOf(pointer).slice(1))),

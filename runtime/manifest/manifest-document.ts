@@ -4,6 +4,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Scenario } from '../../policies/vocabulary/policy-definition.ts'
 import { groupAddress, policyAddress } from '../../actors/vocabulary/addresses.ts'
 import type { Aside } from './read-document.ts'
+import type { ReferenceRule } from './references.ts'
 
 /**
  * Key → value of one ConfigSet. Values are JSON; `{ $secret: "…" }` anywhere in one is an opaque reference.
@@ -37,6 +38,8 @@ export interface ConfigSetDocument {
 export interface GroupDocument {
   readonly kind: 'Group'
   readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string
   readonly labels: Labels
   readonly sets: readonly string[]
   readonly policy: string
@@ -55,6 +58,8 @@ export interface GroupDocument {
 export interface PolicyDocument {
   readonly kind: 'Policy'
   readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string
   readonly labels: Labels
   /** `machine` where it brings its own. */
   readonly uses: string
@@ -77,12 +82,14 @@ export interface PlainDocument {
   readonly of: string
   /** Its name, or its path. */
   readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string
   readonly labels: Labels
   readonly spec: Readonly<Record<string, CborValue>>
   /** Of an offer: its modules. They are part of its version, and kept as a blob. */
   readonly files?: Readonly<Record<string, Uint8Array>>
-  /** What has to be declared as long as this is. */
-  readonly refersTo: readonly Address[]
+  /** Where its kind names other things. Those have to be declared as long as this is. */
+  readonly references: readonly ReferenceRule[]
   readonly origin: DocumentOrigin
 }
 

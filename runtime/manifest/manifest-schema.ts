@@ -12,9 +12,9 @@ export function manifestSchema(kinds: readonly DocumentKind[]): Schema {
     type: 'object',
     required: ['apiVersion', 'kind', 'metadata', 'spec'],
     properties: { kind: { enum: kinds.map(({ kind }) => kind) } },
-    allOf: kinds.map(({ kind, namedBy, spec }) => ({
-      if: { properties: { kind: { const: kind } } },
-      then: documentSchema(kind, namedBy, kind === 'Policy' ? policySpec(spec) : spec),
+    allOf: kinds.map(one => ({
+      if: { properties: { kind: { const: one.kind } } },
+      then: documentSchema(one.kind === 'Policy' ? { ...one, spec: policySpec(one.spec) } : one),
     })),
     $defs: machineSchemas(),
   }

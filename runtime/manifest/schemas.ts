@@ -1,5 +1,6 @@
 import { BOUND_LABELS_MAX } from '../../actors/vocabulary/node-labels.ts'
 import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../actors/vocabulary/names.ts'
+import type { DocumentKind } from './document-kind.ts'
 import { closed, type Schema } from './json-schema.ts'
 import { LABELS_MAX, LABEL_LENGTH_MAX } from './manifest-bounds.ts'
 
@@ -26,6 +27,11 @@ export const pathSchema = {
   description: 'A ConfigSet path: `/` and names separated by `/`, for example `/teams/payments`.',
 } as const
 
+const ownerSchema = {
+  ...pathSchema,
+  description: 'The path of the Namespace whose roles and approvals govern it, for example `/bank`.',
+} as const
+
 const labelsSchema = {
   type: 'object',
   maxProperties: LABELS_MAX,
@@ -41,12 +47,12 @@ export const nodeLabelsSchema = {
 } as const
 
 /** The schema of a whole document of a kind. */
-export function documentSchema(kind: string, namedBy: 'name' | 'path', spec: Schema): Schema {
+export function documentSchema({ kind, namedBy, spec, isOwnable }: DocumentKind): Schema {
   const named = { [namedBy]: namedBy === 'name' ? nameSchema : pathSchema }
   return closed({
     apiVersion: { const: API_VERSION },
     kind: { const: kind },
-    metadata: closed(named, { labels: labelsSchema }),
+    metadata: closed(named, { labels: labelsSchema, ...(isOwnable === true && { namespace: ownerSchema }) }),
     spec,
   })
 }

@@ -27,7 +27,12 @@ const validators = new WeakMap<object, ValidateFunction>()
 
 /** A document whose shape its schema already proved. */
 interface RawDocument {
-  readonly metadata: { readonly name?: string; readonly path?: string; readonly labels?: Labels }
+  readonly metadata: {
+    readonly name?: string
+    readonly path?: string
+    readonly namespace?: string
+    readonly labels?: Labels
+  }
   readonly spec: Readonly<Record<string, CborValue>>
 }
 
@@ -45,12 +50,13 @@ export function validateDocument(
   if (typeof named !== 'string') return refused('', `expected the field "kind": one of ${served.join(', ')}`)
   const kind = kinds.find(one => one.kind === named)
   if (kind === undefined) return unknownKind(named, served)
-  const problems = misfits(kind, () => documentSchema(kind.kind, kind.namedBy, kind.spec), value)
+  const problems = misfits(kind, () => documentSchema(kind), value)
   if (problems.length > 0) return { problems }
   const { metadata, spec } = value as RawDocument
   const name = metadata[kind.namedBy] ?? ''
   const text = { name, labels: metadata.labels ?? {}, spec, origin }
-  const document = kind.read(text)
+  const { namespace } = metadata
+  const document = { ...kind.read(text), ...(namespace !== undefined && { namespace }) }
   const objections = kind.check?.(document, CHECKS, text) ?? []
   return objections.length > 0 ? { problems: objections } : { document, kind, name }
 }

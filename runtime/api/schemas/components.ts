@@ -241,6 +241,9 @@ const request = object(
     changedAt: time,
   },
   {
+    affects: array(
+      text('a Namespace that has to approve it, because of what it owns or what its groups run'),
+    ),
     documents: text('manifests; a list leaves out those over 1 MiB'),
     reason: text(),
     job: text(),

@@ -36,6 +36,7 @@ import type { PlanToJudge } from '../../manifest/rule-expression.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import { newId } from '../writes/writes-context.ts'
+import { ownerField } from '../../governance/access.ts'
 
 /** Changes that the state names of a plan, and of what is unknown; the plan's blob has all. */
 const CHANGES_KEPT_MAX = 50
@@ -274,6 +275,7 @@ function relayered(view: StateView, { path, outputs }: StackContext, wanted: rea
     groups.push({
       kind: 'Group',
       name,
+      ...ownerField(group),
       labels,
       sets,
       policy,

@@ -11,6 +11,7 @@ import { frozenGroup } from './waits-for.ts'
 import { programsAt } from './node-view.ts'
 import { rolloutView, type TimeReference } from './rollout-view.ts'
 import { stateText } from './look-up.ts'
+import { ownerField } from '../../governance/access.ts'
 
 /** A group as readers get it. */
 export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
@@ -25,6 +26,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
   const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0) : undefined
   return {
     name: group.name,
+    ...ownerField(group),
     sets: group.sets,
     policy: group.policy,
     labels: group.labels,

@@ -59,6 +59,7 @@ async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs)
     plan: { digest: plan },
     approvals: approvals.map(({ by, digest, atMs }) => ({ by, digest, at: isoTime(atMs) })),
     needed,
+    ...(context.affects && { affects: context.affects }),
     base: Object.fromEntries(Object.entries(base).map(([address, version]) => [nameIn(address), version])),
     problems,
     ...(reason === null ? {} : { reason }),

@@ -32,6 +32,7 @@ import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
 import type { TimeReference } from './rollout-view.ts'
 import { createUpgradeReads } from './upgrade-reads.ts'
+import { ownerField } from '../../governance/access.ts'
 
 export interface StateSources {
   readonly standing: PositionedState
@@ -131,9 +132,13 @@ function createDocumentReads(leader: PositionedState): Pick<Control, 'document' 
   }
 }
 
-function documentView(view: StateView, { kind, name, labels, spec, head }: DocumentContext): DocumentView {
+function documentView(
+  view: StateView,
+  { kind, name, labels, spec, head, ...rest }: DocumentContext,
+): DocumentView {
   return {
     ...(name.startsWith('/') ? { path: name } : { name }),
+    ...ownerField(rest),
     ...spec,
     labels,
     version: head.version,
@@ -165,6 +170,7 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
     ...(declared?.unverified === undefined ? {} : { unverified: declared.unverified }),
     ...(declared?.bounded === undefined ? {} : { bounded: declared.bounded }),
     ...sourceField(view, policyAddress(name)),
+    ...ownerField(declared ?? {}),
   }
 }
 

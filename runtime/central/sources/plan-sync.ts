@@ -1,10 +1,12 @@
-import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
+import { type Address, addressNamed, restOf } from '../../../actors/vocabulary/address.ts'
 import type { SourceProblem } from '../../control/source-views.ts'
 import { type OwnedDocument, ownerOf, syncedOf } from '../../engine/synced.ts'
 import { isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { addressOfDocument } from '../../manifest/manifest-document.ts'
+import { addressOfDocument, type ManifestDocument } from '../../manifest/manifest-document.ts'
 import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
+import { namespacesOf } from '../../governance/namespaces.ts'
+import { personOf } from '../../governance/person.ts'
 
 export interface SyncPlan {
   /** Files whose documents no other file or source has. */
@@ -66,6 +68,8 @@ function clashesOf(
 ): readonly SourceProblem[] {
   return documents.flatMap(document => {
     const address = addressOfDocument(document)
+    const foreign = whyForeign(view, source, document)
+    if (foreign !== undefined) return [problemAt(file, document.origin.line, `${address} ${foreign}`)]
     const owner = ownerOf(view, address)
     const isOthers = owner !== undefined && owner.name !== source && owner.gone === undefined
     if (!isOthers && places.get(address) === file) return []
@@ -78,6 +82,18 @@ function clashesOf(
       ),
     ]
   })
+}
+
+/**
+ * A Source with an owner takes only documents of that Namespace. The fold authorizes every change, but a Source also
+ * adopts documents that it leaves unchanged, and nobody else can edit those afterwards.
+ */
+function whyForeign(view: StateView, source: string, document: ManifestDocument): string | undefined {
+  const { adminOf } = personOf(view, addressNamed('source', source))
+  if (adminOf === undefined || document.kind === 'ConfigSet') return undefined
+  const place = document.name.startsWith('/') ? document.name : document.namespace
+  if (place !== undefined && namespacesOf(view, place).some(({ path }) => path === adminOf)) return undefined
+  return `is outside ${adminOf}, which owns this source: its path or metadata.namespace must be in there`
 }
 
 /** A document may have moved into a file that cannot be parsed: it is not gone while such a file has its name. */

@@ -246,8 +246,8 @@ export class SyncRun {
 }
 
 function policyDigest(policy: {
-  readonly [Field in 'uses' | 'with' | 'machine' | 'unverified']?: unknown
+  readonly [Field in 'namespace' | 'uses' | 'with' | 'machine' | 'unverified']?: unknown
 }): string {
-  const { uses, with: options, machine = null, unverified = null } = policy
-  return digestOf([uses, options, machine, unverified] as CborValue)
+  const { namespace = null, uses, with: options, machine = null, unverified = null } = policy
+  return digestOf([namespace, uses, options, machine, unverified] as CborValue)
 }

@@ -149,7 +149,7 @@ function prepareUndo(preparation: Preparation, request: JobRequest, path: string
     name: path,
     labels: order.labels,
     spec: spec as unknown as PlainDocument['spec'],
-    refersTo: [],
+    references: [],
     origin: { file: 'undo', line: 1 },
   }
   return prepareApply(preparation, request, [document])

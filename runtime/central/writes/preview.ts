@@ -32,6 +32,7 @@ import { planValue } from '../../planner/plan.ts'
 import type { Compiled } from '../../planner/planning.ts'
 import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
 import { shownAddress } from '../../sealing/sealed-address.ts'
+import { ownerField } from '../../governance/access.ts'
 
 /**
  * What an apply of these documents would change, whether or not it would be accepted: a draft may be wrong, and people
@@ -69,11 +70,13 @@ function diffOf(
   })
   const plain = documentChanges(preparation.view, declared).map(({ kind, name, declare }) => {
     const address = addressNamed(kind, name)
-    const before = shownSpec(kind, declaredDocument(preparation.view, kind, name)?.spec ?? {})
+    const declaredNow = declaredDocument(preparation.view, kind, name)
+    const before = { ...shownSpec(kind, declaredNow?.spec ?? {}), ...ownerField(declaredNow ?? {}) }
+    const after = { ...declare?.spec, ...ownerField(declare ?? {}) }
     const files = kind === 'offer' ? changedFiles(preparation, declared, name) : []
     return {
       address,
-      changes: [...changesIn(address, sorted(before), sorted(declare?.spec ?? {})), ...files],
+      changes: [...changesIn(address, sorted(before), sorted(after)), ...files],
     }
   })
   const documents = [...plain, ...declared.flatMap(document => respecified(preparation, document))]
@@ -127,16 +130,22 @@ function respecified({ view }: Preparation, document: ManifestDocument): NonNull
 function groupSpec(
   group: { [Field in keyof GroupDocument]?: GroupDocument[Field] | undefined } = {},
 ): Entries {
-  const { sets, policy, labels, absentAfter, processes, nodes, nodesOf } = group
+  const { namespace, sets, policy, labels, absentAfter, processes, nodes, nodesOf } = group
   const patience = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
-  return saidOf({ sets, policy, labels, absentAfter: patience, processes, nodes, nodesOf })
+  return saidOf({ namespace, sets, policy, labels, absentAfter: patience, processes, nodes, nodesOf })
 }
 
 function policySpec(
-  policy: Partial<Pick<DeclaredPolicyContext, 'uses' | 'with' | 'machine' | 'unverified'>> = {},
+  policy: Partial<Pick<DeclaredPolicyContext, 'namespace' | 'uses' | 'with' | 'machine' | 'unverified'>> = {},
 ): Entries {
-  const { uses, with: options, machine, unverified } = policy
-  return saidOf({ uses: machine === undefined ? uses : undefined, with: options, machine, unverified })
+  const { namespace, uses, with: options, machine, unverified } = policy
+  return saidOf({
+    namespace,
+    uses: machine === undefined ? uses : undefined,
+    with: options,
+    machine,
+    unverified,
+  })
 }
 
 /** A field that is empty says the same as one that is left out. */

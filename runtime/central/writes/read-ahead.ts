@@ -1,6 +1,8 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
+import { withOfferFiles } from './deployment-writes.ts'
+import { refuseRefuted } from './refuse-refuted.ts'
 import type { WritesContext } from './writes-context.ts'
 
 /** What manifests declare. Throws what is wrong with them. */
@@ -14,9 +16,13 @@ export async function readAhead(
   { kinds, readManifests }: Pick<WritesContext, 'kinds' | 'readManifests'>,
   sources: readonly ManifestSource[],
 ): Promise<ReadSources> {
-  const readNow: ReadSources = given => parseManifests(given, kinds)
+  const readNow: ReadSources = given => withOfferFiles(parseManifests(given, kinds), given)
   if (sources.length === 0) return readNow
-  const outcome = await outcomeOf(async () => (readManifests ?? readNow)(sources))
+  const outcome = await outcomeOf(async () =>
+    refuseRefuted(
+      readManifests === undefined ? readNow(sources) : withOfferFiles(await readManifests(sources), sources),
+    ),
+  )
   return given => (isSame(given, sources) ? outcome() : readNow(given))
 }
 

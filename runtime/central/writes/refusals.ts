@@ -2,6 +2,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { checkEntries } from '../../manifest/check-entries.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
+import { referencesOf } from '../../manifest/references.ts'
 import { type Address, documentKind } from '../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
@@ -33,14 +34,14 @@ export function refuseUnfit(set: Readonly<Record<string, CborValue>>, at: readon
  * What is deleted refers to nothing. The refusal names only what `by` may see.
  */
 export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[], by: string): void {
-  const documents = kinds.flatMap(({ singular, refersTo }) =>
-    refersTo === undefined
+  const documents = kinds.flatMap(({ singular, references = [] }) =>
+    references.length === 0
       ? []
       : view
           .list(documentKind(singular))
           .filter(record => {
             const { spec, head } = contextOf(record)
-            return !head.deleted && refersTo(spec).includes(address)
+            return !head.deleted && referencesOf(references, spec).some(({ to }) => to === address)
           })
           .map(record => record.address),
   )

@@ -1,8 +1,9 @@
 import type { DraftProblem, Wording } from '../../../actors/request/chart.ts'
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { groupAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
+import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { groupAddress, policyAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
 import type { Caller } from '../../control/caller.ts'
 import type { RequestContent } from '../../control/writes.ts'
 import { refuseTooLarge } from '../../engine/fold-ahead.ts'
@@ -11,7 +12,8 @@ import type { Preparation, Prepared } from '../../engine/leader.ts'
 import { headOf } from '../../engine/compile-job.ts'
 import { editedSet, wishOf } from '../../engine/edited-set.ts'
 import { prepareApply } from '../../engine/prepare-apply.ts'
-import type { DeclareBody } from '../../engine/routes/declare-body.ts'
+import { affectedBy } from '../../engine/routes/approvals.ts'
+import { type DeclareBody, DRAFT_ACTION } from '../../engine/routes/declare-body.ts'
 import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
 import { encodeInputs } from '../../kernel/record-codec.ts'
 import { canonicalForm, mapInBlob } from '../../manifest/canonical-entries.ts'
@@ -34,11 +36,12 @@ export function documentsOf(
 ): readonly ManifestDocument[] {
   for (const [index, { set }] of changes.entries()) refuseUnfit(set, ['changes', index, 'set'])
   const documents = sources.length === 0 ? [] : read(sources)
-  if (documents.some(({ kind }) => kind !== 'ConfigSet' && kind !== 'Group'))
+  if (documents.some(one => one.kind === 'Plain' && !['check', 'offer'].includes(one.of)))
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      'a request holds ConfigSets and Groups: apply the rest by itself',
+      'a request holds ConfigSets, Groups, Policies, Checks and Offers: apply the rest by itself',
     )
+  refuseUndeclaredChecks(preparation.view, documents)
   return [...changes.map(change => editedSet(preparation, change)), ...documents]
 }
 
@@ -66,7 +69,12 @@ export function wordingOf(
   try {
     const { job, ...declared } = compiled(preparation, read, caller, content)
     const base = basesOf(preparation, { ...declared, sets: [...content.changes, ...declared.sets] })
-    return { wording: { content: digest, base, plan: job.plan?.digest ?? null, problems: [] }, blobs }
+    const affects = [...affectedBy(preparation.view, declared).keys()].sort()
+    const plan = job.plan?.digest ?? null
+    return {
+      wording: { content: digest, base, ...(affects.length > 0 && { affects }), plan, problems: [] },
+      blobs,
+    }
   } catch (thrown) {
     if (!(thrown instanceof KonorError)) throw thrown
     const base = basesOf(preparation, namedIn(read, content))
@@ -106,7 +114,7 @@ function compiled(
   content: RequestContent,
 ): DeclareBody {
   const documents = documentsOf(preparation, read, content)
-  const asked = { id: '', caller, action: 'request.draft', options: {} }
+  const asked = { id: '', caller, action: DRAFT_ACTION, options: {} }
   const { input, blobs = [] } = prepareApply(preparation, asked, documents, content.changes.map(wishOf))
   refuseTooLarge({ payload: encodeInputs([input]), outputs: new Uint8Array(0) }, blobs)
   return input.body as unknown as DeclareBody
@@ -115,6 +123,8 @@ function compiled(
 interface Named {
   readonly sets: readonly { readonly path: string }[]
   readonly groups: readonly { readonly name: string }[]
+  readonly policies?: readonly { readonly name: string }[]
+  readonly documents?: DeclareBody['documents']
 }
 
 /** What a draft names that cannot be compiled; nothing when its manifests cannot be read. */
@@ -131,10 +141,16 @@ function namedIn(read: ReadSources, { changes, sources }: RequestContent): Named
   }
 }
 
-function basesOf({ view }: Preparation, { sets, groups }: Named): Readonly<Record<string, number>> {
+function basesOf(
+  { view }: Preparation,
+  { sets, groups, policies = [], documents = [] }: Named,
+): Readonly<Record<string, number>> {
   return Object.fromEntries<number>([
     ...sets.map(({ path }) => [configSetAddress(path), headOf(view, path)?.version ?? 0] as const),
     ...groups.map(({ name }) => [groupAddress(name), groupNamed(view, name)?.lastRevision ?? 0] as const),
+    // A policy has no version. Any change to it makes the request stale all the same.
+    ...policies.map(({ name }) => [policyAddress(name), 0] as const),
+    ...documents.map(({ kind, name, base }) => [addressNamed(kind, name), base] as const),
   ])
 }
 

@@ -166,7 +166,7 @@ function namespaceAt({ view }: Preparation, path: string): readonly ManifestDocu
   if (found === undefined) return []
   const { kind, name, labels, spec } = found
   // What it refers to is declared, as long as it is.
-  return [{ kind: 'Plain', of: kind, name, labels, spec, refersTo: [], origin: { file: '', line: 1 } }]
+  return [{ kind: 'Plain', of: kind, name, labels, spec, references: [], origin: { file: '', line: 1 } }]
 }
 
 /** What a path runs: a value that was taken back does not return by being sealed anew. */

@@ -269,14 +269,19 @@ function declarePublish(request: Command): void {
   })
 }
 
-function tellNext({ io }: Session, { id, state, needed, approvals, plan, unless }: RequestView): void {
-  const left = needed - approvals.length
+function tellNext(
+  { io }: Session,
+  { id, state, needed, affects, approvals, plan, unless }: RequestView,
+): void {
+  // Each Namespace counts its own publishers, so a request can have `needed` approvals and still lack one.
+  const left = Math.max(1, needed - approvals.length)
+  const whose = affects === undefined ? '' : ` (publishers of ${affects.join(' and ')} have to approve)`
   const next = {
     draft:
       plan.digest === null
         ? 'it is kept, and cannot be submitted like this: withdraw it, and create a better one'
         : `submit it with: konor request submit ${id}`,
-    'pending-review': `waits for ${left} more ${left === 1 ? 'approval' : 'approvals'}: konor request approve ${id}`,
+    'pending-review': `waits for ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}: konor request approve ${id}`,
     approved: unless?.publish ?? `publish it with: konor request publish ${id}`,
     rejected: `submit it again with: konor request submit ${id}`,
     stale: `look at it again, then: konor request submit ${id}`,

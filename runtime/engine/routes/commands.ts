@@ -1,7 +1,8 @@
 // Every input that the state accepts. A command that people can send does not compile without an access rule.
 
 import type { Route } from '../../kernel/input.ts'
-import { checkDeclared, checkPolicyDeletion } from './declare-rights.ts'
+import { checkDeclared } from './declare-rights.ts'
+import { checkPolicyDeletion } from './owner-rights.ts'
 import { checkRollback } from './group-rights.ts'
 import { type AccessRule, checkedByRoute, operatorsOnly } from './role-checks.ts'
 import {

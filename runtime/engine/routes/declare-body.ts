@@ -14,8 +14,11 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { GroupPlan, ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
 import type { Pin, Revision } from '../../../actors/vocabulary/revision.ts'
+import { hasOwnership } from '../../governance/access.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import type { Reference } from '../../manifest/references.ts'
+import { declaredPolicy } from '../lookups.ts'
 import type { Idempotency } from './idempotency.ts'
 
 /**
@@ -38,6 +41,9 @@ export interface SetChange {
 /** The action of a declaration that brings back what a path had before. */
 export const ROLLBACK_ACTION = 'config.rollback'
 
+/** The action under which a request is compiled for review. It is never recorded. */
+export const DRAFT_ACTION = 'request.draft'
+
 /** The action of a declaration that seals values anew, and changes none. */
 export const SEAL_ACTION = 'config.seal'
 
@@ -53,27 +59,49 @@ export interface PlacedOrder {
   readonly order: Order
 }
 
+export type GroupChange = {
+  readonly name: string
+  readonly namespace?: string
+  readonly sets: readonly string[]
+  readonly policy: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly absentAfter?: string
+  readonly processes?: readonly string[]
+  readonly selector?: NodeLabels
+}
+
+export type PolicyChange = {
+  readonly name: string
+  readonly namespace?: string
+  readonly uses: string
+  readonly with: Readonly<Record<string, CborValue>>
+  readonly machine?: CborValue
+  readonly unverified?: string
+  readonly bounded?: string
+  readonly digest: string
+}
+
+/** A pipeline that repeats its manifests changes no policy. */
+export function changesPolicy(
+  view: StateView,
+  { name, namespace, digest, unverified }: PolicyChange,
+): boolean {
+  const before = declaredPolicy(view, name)
+  if (before?.digest !== digest || before.namespace !== namespace) return true
+  return hasOwnership(view) && before.unverified !== unverified
+}
+
+export interface AddedReference extends Reference {
+  readonly from: Address
+}
+
 export interface DeclareBody {
   readonly job: JobInput
   readonly sets: readonly SetChange[]
-  readonly groups: readonly {
-    readonly name: string
-    readonly sets: readonly string[]
-    readonly policy: string
-    readonly labels: Readonly<Record<string, string>>
-    readonly absentAfter?: string
-    readonly processes?: readonly string[]
-    readonly selector?: NodeLabels
-  }[]
-  readonly policies: readonly {
-    readonly name: string
-    readonly uses: string
-    readonly with: Readonly<Record<string, CborValue>>
-    readonly machine?: CborValue
-    readonly unverified?: string
-    readonly bounded?: string
-    readonly digest: string
-  }[]
+  readonly groups: readonly GroupChange[]
+  readonly policies: readonly PolicyChange[]
+  /** Left out where the job adds none, and before fold version 12. */
+  readonly references?: readonly AddedReference[]
   /** Plain documents of any kind; left out where there are none, as in journals from before there were any. */
   readonly documents?: readonly DocumentChange[]
   /** Left out where there are none. */
@@ -102,6 +130,7 @@ export interface DocumentChange {
   /** Null deletes it. */
   readonly declare: {
     readonly digest: Digest
+    readonly namespace?: string
     readonly labels: Readonly<Record<string, string>>
     readonly spec: Readonly<Record<string, CborValue>>
   } | null

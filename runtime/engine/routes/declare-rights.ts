@@ -1,19 +1,11 @@
 // Access rules for commands that change what is declared.
 
-import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../actors/group/context.ts'
-import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
-import {
-  groupAddress,
-  jobAddress,
-  policyAddress,
-  stackAddress,
-} from '../../../actors/vocabulary/addresses.ts'
+import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { groupAddress, jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
 import { isSameSelector } from '../../../actors/vocabulary/node-labels.ts'
-import { namedBy } from '../../../policies/resolve-policy.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -24,12 +16,12 @@ import {
   rulesAt,
 } from '../../governance/namespaces.ts'
 import { type Person, personOf } from '../../governance/person.ts'
-import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupsUsing } from '../lookups.ts'
 import {
   type DeclareBody,
   type DocumentChange,
+  type GroupChange,
   type PlacedOrder,
   replacedJobs,
   ROLLBACK_ACTION,
@@ -40,6 +32,12 @@ import { checkGroup, setsOf } from './group-rights.ts'
 import { checkSelectsMachines } from './machine-rights.ts'
 import { quotaAt } from './quotas.ts'
 import { checkEditor, checkPaths, firstOf, lacks, needsRequest, operatorsOnly } from './role-checks.ts'
+import { groupNamed } from '../lookups.ts'
+import { SYNC_KIND } from '../synced.ts'
+import { checkApprovals } from './approvals.ts'
+import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts'
+import { checkCheckOrOffer, checkNewOwner, checkPolicy } from './owner-rights.ts'
+import { checkReferences } from './reference-rights.ts'
 
 export function checkDeclared(
   view: StateView,
@@ -59,6 +57,7 @@ export function checkDeclared(
   // Nothing that others agreed to changes by it.
   if (action === SEAL_ACTION) return operatorsOnly(view, person)
   return (
+    checkReferences(view, person, body.references ?? []) ??
     firstOf(sets, ({ path, declare }) => {
       const namespaces = namespacesOf(view, path)
       if (namespaces.length === 0) return undefined
@@ -72,35 +71,35 @@ export function checkDeclared(
         )
       return lacks(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
     }) ??
-    firstOf(groups, group => checkRelayered(view, person, group, foldVersion)) ??
+    firstOf(groups, group => checkGroupChange(view, person, group, foldVersion)) ??
     firstOf(policies, policy => checkPolicy(view, person, policy)) ??
     firstOf([...retry, ...superseded, ...replaced], group => checkGroup(view, person, group)) ??
-    firstOf(documents, ({ kind, name }) => checkDocument(view, person, kind, name)) ??
+    firstOf(documents, change => checkDocument(view, person, change)) ??
     firstOf(documents, change => checkQuota(view, person, change) ?? checkLabels(view, person, change)) ??
-    firstOf(body.orders ?? [], placed => checkOrder(view, person, placed))
+    firstOf(body.orders ?? [], placed => checkOrder(view, person, placed)) ??
+    checkApprovals(view, person, body)
   )
 }
 
-/** Whether a path had this content before: then others have agreed to it already. */
-function wasPublished(view: StateView, path: string, digest: string): boolean {
-  const record = view.get(configSetAddress(path))
-  const versions = record === undefined ? [] : contextOf(record).versions
-  return versions.some(one => !one.deleted && one.digest === digest)
-}
-
-/** A person who gives rights has to be admin where they hold; those of a team hold in the whole cluster. */
-function checkDocument(
-  view: StateView,
-  person: Person,
-  kind: string,
-  name: string,
-): InputRefusal | undefined {
-  if (kind === 'team') return operatorsOnly(view, person)
-  // A Check judges the rollouts of every policy that names it, those under way too.
-  if (kind === 'check') return operatorsOnly(view, person)
-  if (kind === 'offer') return checkOffer(view, person, name)
-  if (kind === 'rule') return checkRule(view, person, name)
-  return kind === 'namespace' || kind === 'schema' ? checkAdmin(view, person, name) : undefined
+/** A kind that has no rule here is for operators. */
+function checkDocument(view: StateView, person: Person, change: DocumentChange): InputRefusal | undefined {
+  switch (change.kind) {
+    case 'namespace':
+    case 'schema':
+      return checkAdmin(view, person, change.name)
+    case 'rule':
+      return checkRule(view, person, change.name)
+    case 'check':
+    case 'offer':
+      return checkCheckOrOffer(view, person, change)
+    // `checkOrder` decides about a deployment, and `checkSources` about a Source. Only a Source writes its sync record.
+    case 'deployment':
+    case 'source':
+    case SYNC_KIND:
+      return undefined
+    default:
+      return operatorsOnly(view, person)
+  }
 }
 
 function checkAdmin(view: StateView, person: Person, path: string): InputRefusal | undefined {
@@ -143,12 +142,6 @@ function checkPlace(view: StateView, person: Person, path: string): InputRefusal
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path } }
 }
 
-/** An offer is code that runners run with the cloud's keys. */
-export function checkOffer(view: StateView, person: Person, name: string): InputRefusal | undefined {
-  const owner = contextAt(view, addressNamed('offer', name))?.spec['owner']
-  return typeof owner === 'string' && person.teams.has(owner) ? undefined : operatorsOnly(view, person)
-}
-
 /** Approvals are given later, to its plan. Its outputs add keys to the groups that it is for. */
 export function checkOrder(
   view: StateView,
@@ -170,57 +163,27 @@ export function checkOrder(
   )
 }
 
-function checkRelayered(
+function checkGroupChange(
   view: StateView,
   person: Person,
-  group: DeclareBody['groups'][number],
+  group: GroupChange,
   foldVersion: number,
 ): InputRefusal | undefined {
-  const record = view.get(groupAddress(group.name))
-  const before = record === undefined || isDone(record) ? undefined : contextOf(record)
+  const before = groupNamed(view, group.name)
+  const isReselected = !isSameSelector(before?.selector, group.selector)
   // A pipeline that repeats its manifests changes nothing of the group.
-  const isSame = before?.policy === group.policy && before.sets.join() === group.sets.join()
-  if (!isSameSelector(before?.selector, group.selector))
-    return (
-      checkSelectsMachines(view, person, group.selector) ??
-      checkGroup(view, person, group.name) ??
-      checkPaths(view, person, group.sets)
-    )
-  if (isSame && (foldVersion < SINCE.groupTraitsNeedRights || hasSameTraits(before, group))) return undefined
-  return checkGroup(view, person, group.name) ?? checkPaths(view, person, group.sets)
-}
-
-type Traits = Pick<GroupContext, 'labels' | 'absentAfter' | 'processes'>
-
-function hasSameTraits(one: Traits, other: Traits): boolean {
+  if (before !== undefined && !isReselected && hasSameLayers(before, group)) {
+    const isSame = !changesWhatRuns(before, group) && digestOf(before.labels) === digestOf(group.labels)
+    if (isSame || foldVersion < SINCE.groupTraitsNeedRights) return undefined
+  }
+  // The layers of an owned group were authorized as references. They reach nobody new while owner and selector stay.
+  const staysOwned = !isReselected && group.namespace !== undefined && group.namespace === before?.namespace
   return (
-    absentAfterMs(one) === absentAfterMs(other) &&
-    digestOf(one.labels) === digestOf(other.labels) &&
-    digestOf(one.processes ?? []) === digestOf(other.processes ?? [])
+    (isReselected ? checkSelectsMachines(view, person, group.selector) : undefined) ??
+    checkGroup(view, person, group.name) ??
+    checkNewOwner(view, person, group.namespace) ??
+    (staysOwned ? undefined : checkPaths(view, person, group.sets))
   )
-}
-
-/** What `konor get` prints has the default written out: to apply that changes nothing. */
-function absentAfterMs({ absentAfter = ABSENT_AFTER_DEFAULT }: Pick<GroupContext, 'absentAfter'>): number {
-  return durationMs(absentAfter)
-}
-
-/** A policy steers the rollouts of all groups that use it, also of those whose own policy hands over to it. */
-function checkPolicy(
-  view: StateView,
-  person: Person,
-  { name, digest }: DeclareBody['policies'][number],
-): InputRefusal | undefined {
-  const record = view.get(policyAddress(name))
-  const isSame = record !== undefined && !isDone(record) && contextOf(record).digest === digest
-  if (isSame) return undefined
-  const changed = new Set([name])
-  const others = view.list('policy').map(one => contextOf(one))
-  // A set visits what is added to it on the way: the policies that hand over to this one, and on to those.
-  for (const next of changed)
-    for (const other of others) if (namedBy(other.with).includes(next)) changed.add(other.name)
-  const groups = [...changed].flatMap(policy => groupsUsing(view, policy)).map(group => group.name)
-  return firstOf(groups.toSorted(), group => checkGroup(view, person, group))
 }
 
 /** Groups in which a change of somebody else is being rolled out. */
@@ -239,8 +202,4 @@ function othersWaiting(view: StateView, person: Person, body: DeclareBody): read
     .map(record => contextOf(record))
     .filter(({ by }) => personOf(view, by).identity !== person.identity)
     .flatMap(({ groups }) => groups)
-}
-
-export function checkPolicyDeletion(): InputRefusal | undefined {
-  return undefined
 }

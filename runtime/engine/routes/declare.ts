@@ -1,10 +1,5 @@
 import type { JobInput } from '../../../actors/job/context.ts'
-import {
-  type Address,
-  addressNamed,
-  configSetAddress,
-  documentAddress,
-} from '../../../actors/vocabulary/address.ts'
+import { addressNamed, configSetAddress, documentAddress } from '../../../actors/vocabulary/address.ts'
 import {
   groupAddress,
   jobAddress,
@@ -15,15 +10,19 @@ import {
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, type Stamp, tell } from '../../../actors/vocabulary/instruction.ts'
+import { hasOwnership } from '../../governance/access.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { declaredPolicy } from '../lookups.ts'
 import { movesOf } from '../selection.ts'
 import {
+  changesPolicy,
   type DeclareBody,
   declareDocument,
   type DocumentChange,
   type PlacedOrder,
+  type PolicyChange,
   replacedJobs,
   rollingGroups,
   type SetChange,
@@ -31,8 +30,13 @@ import {
   versionOf,
 } from './declare-body.ts'
 import { remember, settledBefore } from './idempotency.ts'
-import { refuseListedSet, refuseNamespaceOfMachines, refuseOnlyNamespace } from './in-use.ts'
 import { recordClaims } from './open-groups.ts'
+import {
+  refuseListedSet,
+  refuseNamespaceOfMachines,
+  refuseOnlyNamespace,
+  refuseOwningNamespace,
+} from './in-use.ts'
 import { overQuota } from './quotas.ts'
 import { tellOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
@@ -73,6 +77,7 @@ export const declareRoute: Route = (view, input, at, position) => {
     whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
     movedBase(view, body, audit) ??
     stillUsed(view, body, audit, position.foldVersion) ??
+    refuseOwningNamespace(view, documents, audit) ??
     overQuota(view, input.by, body, audit) ??
     tooMany(view, audit)
   if (refused !== undefined) return refused
@@ -83,9 +88,7 @@ export const declareRoute: Route = (view, input, at, position) => {
     audit,
     reply: { job: body.job.id },
     instructions: [
-      ...body.policies.map(policy =>
-        declared(view, policyAddress(policy.name), { ...policy, by: input.by }, 'DECLARE'),
-      ),
+      ...body.policies.map(policy => declarePolicy(view, policy, input.by)),
       ...documents.map(change => declareDocument(view, change, input.by, body.job.id)),
       ...releaseDocuments(view, body),
       ...body.sets.map(change =>
@@ -188,16 +191,13 @@ function auditedDocument({ kind, name, base, declare }: DocumentChange) {
   return { address: documentAddress(kind, name), before: base, after: base + 1, digest }
 }
 
-function declared(
-  view: StateView,
-  address: Address,
-  body: Readonly<Record<string, CborValue>>,
-  event: string,
-): Instruction {
-  const record = view.get(address)
-  return record === undefined || isDone(record)
-    ? spawn(address, body)
-    : tell(address, { type: event, ...body })
+function declarePolicy(view: StateView, policy: PolicyChange, by: string): Instruction {
+  const address = policyAddress(policy.name)
+  const before = declaredPolicy(view, policy.name)
+  if (before === undefined) return spawn(address, { ...policy, by })
+  // Anybody may repeat a policy. That must not make them its author, who may change it.
+  const author = hasOwnership(view) && !changesPolicy(view, policy) ? before.by : by
+  return tell(address, { type: 'DECLARE', ...policy, by: author })
 }
 
 function declareGroup(

@@ -1,6 +1,7 @@
+import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
 import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
-import { isGoverned } from '../../governance/access.ts'
+import { isGoverned, ownerOf } from '../../governance/access.ts'
 import { isPerson, personOf } from '../../governance/person.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -16,9 +17,12 @@ export function gate(
   { route, by, body }: Input,
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {
-  if (!isGoverned(view) || !isPerson(by)) return undefined
+  const isOwnedSource = kindOf(by as Address) === 'source' && ownerOf(view, by as Address) !== undefined
+  if (!isGoverned(view) || !(isPerson(by) || isOwnedSource)) return undefined
   const commands: Readonly<Partial<Record<string, Command>>> = COMMANDS
   const command = commands[route]
+  // A Source records what it found with a command of the leader's.
+  if (isOwnedSource && route === 'sync') return undefined
   const rule = command?.scope === 'admin' ? command.authorize : operatorsOnly
   return rule(view, personOf(view, by), body as never, foldVersion)
 }

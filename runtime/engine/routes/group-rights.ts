@@ -1,18 +1,19 @@
-// Rights over a group follow from the paths that it layers, and from those that its revisions hold.
+// Rights over a group follow from its owner, from the paths that it layers, and from those that its revisions hold.
 
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
+import { groupPaths } from '../../governance/access.ts'
 import { namespacesOf, needsApprovalToGoBack } from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
 import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkPaths, firstOf, needsRequest } from './role-checks.ts'
 
-/** A person who steers what reaches the nodes of a group has to be publisher of all that it layers. */
+/** Steering a group needs the publisher role at its owning Namespace, or else at every layer. */
 export function checkGroup(view: StateView, person: Person, group: string): InputRefusal | undefined {
-  return checkPaths(view, person, setsOf(view, group))
+  return checkPaths(view, person, groupPaths(view, group))
 }
 
 /** A new machine gets what the group runs. After a rollback or a failed change that is not what it layers. */
@@ -23,7 +24,7 @@ export function checkNewMachines(
   foldVersion: number,
 ): InputRefusal | undefined {
   const record = liveGroup(view, group)
-  const ofLayers = checkGroup(view, person, group)
+  const ofLayers = checkGroup(view, person, group) ?? checkPaths(view, person, setsOf(view, group))
   if (ofLayers !== undefined || record === undefined || foldVersion < SINCE.formerLayersNeedRights)
     return ofLayers
   const { committed, candidate, previous } = contextOf(record)
@@ -50,9 +51,11 @@ export function checkRollback(
   foldVersion: number,
 ): InputRefusal | undefined {
   const former = foldVersion < SINCE.formerLayersNeedRights ? [] : setsOfTarget(view, group, to)
-  const paths = [...setsOf(view, group), ...former]
+  const layers = setsOf(view, group)
+  const needed = [...groupPaths(view, group), ...former.filter(path => !layers.includes(path))]
+  const paths = [...layers, ...needed]
   return (
-    checkPaths(view, person, paths) ??
+    checkPaths(view, person, needed) ??
     firstOf(paths, path => {
       const namespaces = namespacesOf(view, path)
       return needsApprovalToGoBack(namespaces) ? needsRequest(namespaces, path) : undefined

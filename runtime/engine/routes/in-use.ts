@@ -1,10 +1,12 @@
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { type Address, addressNamed } from '../../../actors/vocabulary/address.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
+import { ownerOf } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupsLayering } from '../lookups.ts'
+import type { DocumentChange } from './declare-body.ts'
 import { refuse } from './refusals.ts'
 
 /** Names that a refusal lists; the rest it counts. */
@@ -21,12 +23,34 @@ export function refuseListedSet(view: StateView, path: string, audit: Audit): Ro
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
 
-/** Refuses to delete a group that nodes are in: their processes would lose all of it. */
-export function refuseGroupWithNodes(view: StateView, group: string, audit: Audit): Routed | undefined {
-  const nodes = view
+export function nodesIn(view: StateView, group: string): readonly string[] {
+  return view
     .listBelow(`sub/${group}/`)
     .filter(record => !isDone(record))
     .map(record => contextOf(record).node)
+}
+
+const OWNABLE = ['group', 'policy', 'check', 'offer', 'source'] as const
+
+/** Refuses to delete a Namespace that owns documents, even by force: nothing would govern them. */
+export function refuseOwningNamespace(
+  view: StateView,
+  documents: readonly DocumentChange[],
+  audit: Audit,
+): Routed | undefined {
+  const path = documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)?.name
+  if (path === undefined) return undefined
+  const owned = OWNABLE.flatMap(kind => view.list(kind).map(({ address }): Address => address)).filter(
+    address => ownerOf(view, address) === path,
+  )
+  if (owned.length === 0) return undefined
+  const message = `the namespace ${path} owns ${named(owned, 'document')}: delete them, or change their metadata.namespace`
+  return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
+}
+
+/** Refuses to delete a group that nodes are in: their processes would lose all of it. */
+export function refuseGroupWithNodes(view: StateView, group: string, audit: Audit): Routed | undefined {
+  const nodes = nodesIn(view, group)
   if (nodes.length === 0) return undefined
   const message = `group ${group} has ${named(nodes, 'node')}, whose processes would lose their configuration`
   const details = { nodes: nodes.slice(0, USERS_NAMED_MAX), count: nodes.length }

@@ -1,11 +1,11 @@
 import type { Approval, RequestContext, Wording } from '../../../actors/request/chart.ts'
 import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { groupAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, policyAddress, requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION, SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, type InputRefusal, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
-import { isStrict } from '../../governance/access.ts'
+import { hasOwnership, isStrict } from '../../governance/access.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -16,12 +16,13 @@ import {
 } from '../../governance/namespaces.ts'
 import { noticeTargets } from '../../governance/notify.ts'
 import { type Person, personOf } from '../../governance/person.ts'
-import { requestPaths } from '../../governance/reader.ts'
+import { requestPaths, reviewPaths } from '../../governance/reader.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
-import type { DeclareBody } from './declare-body.ts'
+import { affectedBy } from './approvals.ts'
+import { changesPolicy, type DeclareBody } from './declare-body.ts'
 import { firstOf, lacks } from './role-checks.ts'
 import { type Idempotency, remember, settledBefore } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
@@ -116,8 +117,8 @@ function isReviewedAs(request: ActorRecord<'proposal'> | undefined, plan: Digest
 }
 
 /** Notices of a step to webhooks. Past a bound no more notices are made: they must not fill the outbox of others. */
-function toldOf(view: StateView, what: readonly (Pick<Wording, 'base'> | undefined)[]) {
-  const paths = what.flatMap(one => (one === undefined ? [] : requestPaths(view, one)))
+function toldOf(view: StateView, what: readonly (Pick<Wording, 'base' | 'affects'> | undefined)[]) {
+  const paths = what.flatMap(one => (one === undefined ? [] : reviewPaths(view, one)))
   const notify = noticeTargets(view, paths)
   const hasRoom = view.count('notice') + notify.length <= NOTICES_WAITING_MAX
   if (notify.length === 0) return {}
@@ -131,10 +132,7 @@ function contextAt(view: StateView, id: string): RequestContext | undefined {
 
 function worded(view: StateView, wording: RequestStepBody['wording']) {
   if (wording === undefined) return {}
-  const needed = Math.max(
-    0,
-    ...requestPaths(view, wording).map(path => approvalsIn(namespacesOf(view, path))),
-  )
+  const needed = Math.max(0, ...reviewPaths(view, wording).map(path => approvalsIn(namespacesOf(view, path))))
   return { ...wording, needed }
 }
 
@@ -172,12 +170,13 @@ export function whyNotStep(
     return { code: 'KONOR_REQUEST_OWN', message, details: { authors: before?.authors ?? [] } }
   }
   if (step === 'withdraw' && isAuthor) return undefined
-  const isOfNoPath = before !== undefined && requestPaths(view, before).length === 0
+  const pathsOf = NEEDED[step] === 'publisher' ? reviewPaths : requestPaths
+  const isOfNoPath = before !== undefined && pathsOf(view, before).length === 0
   const kept = isOfNoPath && step !== 'moved' ? whyForAuthors(view, person, before) : undefined
   if (kept !== undefined && foldVersion >= SINCE.pathlessRequestsForAuthors) return kept
   const needed = step === 'withdraw' ? 'admin' : NEEDED[step]
   if (needed === undefined) return undefined
-  const paths = [before, wording].flatMap(one => (one === undefined ? [] : requestPaths(view, one)))
+  const paths = [before, wording].flatMap(one => (one === undefined ? [] : pathsOf(view, one)))
   const governed = paths
     .map(path => ({ path, namespaces: namespacesOf(view, path) }))
     .filter(({ namespaces }) => namespaces.length > 0)
@@ -190,12 +189,12 @@ export function whyNotStep(
 /** The first path that has not enough approvals by people who publish it. */
 function missing(
   view: StateView,
-  { base, authors }: Pick<RequestContext, 'base' | 'authors'>,
+  { authors, ...wording }: Pick<RequestContext, 'base' | 'affects' | 'authors'>,
   approvals: readonly Pick<Approval, 'by'>[],
 ): { readonly path: string; readonly found: number; readonly needed: number } | undefined {
   const wrote = new Set(authors.map(by => personOf(view, by).identity))
   const others = approvals.map(({ by }) => personOf(view, by)).filter(({ identity }) => !wrote.has(identity))
-  for (const path of requestPaths(view, { base })) {
+  for (const path of reviewPaths(view, wording)) {
     const namespaces: readonly Namespace[] = namespacesOf(view, path)
     const publishers = others.filter(one => isAtLeast(roleIn(namespaces, one), 'publisher'))
     const found = new Set(publishers.map(({ identity }) => identity)).size
@@ -228,13 +227,18 @@ export function whyNotPublish(
     foldVersion < SINCE.publishChecksAllPaths
       ? []
       : body.sets.map(({ path, base }) => [configSetAddress(path), base])
-  const concerned = { ...context, base: { ...context.base, ...Object.fromEntries(declared) } }
+  // What it affects is found again: groups and Namespaces may have changed since it was submitted.
+  const affects = hasOwnership(view) ? [...affectedBy(view, body).keys()] : []
+  const concerned = { ...context, affects, base: { ...context.base, ...Object.fromEntries(declared) } }
   const needed = force === undefined ? 'publisher' : 'admin'
   const denied =
     whyNotPublishAs(view, person, context, needed, foldVersion) ??
     whyNotPublishAs(view, person, concerned, needed, foldVersion)
   if (denied !== undefined) return { refuse: denied, audit }
-  const lacking = force === undefined ? lacksApprovals(view, context) : undefined
+  const lacking =
+    force === undefined
+      ? (lacksApprovals(view, context) ?? lacksApprovals(view, { ...context, affects }))
+      : undefined
   return lacking && { refuse: lacking, audit }
 }
 
@@ -254,11 +258,12 @@ export function lacksApprovals(view: StateView, request: RequestContext): InputR
 export function whyNotPublishAs(
   view: StateView,
   person: Person,
-  request: Pick<RequestContext, 'id' | 'authors' | 'base'>,
+  request: Pick<RequestContext, 'id' | 'authors' | 'base' | 'affects'>,
   needed: Role,
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {
-  const paths = requestPaths(view, request)
+  // Publishing without approvals overrules every Namespace that would have to approve.
+  const paths = (needed === 'admin' ? reviewPaths : requestPaths)(view, request)
   if (paths.length === 0 && needed === 'admin' && foldVersion >= SINCE.pathlessRequestsForAuthors)
     return whyForAuthors(view, person, request)
   return firstOf(paths, path => {
@@ -269,7 +274,7 @@ export function whyNotPublishAs(
 
 /** The request that a job publishes ends, and open ones that change the same things are stale. */
 export function tellOpenRequests(view: StateView, body: DeclareBody, by: string): readonly Instruction[] {
-  const { request, job, sets, groups, documents = [] } = body
+  const { request, job, sets, groups, policies, documents = [] } = body
   const published =
     request === undefined
       ? []
@@ -286,6 +291,7 @@ export function tellOpenRequests(view: StateView, body: DeclareBody, by: string)
   const changed = new Set<string>([
     ...sets.map(({ path }) => configSetAddress(path)),
     ...groups.map(({ name }) => groupAddress(name)),
+    ...policies.filter(policy => changesPolicy(view, policy)).map(({ name }) => policyAddress(name)),
     ...documents.map(({ kind, name }) => addressNamed(kind, name)),
   ])
   const stale = view

@@ -35,10 +35,11 @@ export function checkPaths(
   view: StateView,
   person: Person,
   paths: readonly string[],
+  needed: Role = 'publisher',
 ): InputRefusal | undefined {
   return firstOf(paths, path => {
     const namespaces = namespacesOf(view, path)
-    return namespaces.length === 0 ? undefined : lacks(namespaces, person, 'publisher', path)
+    return namespaces.length === 0 ? undefined : lacks(namespaces, person, needed, path)
   })
 }
 

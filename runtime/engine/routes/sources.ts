@@ -13,6 +13,7 @@ import {
   SEAL_ACTION,
   versionOf,
 } from './declare-body.ts'
+import { ownsSourceChange } from './owner-rights.ts'
 import { firstOf } from './role-checks.ts'
 
 /** Each one is a copy on the disk of central, and a secret that every webhook is tried with. */
@@ -45,9 +46,10 @@ export function checkSources(view: StateView, { route, by, body }: Input): Input
   const { documents = [], policies = [], action } = body as unknown as Partial<DeclareBody>
   // Sealing anew changes no value.
   if (action === SEAL_ACTION) return undefined
-  const changed = policies.filter(
-    ({ name, digest }) => contextAt(view, policyAddress(name))?.digest !== digest,
-  )
+  const changed = policies.filter(({ name, namespace, digest }) => {
+    const before = contextAt(view, policyAddress(name))
+    return before?.digest !== digest || before.namespace !== namespace
+  })
   return (
     checkDeclaredSources(view, by, documents) ??
     firstOf(documents, one =>
@@ -64,8 +66,9 @@ function checkDeclaredSources(
 ): InputRefusal | undefined {
   const sources = documents.filter(({ kind }) => kind === 'source')
   if (sources.length === 0) return undefined
-  if (!personOf(view, by).isOperator) {
-    const message = `${by} may not change a Source: it reads files of central and gives rights, so it needs the first key of the cluster`
+  const person = personOf(view, by)
+  if (!person.isOperator && !sources.every(change => ownsSourceChange(view, person, change))) {
+    const message = `${by} may not change a Source: it reads files of central and gives rights, so it needs the first key of the cluster or an operator`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
   }
   const owning = sources.find(

@@ -9,9 +9,11 @@ import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkGroup, checkNewMachines } from './group-rights.ts'
 import { boundTo, checkOwnsMachines } from './machine-rights.ts'
-import { checkEditor, checkPaths, firstOf } from './role-checks.ts'
+import { checkEditor, checkPaths, firstOf, operatorsOnly } from './role-checks.ts'
 
-import { checkOffer } from './declare-rights.ts'
+import { checkDeletionApproved } from './approvals.ts'
+import { checkOffer } from './owner-rights.ts'
+import { isStrict, ownerOf } from '../../governance/access.ts'
 
 type Refused = InputRefusal | undefined
 
@@ -28,7 +30,7 @@ export function checkGroupDeletion(
   person: Person,
   { group }: { readonly group: string },
 ): Refused {
-  return checkGroup(view, person, group)
+  return checkGroup(view, person, group) ?? checkDeletionApproved(view, person, group)
 }
 
 export function checkCancel(view: StateView, person: Person, { job }: { readonly job: string }): Refused {
@@ -57,6 +59,7 @@ export function checkUpgrade(
   { offer }: { readonly offer: string },
 ): Refused {
   const refusal = checkOffer(view, person, offer)
+  if (ownerOf(view, addressNamed('offer', offer)) !== undefined) return refusal
   const owner = contextAt(view, addressNamed('offer', offer))?.spec['owner']
   const who =
     typeof owner === 'string' ? `its owner, the team ${owner}` : 'the first key, since it has no owner'
@@ -95,10 +98,12 @@ export function checkNode(view: StateView, person: Person, { node }: { readonly 
   if (bound !== undefined) return checkOwnsMachines(view, person, bound)
   const record = view.get(nodeAddress(node))
   const groups = record === undefined ? [] : Object.keys(contextOf(record).groups)
+  if (groups.length === 0 && isStrict(view)) return operatorsOnly(view, person)
   return firstOf(groups, group => checkGroup(view, person, group))
 }
 
 /** A freeze stops the rollouts of every team. */
 export function checkEveryGroup(view: StateView, person: Person): Refused {
+  if (isStrict(view)) return operatorsOnly(view, person)
   return firstOf(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
 }

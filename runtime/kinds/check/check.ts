@@ -8,6 +8,7 @@ export const check = plainKind<{ readonly all: readonly CborValue[] }>({
   kind: 'Check',
   plural: 'checks',
   namedBy: 'name',
+  isOwnable: true,
   spec: closed({
     all: {
       ...array({ anyOf: CHECK_FORMS }),

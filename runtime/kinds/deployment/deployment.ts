@@ -54,9 +54,9 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
     JSON.stringify(chosen).length <= CHOSEN_LENGTH_MAX
       ? referencesIn(chosen).problems
       : [{ pointer: '/spec/with', message: `expected at most ${CHOSEN_LENGTH_MAX} characters as JSON` }],
-  refersTo: ({ uses, for: groups = [] }) => [
-    ['offer', uses],
-    ...groups.map(group => ['group', group] as const),
+  references: [
+    { at: 'uses', kind: 'offer', needs: 'order' },
+    { at: 'for.*', kind: 'group', needs: 'order' },
   ],
   columns: [],
 })

@@ -13,6 +13,7 @@ import {
   text,
   time,
 } from '../../manifest/json-schema.ts'
+import { owningNamespace } from '../plain-kind.ts'
 
 /** Paths of which a group runs another version than the head. */
 export const heldPaths = array(
@@ -101,6 +102,7 @@ const group = object(
     ),
   },
   {
+    namespace: owningNamespace,
     absentAfter: text('how long a node may be offline before the group does without it'),
     processes: array(text('a program that each node should run')),
     selector: nodeLabels,

@@ -14,6 +14,7 @@ import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
 import { defineKind } from '../kind.ts'
 import { tableBelow, tableOf } from '../part.ts'
+import { namespaceColumn } from '../plain-kind.ts'
 import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
 import { groupComponents } from './components.ts'
 
@@ -27,6 +28,7 @@ export const group = defineKind<GroupView>({
   singular: 'group',
   plural: 'groups',
   namedBy: 'name',
+  isOwnable: true,
   spec: closed(
     {
       sets: { type: 'array', minItems: 1, maxItems: GROUP_SETS_MAX, items: pathSchema },
@@ -72,7 +74,7 @@ export const group = defineKind<GroupView>({
     },
   },
   nameOf: view => view.name,
-  columns: groupColumns,
+  columns: [...groupColumns, namespaceColumn],
   parts: [
     tableOf('Why', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
     tableOf('Held back', (view: GroupView) => view.held, heldColumns),

@@ -66,9 +66,10 @@ export const namespace = plainKind<NamespaceSpec>({
       return typeof found === 'string' ? [{ pointer: `/spec/notify/${index}/url`, message: found }] : []
     }),
   ],
-  refersTo: ({ schema = {}, rules = [] }) => [
-    ...(typeof schema === 'string' ? [schema] : Object.values(schema)).map(path => ['schema', path] as const),
-    ...rules.map(path => ['rule', path] as const),
+  references: [
+    { at: 'schema', kind: 'schema', needs: 'viewer' },
+    { at: 'schema.*', kind: 'schema', needs: 'viewer' },
+    { at: 'rules.*', kind: 'rule', needs: 'viewer' },
   ],
   columns: [
     { title: 'OWNER', cell: ({ owner }) => owner },

@@ -106,14 +106,11 @@ export const offer = plainKind<OfferSpec>({
     ...checks.schema(form, ['spec', 'form']),
     ...secretFields(form, ['spec', 'form']),
   ],
-  refersTo: ({ engines, upgrade }) => [
-    ...engines.flatMap(({ runners, deliver }) => [
-      ...(runners === undefined ? [] : [['group', runners] as const]),
-      ...(deliver === undefined ? [] : [['source', deliver.git] as const]),
-    ]),
-    ...(upgrade === undefined || builtInPolicies.has(upgrade.policy)
-      ? []
-      : [['policy', upgrade.policy] as const]),
+  isOwnable: true,
+  references: [
+    { at: 'engines.*.runners', kind: 'group', needs: 'control' },
+    { at: 'engines.*.deliver.git', kind: 'source', needs: 'control' },
+    { at: 'upgrade.policy', kind: 'policy', needs: 'viewer', builtIn: [...builtInPolicies.keys()] },
   ],
   columns: [
     { title: 'ENGINES', cell: ({ engines }) => engines.map(one => engineOf(one).engine).join(',') },

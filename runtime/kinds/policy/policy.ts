@@ -24,7 +24,7 @@ import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { defineKind, type Kind } from '../kind.ts'
 import { dataOf } from '../part.ts'
-import { fromSource, sourceColumn } from '../plain-kind.ts'
+import { fromSource, namespaceColumn, owningNamespace, sourceColumn } from '../plain-kind.ts'
 
 const verdict = oneOf('proved', 'refuted', 'bounded')
 const scenes = {
@@ -85,6 +85,7 @@ const components = {
       unverified: text('why it may be used although it was refuted'),
       bounded,
       source: fromSource,
+      namespace: owningNamespace,
       summary: text('what a built-in one does'),
       options: { ...mapOf(anyValue), description: 'of a built-in one: the JSON Schema of `with`' },
     },
@@ -123,6 +124,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
     singular: 'policy',
     plural: 'policies',
     namedBy: 'name',
+    isOwnable: true,
     spec: specSchema,
     read: ({ name, labels, spec, origin }: DocumentText<PolicySpec>) => ({
       kind: 'Policy',
@@ -160,6 +162,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
       },
       { title: 'DIGEST', cell: policy => policy.digest, wide: true },
       sourceColumn,
+      namespaceColumn,
     ],
     parts: [dataOf('Machine', (policy: PolicyView) => policy.machine)],
   })

@@ -16,7 +16,7 @@ import type { Problem } from '../../manifest/problems.ts'
 import type { Column } from '../column.ts'
 import { defineKind } from '../kind.ts'
 import { dataOf, tableOf } from '../part.ts'
-import { plainKind, shortCommit } from '../plain-kind.ts'
+import { namespaceColumn, owningNamespace, plainKind, shortCommit } from '../plain-kind.ts'
 
 export const BRANCH_DEFAULT = 'main'
 export const INTERVAL_DEFAULT = '1m'
@@ -78,6 +78,7 @@ const { routes: _, ...declared } = plainKind<SourceSpec>({
   kind: 'Source',
   plural: 'sources',
   namedBy: 'name',
+  isOwnable: true,
   spec: closed({ url }, optional),
   check,
   columns: [],
@@ -116,6 +117,7 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'CHANGED', cell: view => view.status.changedAt },
   { title: 'LOOKED', cell: view => view.status.lookedAt },
   { title: 'URL', cell: view => view.url, wide: true },
+  namespaceColumn,
   { title: 'WHY', cell: view => troubleOf(view), sparse: true },
 ]
 
@@ -143,7 +145,7 @@ export const keptColumns: readonly Column<KeptDocument>[] = [
 export const source = defineKind<SourceView>({
   ...declared,
   components: {
-    Source: object({ ...own, url, status }, optional),
+    Source: object({ ...own, url, status }, { ...optional, namespace: owningNamespace }),
     Sync: object({ changes: array(change), source: ref('Source') }),
   },
   columns,

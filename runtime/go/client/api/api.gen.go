@@ -2776,7 +2776,10 @@ type Check struct {
 	Kind   string            `json:"kind"`
 	Labels map[string]string `json:"labels"`
 	Name   string            `json:"name"`
-	Source *struct {
+
+	// Namespace the Namespace that owns it
+	Namespace *string `json:"namespace,omitempty"`
+	Source    *struct {
 		// Commit that brought it as it is
 		Commit *string `json:"commit,omitempty"`
 		File   string  `json:"file"`
@@ -3766,13 +3769,16 @@ type Group struct {
 		Path   string  `json:"path"`
 		Pinned *int64  `json:"pinned"`
 	} `json:"held"`
-	Labels    map[string]string `json:"labels"`
-	Name      string            `json:"name"`
-	Policy    string            `json:"policy"`
-	Previous  *Revision         `json:"previous,omitempty"`
-	Processes []string          `json:"processes,omitempty"`
-	Reason    *string           `json:"reason,omitempty"`
-	Rollout   *Rollout          `json:"rollout,omitempty"`
+	Labels map[string]string `json:"labels"`
+	Name   string            `json:"name"`
+
+	// Namespace the Namespace that owns it
+	Namespace *string   `json:"namespace,omitempty"`
+	Policy    string    `json:"policy"`
+	Previous  *Revision `json:"previous,omitempty"`
+	Processes []string  `json:"processes,omitempty"`
+	Reason    *string   `json:"reason,omitempty"`
+	Rollout   *Rollout  `json:"rollout,omitempty"`
 	Selector  *struct {
 		Labels map[string]string `json:"labels"`
 
@@ -4419,6 +4425,9 @@ type Offer struct {
 	LookEvery *string `json:"lookEvery,omitempty"`
 	Name      string  `json:"name"`
 
+	// Namespace the Namespace that owns it
+	Namespace *string `json:"namespace,omitempty"`
+
 	// Owner the team that may change it
 	Owner  *string `json:"owner,omitempty"`
 	Source *struct {
@@ -4555,6 +4564,9 @@ type Policy struct {
 	// Machine any JSON value
 	Machine json.RawMessage `json:"machine"`
 	Name    string          `json:"name"`
+
+	// Namespace the Namespace that owns it
+	Namespace *string `json:"namespace,omitempty"`
 
 	// Options of a built-in one: the JSON Schema of `with`
 	Options map[string]json.RawMessage `json:"options,omitempty"`
@@ -5411,6 +5423,7 @@ type RehearsalPage struct {
 
 // Request defines model for Request.
 type Request struct {
+	Affects   []string `json:"affects,omitempty"`
 	Approvals []struct {
 		// At ISO 8601, UTC
 		At time.Time `json:"at"`
@@ -5676,6 +5689,9 @@ type Source struct {
 	Kind     string            `json:"kind"`
 	Labels   map[string]string `json:"labels"`
 	Name     string            `json:"name"`
+
+	// Namespace the Namespace that owns it
+	Namespace *string `json:"namespace,omitempty"`
 
 	// Path the folder in it that is read, and delivered to; default: all of it
 	Path   *string `json:"path,omitempty"`

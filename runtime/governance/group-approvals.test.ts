@@ -1,0 +1,89 @@
+import test from 'ava'
+import { DENIED, type Member, NEEDS_REQUEST, outcome, twoTeams } from './two-teams.test.kit.ts'
+
+const LEDGER = [
+  'ConfigSet /common { entries: { region: eu } }',
+  'ConfigSet /scratch { entries: { limit: 999 } }',
+  'ConfigSet /bank/app { entries: { limit: 100 } }',
+  'Policy careful { uses: gradual, with: { waves: [1, 100%], bake: 1s } }',
+  'Group ledger { sets: [/common, /bank/app], policy: careful }',
+]
+
+const step = (who: Member, id: string, name: string, body = {}) =>
+  who.ask('POST', `requests/${id}/${name}`, body, { prefer: 'wait=30' })
+
+test('every change to what a protected group runs needs a request, which then publishes it', async t => {
+  const { bank } = await twoTeams(t, LEDGER)
+  for (const line of [
+    'ConfigSet /common { entries: { region: us } }',
+    'Policy careful { uses: gradual, with: { waves: [100%], bake: 1s } }',
+    'Group ledger { sets: [/common, /bank/app, /scratch], policy: careful }',
+    'Group ledger { sets: [/common, /bank/app, /scratch], policy: eventual }',
+    'Group ledger { sets: [/common, /bank/app, /scratch], policy: eventual, nodes: { role: core }, nodesOf: /bank }',
+    'Group ledger { sets: [/scratch], policy: eventual }',
+    'Group copy { sets: [/bank/app, /scratch], policy: eventual }',
+  ]) {
+    t.is(outcome(await bank.publisher.apply(line)), NEEDS_REQUEST, line)
+    const { body: request } = await bank.editor.propose(line)
+    t.like(request, { state: 'pending-review', needed: 1, affects: ['/bank'] }, line)
+    t.is((await step(bank.publisher, request.id, 'approve')).body.state, 'approved', line)
+    const { body: published } = await step(bank.publisher, request.id, 'publish')
+    t.is(published.state, 'published', `${line}: ${published.detail}`)
+    // A pipeline repeats its manifests.
+    t.is(outcome(await bank.publisher.apply(line)), 'ok', line)
+  }
+})
+
+test("a shared layer needs the approval of each protected group's Namespace, and nobody overrules that", async t => {
+  const { shop, bank } = await twoTeams(t, [
+    ...LEDGER,
+    'ConfigSet /shop/base { entries: { a: 1 } }',
+    'Group cards { sets: [/shop/base, /bank/app], policy: eventual }',
+  ])
+  const change = 'ConfigSet /shop/base { entries: { a: 2 } }'
+  t.is(outcome(await shop.admin.apply(change)), NEEDS_REQUEST)
+  t.is(outcome(await shop.admin.ask('DELETE', 'config/shop/base/?force=true')), NEEDS_REQUEST)
+  const { id } = (await shop.editor.propose(change)).body
+  t.is(outcome(await step(shop.admin, id, 'publish', { breakGlass: 'now' })), DENIED)
+  t.is((await step(shop.publisher, id, 'approve')).body.state, 'pending-review')
+  t.is((await step(bank.publisher, id, 'approve')).body.state, 'approved')
+  t.is((await step(shop.publisher, id, 'publish')).body.state, 'published')
+  t.is(
+    outcome(await shop.admin.ask('POST', 'admin/rollback', { namespace: '/shop/base', version: 1 })),
+    NEEDS_REQUEST,
+  )
+})
+
+test('a request is not published when a Namespace has begun to ask for approvals since its review', async t => {
+  const { root, shop } = await twoTeams(t, [
+    'Namespace /cards { approvals: 0 }',
+    'ConfigSet /shop/base { entries: { a: 1 } }',
+    'ConfigSet /cards { entries: {} }',
+    'Group cards { sets: [/shop/base, /cards], policy: eventual }',
+  ])
+  const { id, state } = (await shop.editor.propose('ConfigSet /shop/base { entries: { a: 2 } }')).body
+  t.is(state, 'approved')
+  await root.apply('Namespace /cards { approvals: 1 }')
+  t.is(outcome(await step(shop.publisher, id, 'publish')), NEEDS_REQUEST)
+})
+
+test('a change to a policy makes the open requests for it stale', async t => {
+  const { root, bank } = await twoTeams(t, LEDGER)
+  const { id } = (await bank.editor.propose('Policy careful { uses: eventual }')).body
+  await root.apply('Policy careful { uses: strong }')
+  t.is((await bank.editor.ask('GET', `requests/${id}`)).body.state, 'stale')
+})
+
+test('only an operator lowers approvals, at a Namespace or below it', async t => {
+  const { root, bank } = await twoTeams(t, ['Namespace /bank/vault { approvals: 2, rollback: approval }'])
+  for (const line of [
+    'Namespace /bank/app { approvals: 0 }',
+    'Namespace /bank/vault/a { inherit: false, roles: { admin: [bank-admin] } }',
+    'Namespace /bank/vault { approvals: 2 }',
+    'Namespace /bank { approvals: 0, roles: { admin: [bank-admin] } }',
+  ])
+    t.is(outcome(await bank.admin.apply(line)), DENIED, line)
+  t.is(outcome(await bank.admin.ask('DELETE', 'namespaces/%2Fbank%2Fvault')), DENIED)
+  t.is(outcome(await bank.admin.apply('Namespace /bank/app { approvals: 2 }')), 'ok')
+  t.is(outcome(await root.apply('Namespace /bank/lab { approvals: 0 }')), 'ok')
+})
