@@ -201,6 +201,13 @@ test('many who approve and edit at once leave it in a state that its approvals a
   t.true(approvals.every(({ digest }: { digest: string }) => digest === plan.digest))
 })
 
+test('a draft that cannot be read is kept after a Schema was deleted', async t => {
+  const { first } = await governed(t)
+  await first('POST', 'apply', manifests('Schema /gone { schema: { type: object } }'))
+  t.is((await first('DELETE', 'schemas/%2Fgone')).status, 202)
+  t.like(await first('POST', 'requests', { documents: 'kind: [' }), { status: 201, body: { state: 'draft' } })
+})
+
 test('a draft with a mistake in its manifests is for those who may edit their paths', async t => {
   const { first, person } = await governed(t)
   const ana = await person('ana', 'devs')

@@ -132,7 +132,8 @@ function readableDocuments(
 function sealsSomewhere(view: StateView): boolean {
   return view
     .list('schema')
-    .some(record => sealsAnything((contextOf(record).spec as unknown as SchemaSpec).schema))
+    .map(record => contextOf(record))
+    .some(({ head, spec }) => !head.deleted && sealsAnything((spec as unknown as SchemaSpec).schema))
 }
 
 /** Whether manifests name a path with sealed values. */
