@@ -1,4 +1,6 @@
 import type { FastifyInstance } from 'fastify'
+import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -102,6 +104,7 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.post<ByName & { Body: { process: string; group?: string } }>(
     '/api/v1/nodes/:name/forget',
     {
+      attachValidation: true,
       schema: routeSchema({
         access: 'filtered-command',
         tag,
@@ -111,11 +114,20 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
         answers: { 200: ref('Node') },
       }),
     },
-    async request =>
-      redactNode(
-        readerOf({ control }, request),
-        await control.forgetProcess(request.params.name, request.body, callerOf(request)),
-      ),
+    async request => {
+      const {
+        params: { name },
+        body,
+        validationError,
+      } = request
+      const caller = callerOf(request)
+      if (validationError !== undefined) {
+        // A caller without the role is told that first, as on the other routes of a node.
+        const denied = control.hindrance(caller.principal, nodeAddress(name))
+        throw denied === undefined ? validationError : new KonorError('KONOR_ENGINE_DENIED', denied)
+      }
+      return redactNode(readerOf({ control }, request), await control.forgetProcess(name, body, caller))
+    },
   )
 
   app.delete<ByName>(
