@@ -222,14 +222,14 @@ function stepRoutes(app: FastifyInstance, context: ApiContext): void {
     )
 }
 
-function publishRoute(app: FastifyInstance, { control }: ApiContext): void {
+function publishRoute(app: FastifyInstance, context: ApiContext): void {
   const force = {
     ...reason,
     pattern: String.raw`\S`,
     description: 'why an admin does not wait for approvals',
   }
   const schema = routeSchema({
-    access: 'command',
+    access: 'filtered-command',
     tag,
     summary: 'Publish what is approved: a job like any other',
     params,
@@ -239,7 +239,11 @@ function publishRoute(app: FastifyInstance, { control }: ApiContext): void {
   app.post<ById & { Body: { readonly reason?: string; readonly breakGlass?: string } | null }>(
     '/api/v1/requests/:id/publish',
     { schema },
-    async request => control.publishRequest(request.params.id, request.body ?? {}, callerOf(request)),
+    async request => {
+      // The refusal of an early publication would name the state of a hidden request.
+      await lookedAt(context, request, request.params.id)
+      return context.control.publishRequest(request.params.id, request.body ?? {}, callerOf(request))
+    },
   )
 }
 

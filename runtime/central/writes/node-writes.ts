@@ -1,5 +1,6 @@
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { hindranceAt } from '../../engine/hindrances.ts'
 import type { Caller } from '../../control/caller.ts'
 import { parseLinkAddress } from '../../links/link.ts'
 import { contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
@@ -15,10 +16,13 @@ const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
 
 /** Nodes, and the cluster as a whole. */
 export function nodeWrites(context: WritesContext): NodeWrites {
+  // A caller without the right gets the refusal of the gate, also when nothing would change.
+  const maySteer = (name: string, { principal }: Caller): boolean =>
+    hindranceAt(context.leader.view, principal, nodeAddress(name)) === undefined
   return {
     async drainNode(name, caller) {
       // Said again, it is done already: no second record, no refusal.
-      if (lifecycleOf(context, name) === 'draining') return context.reads.node(name)
+      if (lifecycleOf(context, name) === 'draining' && maySteer(name, caller)) return context.reads.node(name)
       await submitPlain(context, caller, 'drain-node', { node: name })
       return context.reads.node(name)
     },
@@ -26,7 +30,8 @@ export function nodeWrites(context: WritesContext): NodeWrites {
       const lifecycle = lifecycleOf(context, name)
       // One that is in service needs nothing; one that has left, or never was, the fold refuses by name.
       const isServing = lifecycle !== undefined && lifecycle !== 'draining' && lifecycle !== 'left'
-      if (!isServing) await submitPlain(context, caller, 'undrain-node', { node: name })
+      if (!isServing || !maySteer(name, caller))
+        await submitPlain(context, caller, 'undrain-node', { node: name })
       return context.reads.node(name)
     },
     async forgetProcess(name, { process, group }, caller) {

@@ -1,5 +1,8 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { declaredDocument, declaredSet, sealedDocuments } from '../../engine/documents-to-changes.ts'
+import { isGoverned } from '../../governance/access.ts'
+import { personOf } from '../../governance/person.ts'
+import { kept } from '../../governance/reader.ts'
 import type { Caller } from '../../control/caller.ts'
 import type { Preparation } from '../../engine/leader.ts'
 import { editedSet } from '../../engine/edited-set.ts'
@@ -56,6 +59,10 @@ export function sealWrites(context: WritesContext): SealWrites {
       }),
     removeSealKey: (id, caller) => once(caller, () => removeKey(context, id, caller)),
     async renewSeals(caller) {
+      // Without a job the gate is never asked, and the answer names paths and requests of every team.
+      const { view } = leader
+      if (isGoverned(view) && !personOf(view, caller.principal).isOperator)
+        throw kept('the sealed values of all teams')
       const behind = await behindOf(context)
       const next = behind.slice(0, RENEWED_AT_ONCE_MAX)
       const skipped = new Map<string, string>()
