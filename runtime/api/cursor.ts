@@ -51,3 +51,8 @@ function invalidCursor(cause?: unknown): KonorError {
     cause === undefined ? {} : { cause },
   )
 }
+
+/** The sequence number in `TIMELINE-SEQ` or `TIMELINE-SEQ.K`. */
+export function seqIn(index: string): number {
+  return Number(/^\d+-(\d+)/.exec(index)?.[1])
+}

@@ -3,6 +3,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { AuditFilter, JournalReads } from '../control/reads.ts'
 import type { AuditView, HistoryRequest, Page } from '../control/views.ts'
 import type { Reader } from '../governance/vocabulary.ts'
+import { seqIn } from './cursor.ts'
 
 type Entry = Pick<AuditView, 'actor' | 'resource' | 'detail'>
 
@@ -16,14 +17,18 @@ export async function guardedAudit(
   page: HistoryRequest,
   filter: AuditFilter,
 ): Promise<Page<AuditView>> {
-  const keep = (data: CborValue): boolean =>
-    !reader.isKept(data) &&
-    accessTo(reader, data as unknown as Entry) !== 'none' &&
-    filter.keep?.(data) !== false
+  const keep = (data: CborValue, seq: number): boolean => {
+    const then = reader.seesAll ? reader : reader.asOf(seq)
+    return (
+      filter.keep?.(data, seq) !== false &&
+      !then.isKept(data) &&
+      accessTo(then, data as unknown as Entry) !== 'none'
+    )
+  }
   const { items, next } = await control.audit(page, { ...filter, keep })
   const redact = (entry: AuditView): AuditView => {
     const { ip: _ip, message: _message, ...anonymous } = entry
-    return accessTo(reader, entry) === 'full' ? entry : anonymous
+    return accessTo(reader.asOf(seqIn(entry.id)), entry) === 'full' ? entry : anonymous
   }
   return { items: items.map(redact), next }
 }

@@ -16,6 +16,7 @@ import type {
   RevisionView,
 } from '../control/views.ts'
 import type { Reader } from '../governance/vocabulary.ts'
+import { seqIn } from './cursor.ts'
 
 /** Replaces free text that the caller may not read. */
 export const WITHHELD = 'details are visible only to readers of the group'
@@ -79,8 +80,9 @@ function withoutOutput<Process extends ProcessView>(process: Process): Process {
   return withheld(process, 'said')
 }
 
-export function redactJob(reader: Reader, job: JobView): JobView {
-  if (reader.seesAll) return job
+export function redactJob(current: Reader, job: JobView): JobView {
+  if (current.seesAll) return job
+  const reader = current.asOf(jobAddress(job.id))
   const { message, blockedBy, deployments, plan, ...rest } = job
   const isReader = reader.reads(jobAddress(job.id))
   const visibleOrders = deployments?.filter(({ path }) => reader.may('viewer', path))
@@ -113,7 +115,8 @@ function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, 
   return { groups, reason: readsJob && job.groups.every(isOpen) ? job.reason : WITHHELD }
 }
 
-export function redactVersion(reader: Reader, version: HistoryView): HistoryView {
+export function redactVersion(current: Reader, version: HistoryView): HistoryView {
+  const reader = current.asOf(jobAddress(version.job))
   const { message, outcome, ...rest } = version
   const isReader = reader.reads(jobAddress(version.job))
   return {
@@ -173,6 +176,10 @@ export function redactEvent(reader: Reader, event: EventView | ResetView): Event
         .filter(one => reader.sees(nodeAddress(one.name)))
         .map(one => redactNode(reader, one)),
     }
+  return redactRecorded(reader.seesAll ? reader : reader.asOf(seqIn(event.id)), event)
+}
+
+function redactRecorded(reader: Reader, event: EventView): EventView | undefined {
   const { address, data } = event
   if (!reader.sees(address) || reader.isKept(data)) return undefined
   if (reader.seesAll) return event

@@ -190,7 +190,7 @@ export interface AuditFilter {
   readonly action?: string
   readonly from?: string
   readonly to?: string
-  readonly keep?: (data: CborValue) => boolean
+  readonly keep?: (data: CborValue, seq: number) => boolean
 }
 
 export interface RequestFilter {

@@ -34,6 +34,7 @@ export const SEES_ALL: Reader = {
   isClusterWide: () => false,
   isSelf: () => false,
   isKept: () => false,
+  asOf: () => SEES_ALL,
 }
 /** Kinds whose addresses end with a path. */
 const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack', 'turn'])
@@ -54,7 +55,15 @@ export function readerOf(view: StateView, principal: string, past?: StateView): 
   if (namespacePaths(view).length === 0 && !isStrict(view))
     return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
   const person = personOf(view, principal)
-  return person.isOperator ? SEES_ALL : new RoleReader(view, person, past)
+  return person.isOperator ? SEES_ALL : new RoleReader({ view, person, past })
+}
+
+interface ReaderOptions {
+  readonly view: StateView
+  readonly person: Person
+  readonly past: StateView | undefined
+  /** Set by `asOf`, which also passes on `seesAll` because that is costly to compute. */
+  readonly moment?: { readonly seq: number; readonly seesAll: boolean }
 }
 
 /** The reader of a caller who is no operator. Members are arrow functions because callers pass them as filters. */
@@ -64,16 +73,25 @@ class RoleReader implements Reader {
   readonly #view: StateView
   readonly #past: StateView | undefined
   readonly #person: Person
+  readonly #seq: number | undefined
 
-  constructor(view: StateView, person: Person, past: StateView | undefined) {
+  constructor({ view, person, past, moment }: ReaderOptions) {
+    this.#seq = moment?.seq
     this.#view = view
     this.#past = past
     this.#person = person
     this.isStrict = isStrict(view)
     this.seesAll =
-      !this.isStrict &&
-      namespacePaths(view).every(this.#isViewer) &&
-      view.list('offer').every(record => this.#isOffered(contextOf(record).name))
+      moment?.seesAll ??
+      (!this.isStrict &&
+        namespacePaths(view).every(this.#isViewer) &&
+        view.list('offer').every(record => this.#isOffered(contextOf(record).name)))
+  }
+
+  readonly asOf = (moment: number | Address<'job'>): RoleReader => {
+    const [view, past, person] = [this.#view, this.#past, this.#person]
+    const seq = typeof moment === 'number' ? moment : (contextAt(past ?? view, moment)?.createdSeq ?? 0)
+    return new RoleReader({ view, person, past, moment: { seq, seesAll: this.seesAll } })
   }
 
   readonly may = (role: Role, path: string): boolean => {
@@ -105,14 +123,14 @@ class RoleReader implements Reader {
 
   readonly seesJob = (job: JobContext): boolean => {
     const subjects = [...jobSubjects(job), ...job.groups.map(groupAddress)]
-    if (subjects.some(this.sees)) return true
+    if (subjects.some(this.asOf(job.createdSeq).sees)) return true
     return (subjects.length === 0 && !this.isStrict) || this.isSelf(job.by)
   }
 
   readonly sees = (text: string): boolean => {
     const address = text as Address
     const kind = kindOf(address)
-    if (kind === 'alert') return this.#seesAlert(text.split('/').slice(2).join('/'))
+    if (hasKind(address, 'alert')) return this.#seesAlert(address)
     if (kind === 'lock') return this.sees(restOf(address))
     const access = this.#accessAsWhole(address)
     if (access !== undefined) return access
@@ -133,9 +151,11 @@ class RoleReader implements Reader {
   }
 
   /** An alert quotes its subject. Alerts about a node hold only measurements. */
-  #seesAlert(subject: string): boolean {
+  #seesAlert(address: Address<'alert'>): boolean {
+    const subject = subjectOfAlert(address)
     const isPlain = this.isClusterWide(subject) || subject.startsWith('node/')
-    if (!isPlain) return this.reads(subject)
+    const seq = this.#seq ?? contextAt(this.#view, address)?.raisedSeq ?? 0
+    if (!isPlain) return this.asOf(seq).reads(subject)
     return this.sees(subject) && !(this.isStrict && subject === CLUSTER)
   }
 
@@ -153,7 +173,7 @@ class RoleReader implements Reader {
   #readsJob(job: JobContext | undefined): boolean {
     if (job === undefined) return false
     const subjects = jobSubjects(job).filter(address => !this.isClusterWide(address))
-    return this.isSelf(job.by) || (subjects.length > 0 && subjects.every(this.reads))
+    return this.isSelf(job.by) || (subjects.length > 0 && subjects.every(this.asOf(job.createdSeq).reads))
   }
 
   /** Requests, offers and resources at a path are visible in full or not at all. Undefined for other kinds. */
@@ -167,14 +187,14 @@ class RoleReader implements Reader {
 
   /** A read of the past needs access to the resource as it was and as it is. */
   #scopesOf(address: Address): readonly ResourcePaths[] {
-    return [this.#view, this.#past].flatMap(view => (view && resourcePaths(view, address)) ?? [])
+    return [this.#view, this.#past].flatMap(view => (view && resourcePaths(view, address, this.#seq)) ?? [])
   }
 
   readonly isClusterWide = (text: string): boolean => {
     const address = text as Address
     const kind = kindOf(address)
     if (OWNABLE_KINDS.has(kind)) return this.#scopesOf(address).length === 0
-    if (kind === 'alert') return this.isClusterWide(text.split('/').slice(2).join('/'))
+    if (kind === 'alert') return this.isClusterWide(subjectOfAlert(address))
     const isScoped = GROUP_KINDS.has(kind) || ['job', 'node', 'token'].includes(kind)
     return !isScoped && this.#accessAsWhole(address) === undefined
   }
@@ -194,6 +214,11 @@ class RoleReader implements Reader {
     if (access !== undefined) return !access
     return !IDENTITY_KINDS.has(kindOf(text)) && this.#view.get(text) !== undefined && !this.sees(text)
   }
+}
+
+/** `alert/flapping/node/n7` is about `node/n7`. */
+function subjectOfAlert(address: string): string {
+  return address.split('/').slice(2).join('/')
 }
 
 type Audience = Pick<OfferSpec, 'for' | 'owner'>

@@ -22,11 +22,15 @@ export const GROUP_KINDS: ReadonlySet<string> = new Set(['group', 'rollout', 'po
 /** Kinds that are cluster-wide unless they have an owning Namespace. */
 export const OWNABLE_KINDS: ReadonlySet<string> = new Set(['policy', 'check', 'source'])
 
-/** The paths of a group, node, token or owned document. Undefined when the state has no such resource. */
-export function resourcePaths(view: StateView, address: Address): ResourcePaths | undefined {
+/**
+ * The paths of a group, node, token or owned document. Undefined when the state has no such resource.
+ *
+ * @param seq the journal record that names the address. A group that was created later only reuses the name.
+ */
+export function resourcePaths(view: StateView, address: Address, seq?: number): ResourcePaths | undefined {
   const kind = kindOf(address)
   const [name = '', part] = restOf(address).split('/')
-  if (GROUP_KINDS.has(kind)) return ofGroup(view, name, kind === 'sub' ? undefined : Number(part))
+  if (GROUP_KINDS.has(kind)) return ofGroup(view, name, seq, kind === 'sub' ? undefined : Number(part))
   if (kind === 'node') return ofNode(view, name)
   if (kind === 'token') return ofToken(view, name)
   const owner = ownerOf(view, address)
@@ -34,12 +38,15 @@ export function resourcePaths(view: StateView, address: Address): ResourcePaths 
 }
 
 /** Free text can quote the values of every layer, including layers that only an earlier revision had. */
-function ofGroup(view: StateView, name: string, revision?: number): ResourcePaths | undefined {
+function ofGroup(
+  view: StateView,
+  name: string,
+  seq = Infinity,
+  revision?: number,
+): ResourcePaths | undefined {
   const group = contextAt(view, groupAddress(name))
-  if (group === undefined) return undefined
-  const { sets, committed, candidate, revisions } = group
-  // `ownerOf` has no owner for a deleted group, whose history is still protected.
-  const { namespace } = group as { readonly namespace?: string }
+  if (group === undefined || (group.createdSeq ?? 0) > seq) return undefined
+  const { namespace, sets, committed, candidate, revisions } = group
   const listedBy = namespace === undefined ? orRoot(sets) : [namespace]
   const asked = revisions.find(one => one.revision === revision)
   const pinned = [committed, candidate, asked].flatMap(one => Object.keys(one?.pins ?? {}))
@@ -57,8 +64,8 @@ function ofNode(view: StateView, name: string): ResourcePaths | undefined {
 
 /** A token that binds labels outside any Namespace has no paths. Neither has the token of a forgotten group. */
 function ofToken(view: StateView, id: string): ResourcePaths | undefined {
-  const { group, binds } = contextAt(view, tokenAddress(id)) ?? {}
-  const groupPaths = group === undefined ? [] : ofGroup(view, group)?.listedBy
+  const { group, binds, createdSeq = 0 } = contextAt(view, tokenAddress(id)) ?? {}
+  const groupPaths = group === undefined ? [] : ofGroup(view, group, createdSeq)?.listedBy
   if (groupPaths === undefined) return undefined
   const paths = [...groupPaths, ...(binds?.namespace === undefined ? [] : [binds.namespace])]
   return paths.length === 0 ? undefined : only(paths)

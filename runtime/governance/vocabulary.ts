@@ -1,4 +1,5 @@
 import type { JobContext } from '../../actors/job/context.ts'
+import type { Address } from '../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 
 /** The lowest first: each may do all that the ones before it may. */
@@ -73,6 +74,8 @@ export interface Reader {
   isClusterWide(address: string): boolean
   /** Whether a principal is the same person. */
   isSelf(principal: string): boolean
+  /** The reader for data of an earlier journal record or job. A newer group of the same name gives no access. */
+  asOf(moment: number | Address<'job'>): Reader
   /** Whether data names what is kept from them: a path, or an address. */
   isKept(data: CborValue | undefined): boolean
 }

@@ -22,7 +22,7 @@ import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { type PageQuery, pageRequest, sealPage, seqIn } from '../cursor.ts'
 import { demandPath, guardReads } from '../guard-reads.ts'
 import { readerOf } from '../consistency.ts'
 import { jobAnswers, pageQuery, routeSchema } from '../schemas/route-schema.ts'
@@ -201,11 +201,6 @@ async function eventsOf(reads: StateReads, entry: AuditView, namespace: string) 
 function actionOf({ before, digest }: AuditedSet): string {
   if (digest === null) return 'config.deleted'
   return before === 0 ? 'config.created' : 'config.updated'
-}
-
-/** Of `TIMELINE-SEQ`, or `TIMELINE-SEQ.K`. */
-function seqIn(index: string): number {
-  return Number(/^\d+-(\d+)/.exec(index)?.[1])
 }
 
 /** A ConfigSet that an audit entry is about, as the fold noted it. */

@@ -22,18 +22,22 @@ export async function readAudit(
   const span = { fromMs: timeIn(filter.from, 'from') ?? 0, toMs: timeIn(filter.to, 'to') ?? Infinity }
   const { items, next } = await scanOutputs(sources, page, {
     record: ({ wallMs }) => wallMs >= span.fromMs && wallMs <= span.toMs,
-    output: output => matches(output, filter),
+    output: (output, seq) => matches(output, seq, filter),
   })
   return { items: items.map(auditView), next }
 }
 
-function matches({ type, data }: Output, { actor, action, resource, keep }: AuditFilter): boolean {
+function matches(
+  { type, data }: Output,
+  seq: number,
+  { actor, action, resource, keep }: AuditFilter,
+): boolean {
   return (
     type === AUDIT_OUTPUT &&
     (actor === undefined || data['actor'] === actor) &&
     (action === undefined || data['action'] === action) &&
     (resource === undefined || String(data['resource']).startsWith(resource)) &&
-    keep?.(data) !== false
+    keep?.(data, seq) !== false
   )
 }
 

@@ -22,7 +22,7 @@ export interface FoundOutput {
 /** Which outputs are wanted; a record that `record` turns down is not decoded. */
 export interface OutputFilter {
   record?(record: { readonly wallMs: number; readonly outputs: Uint8Array }): boolean
-  output(output: Output): boolean
+  output(output: Output, seq: number): boolean
 }
 
 /**
@@ -108,7 +108,7 @@ async function outputsIn(
     const { timeline, seq, epoch, wallMs } = record
     for (const [k, output] of decodeOutputs(record.outputs).entries()) {
       const isOlder = seq < before.seq || k < before.k
-      if (!isOlder || !wanted.output(output)) continue
+      if (!isOlder || !wanted.output(output, seq)) continue
       entries.push({ id: { timeline, seq, k }, epoch, wallMs, output })
       // Older ones than are wanted wait for the next page: a window never holds more than a page.
       if (entries.length > count) entries.shift()
