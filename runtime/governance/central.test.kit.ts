@@ -58,12 +58,13 @@ export async function governed(t: ExecutionContext, more: Partial<CentralOptions
       const text = await response.text()
       return { status: response.status, body: text === '' ? {} : JSON.parse(text) }
     }
-  const first = withKey(readFileSync(running.adminKeyFile, 'utf8').trim())
+  const rootKey = readFileSync(running.adminKeyFile, 'utf8').trim()
+  const first = withKey(rootKey)
   const withNewKey = async (asked: object): Promise<Ask> =>
     withKey(String((await first('POST', 'keys', asked)).body['key']))
   const person = (name: string, ...teams: readonly string[]): Promise<Ask> => withNewKey({ name, teams })
   const { control, httpUrl: url } = running
-  return { first, person, withNewKey, withKey, control, url, close: () => running.close() }
+  return { first, rootKey, person, withNewKey, withKey, control, url, close: () => running.close() }
 }
 
 /** Manifests from `KIND NAME-OR-PATH {spec}` lines. `NAME@/bank` gives a document an owning Namespace. */
