@@ -4,6 +4,7 @@ import type { Control } from '../control/control.ts'
 import type { CentralView, HandOverView } from '../control/fleet-views.ts'
 import type { IdentityProvider } from '../identity/identity-provider.ts'
 import type { Kind } from '../kinds/kind.ts'
+import type { AuditLog } from '../ports/audit-log.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
@@ -46,6 +47,8 @@ export interface ApiOptions {
   readonly identity?: IdentityProvider
   /** Takes the spans of writes; left out: none are made. */
   readonly tracer?: Tracer
+  /** Gets denied requests and previews. */
+  readonly auditLog?: AuditLog | undefined
   /** Lets HTTP without TLS leave the machine: for a network that is encrypted by other means. */
   readonly insecureHttp?: boolean
   readonly rateLimitPerSecond?: number

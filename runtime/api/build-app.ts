@@ -10,6 +10,7 @@ import {
 } from '../control/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { traceRequests } from './trace-requests.ts'
+import { auditRequests } from './audit-requests.ts'
 import { demandApiKey } from './authenticate.ts'
 import { withoutPrefix } from './below-path.ts'
 import { keepConsistent } from './consistency.ts'
@@ -47,6 +48,7 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   answerUnknownRoutes(app)
   observeRequests(app, context)
   if (context.options.tracer !== undefined) traceRequests(app, context, context.options.tracer)
+  auditRequests(app, context)
   secureHeaders(app, tls !== undefined)
   await app.register(swagger, openApiOptions(context.control.health().version))
   countDenied(app, context)

@@ -18,6 +18,8 @@ declare module 'fastify' {
      * from.
      */
     holdsValues?: boolean
+    /** It shows what a change would do, without making the change. The audit log gets a line for each call. */
+    isPreview?: boolean
     /** For the OpenAPI document: its body is manifests, which a parser turns into another shape before validation. */
     takesManifests?: boolean
     /** For the OpenAPI document: it is read and written under a version, with `ETag` and `If-Match`. */

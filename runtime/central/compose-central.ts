@@ -78,7 +78,7 @@ export async function composeLeader(
     gossip && new KeyRotation({ leader, gossip, linked: () => links.keyStages(), clock, logger })
   if (rotation !== undefined) closers.push(() => rotation.stop())
   const linkAddress = options.advertise ?? links.address
-  const folded = { leader, kernel: opened.kernel, journal, clock }
+  const folded = { leader, kernel: opened.kernel, journal, clock, evaluator: options.evaluator }
   const reads = createReads({
     ...folded,
     clusterId,

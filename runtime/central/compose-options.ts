@@ -10,6 +10,7 @@ import type { Journal } from '../journal/journal.ts'
 import type { Kind } from '../kinds/kind.ts'
 import type { LinkTransport } from '../links/link.ts'
 import type { ReadManifests } from '../manifest/parse-manifests.ts'
+import type { AuditLog } from '../ports/audit-log.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Faults } from '../ports/fault-points.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -21,6 +22,7 @@ import type { ClusterKeys } from './keys/cluster-keys.ts'
 import type { CentralMember, CentralMemberOptions } from './membership/central-member.ts'
 import type { HealthCheck } from './reads/health-view.ts'
 import type { CentralAnalyticsOptions } from './open-analytics.ts'
+import type { Evaluator } from '../manifest/evaluation.ts'
 
 /** What a central is made of, and how it meets the world. */
 export interface ComposeOptions {
@@ -48,6 +50,8 @@ export interface ComposeOptions {
   readonly kinds?: readonly Kind[]
   /** As in `WritesContext`. */
   readonly readManifests?: ReadManifests
+  /** Runs rules and schemas outside the main thread. Without it they run inline. */
+  readonly evaluator?: Evaluator | undefined
   /** How sources are read; left out: none can be. */
   readonly sourceDisk?: SourceDisk
   /** How the health of nodes is kept and told; left out: in memory, to nobody but readers. */
@@ -56,6 +60,8 @@ export interface ComposeOptions {
   readonly conditions?: readonly Condition[]
   /** Takes the spans of changes; left out: none are made. */
   readonly tracer?: Tracer | undefined
+  /** Gets each audit entry. */
+  readonly auditLog?: AuditLog | undefined
   /** Where the checks of policies ask; left out: nobody. */
   readonly askPrometheus?: AskPrometheus
   readonly askProbe?: AskProbe

@@ -22,15 +22,16 @@ import { sourceReads } from './sources/source-views.ts'
 export function followerControl(
   follower: Leader & { refusal(): KonorError },
   kernel: Kernel,
-  options: Pick<ComposeOptions, 'journal' | 'clock' | 'version' | 'healthChecks'>,
+  options: Pick<ComposeOptions, 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator'>,
 ): Control {
-  const { journal, clock, version, healthChecks } = options
+  const { journal, clock, version, healthChecks, evaluator } = options
   const reads = createReads({
     leader: follower,
     kernel,
     journal,
     clock,
     version,
+    evaluator,
     ...(healthChecks === undefined ? {} : { healthChecks }),
     // The cluster may be born while this central follows.
     get clusterId() {

@@ -6,6 +6,7 @@ import { readPageFiles } from '../api/page-files.ts'
 import type { TlsFiles } from '../api/renew-certificate.ts'
 import { EndedSessions } from '../api/sessions/ended-sessions.ts'
 import { Sessions } from '../api/sessions/sessions.ts'
+import type { AuditLog } from '../ports/audit-log.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
 import type { Control } from '../control/control.ts'
@@ -37,6 +38,8 @@ export interface RestOptions {
   readonly identity?: IdentityProvider
   /** Takes the spans of changes; left out: none are made. */
   readonly tracer?: Tracer
+  /** Gets audit entries, denied requests and previews. */
+  readonly auditLog?: AuditLog | undefined
   /** How the inspector tells this environment from others. */
   readonly environment?: Environment
   /** The path below which people reach it behind a proxy. */
@@ -92,6 +95,7 @@ export async function openRest(options: RestOptions, parts: RestParts, closers: 
     ...(rehearsals === undefined ? {} : { rehearsals }),
     options: {
       insecureHttp,
+      auditLog: options.auditLog,
       ...(environment === undefined ? {} : { environment }),
       ...(publicPath === undefined ? {} : { publicPath }),
       ...(identity === undefined ? {} : { identity }),
@@ -137,7 +141,7 @@ function openRehearsals(
     callerOf: principal =>
       isGoverned(leader.view) ? personOf(leader.view, principal) : { identity: '', isOperator: true },
     async sceneOf(sources, principal) {
-      const documents = parseManifests(sources, kinds)
+      const documents = parseManifests(sources, kinds, { deferChecks: true })
       const { diff } = await control.preview(sources, { principal, scopes: ['read'] })
       const scene = rehearsalScene(leader.view, documents, diff)
       return gossip === undefined ? scene : { ...scene, topology: { ...scene.topology, gossip } }

@@ -42,6 +42,7 @@ import { type GossipAddresses, gossipAddresses } from './membership/gossip-addre
 import { adminKey, keepAdminKey, whenKeyRotated } from './keys/admin-key.ts'
 import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
 import { createSourceDisk } from '../sources/source-disk.ts'
+import { openSandbox } from './sandbox/sandbox.ts'
 
 export interface CentralOptions extends RestOptions, CheckSettings {
   readonly dataDir: string
@@ -144,6 +145,7 @@ async function open(
       version,
       kinds,
       ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
+      evaluator: openSandbox(clock, closers),
       sourceDisk: createSourceDisk(dataDir),
       clock,
       random,
@@ -153,6 +155,7 @@ async function open(
       gossip: gossipDoor(options, addresses),
       conditions: [...conditions, offlineNodes(clock), expiringTokens(clock)],
       tracer: options.tracer,
+      auditLog: options.auditLog,
       analytics: await centralAnalytics(options, keys, metrics, closers),
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
       access: options.access,

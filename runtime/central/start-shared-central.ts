@@ -47,6 +47,7 @@ import { warnOfLost } from './reads/sealed-in-use.ts'
 import { type OperationsWatch, watchOperations } from './operations/watch-operations.ts'
 import { WriteWatch } from './operations/write-watch.ts'
 import { createSourceDisk } from '../sources/source-disk.ts'
+import { openSandbox } from './sandbox/sandbox.ts'
 
 /** A new cluster is born by the first claim, after a silence: until then no key opens the doors. */
 const BIRTH_POLL_MS = 50
@@ -261,6 +262,7 @@ class SharedCentral {
       ring,
       apiKey: await this.#adminKey.read(),
       ...(kinds === KINDS ? { readManifests: createThreadReader() } : {}),
+      evaluator: openSandbox(clock, closers),
       sourceDisk: createSourceDisk(this.#options.dataDir),
       transport: relay.lending(createTcpTransport()),
       link: relay.address,

@@ -29,6 +29,7 @@ import { detectionBoundMs } from './membership/detection-bound.ts'
 import type { OpenChecks } from './open-checks.ts'
 import { newId } from './writes/writes-context.ts'
 import { apiKeyDigest } from '../control/access-views.ts'
+import { exportAudit } from './operations/export-audit.ts'
 
 /** What a leader on a shared log has to hold. */
 export interface SharedLease {
@@ -96,6 +97,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
     logger,
     faults,
     seals,
+    evaluator: options.evaluator,
     timeline,
     epoch,
     holdDeadlinesMs: boundMs,
@@ -111,6 +113,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
     },
   })
   if (options.tracer !== undefined) closers.push(traceChanges(leader, options.tracer))
+  if (options.auditLog !== undefined) closers.push(exportAudit(leader, options.auditLog))
   closers.push(logChanges(leader, logger), () => leader.stop())
   await claim(leader, clusterId, options, { ...(shared && { central: shared.name }), ...(role && { role }) })
   if (shared !== undefined) {

@@ -10,6 +10,7 @@ import { BlobCache, NeededBlobs } from './blobs.ts'
 import { DeadlineTimer, type Due, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import type { Folded, LeaderOptions, Preparation, Prepared, Recorded, RunningLeader } from './leader.ts'
+import { Evaluations, Turns } from './evaluations.ts'
 
 /** Inputs that may wait to be folded: past it a sender is told to come back. */
 export const INPUTS_WAITING_MAX = 10_000
@@ -29,6 +30,7 @@ class EmbeddedLeader implements RunningLeader {
   readonly #time: JournalClock
   readonly #queue: WaitingInput[] = []
   readonly #listeners = new Set<(folded: Folded) => void>()
+  readonly #turns = new Turns()
   #order: CommandOrder
   #running: Promise<void> | undefined
   #stopped: KonorError | undefined
@@ -56,6 +58,10 @@ class EmbeddedLeader implements RunningLeader {
     return this.#options.seals
   }
 
+  get evaluator() {
+    return this.#options.evaluator
+  }
+
   get position(): Position {
     return this.#options.kernel.position
   }
@@ -69,14 +75,24 @@ class EmbeddedLeader implements RunningLeader {
   }
 
   submit(prepare: (preparation: Preparation) => Prepared, isControl = false): Promise<Recorded> {
-    return this.#enqueue(false, prepare, isControl ? CONTROLS_WAITING_MAX : 0)
+    const roomMore = isControl ? CONTROLS_WAITING_MAX : 0
+    if (this.evaluator === undefined) return this.#enqueue(false, prepare, roomMore)
+    const evaluations = new Evaluations(this.evaluator)
+    const attempt = () => this.#enqueue(false, given => evaluations.prepare(given, prepare), roomMore)
+    return evaluations.settle(attempt, this.#turns)
   }
 
   submitFact(input: Input, anew = (): Input => input): Promise<Recorded> {
     return this.#enqueue(true, () => ({ input: anew() }))
   }
 
-  async dryRun<Made extends Prepared>(prepare: (preparation: Preparation) => Made): Promise<Made> {
+  dryRun<Made extends Prepared>(prepare: (preparation: Preparation) => Made): Promise<Made> {
+    if (this.evaluator === undefined) return this.#dryRun(prepare)
+    const evaluations = new Evaluations(this.evaluator)
+    return evaluations.settle(() => this.#dryRun(given => evaluations.prepare(given, prepare)))
+  }
+
+  async #dryRun<Made extends Prepared>(prepare: (preparation: Preparation) => Made): Promise<Made> {
     const needed = new NeededBlobs(digest => this.getBlob(digest))
     for (;;) {
       if (this.#stopped !== undefined) throw this.#stopped

@@ -251,7 +251,7 @@ export function sealedDocuments(
   documents: readonly ManifestDocument[],
   sealed?: SealEntries['sealed'],
 ): readonly ManifestDocument[] {
-  const { view, seals } = preparation
+  const { view, seals, evaluate } = preparation
   const mode = sealed === undefined ? {} : { sealed }
   return documents.map(document => {
     if (document.kind === 'Plain') return sealedPlain(preparation, document, sealed)
@@ -262,6 +262,7 @@ export function sealedDocuments(
     const wish = {
       view,
       seals,
+      evaluate,
       path,
       before,
       standing,

@@ -16,6 +16,7 @@ import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { BlobsNeeded, type LeaderOptions, type Preparation, type Prepared, type Recorded } from './leader.ts'
 import type { NeededBlobs } from './blobs.ts'
+import { evaluateInline } from '../manifest/evaluation.ts'
 
 /** Bytes after which an append is full enough; the rest of a batch comes with the next. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024
@@ -118,6 +119,7 @@ export class FoldAhead {
       position: this.#position,
       wallMs: clock.wallMs(),
       seals,
+      evaluate: evaluateInline,
       blob: digest => {
         const bytes = this.load.blobs.get(digest)?.bytes ?? needed?.get(digest) ?? this.#standing.blob(digest)
         if (bytes === undefined) throw new BlobsNeeded([digest])

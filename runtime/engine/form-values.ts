@@ -5,7 +5,8 @@ import { isReference } from '../manifest/output-references.ts'
 import { pointerOf } from '../manifest/json-pointer.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import type { Problem } from '../manifest/problems.ts'
-import { misfitsOf } from '../manifest/value-schema.ts'
+import type { Evaluate } from '../manifest/evaluation.ts'
+import { isUnchecked } from '../manifest/value-schema.ts'
 
 const FORMS_KEPT_MAX = 256
 
@@ -17,13 +18,15 @@ const closedForms = new Map<string, Entries>()
  * at the places of `open` is judged later, when it is known.
  */
 export function refuseUnfitValues(
+  evaluate: Evaluate,
   uses: string,
   form: Entries,
   values: Entries,
   open: readonly Need[] = [],
 ): void {
-  const errors = misfitsOf(closedForm(form), values, {})
-    .filter(problem => !open.some(need => isAbout(problem, need, isPlain(form))))
+  const input = { schema: closedForm(form), entries: values, before: {} }
+  const errors = evaluate({ kind: 'misfits', input })
+    .filter(problem => isUnchecked(problem) || !open.some(need => isAbout(problem, need, isPlain(form))))
     .map(problem => ({ ...problem, pointer: `/spec/with${problem.pointer}` }))
   const [first] = errors
   if (first === undefined) return

@@ -12,6 +12,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Faults } from '../ports/fault-points.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Random } from '../ports/random.ts'
+import type { Evaluate, Evaluator } from '../manifest/evaluation.ts'
 
 /** An input with the blobs that it names: they become durable together with its record. */
 export interface Prepared {
@@ -29,6 +30,8 @@ export interface Preparation {
   readonly seals: Seals
   /** A blob's bytes; when they are not in memory it throws `BlobsNeeded`, and `prepare` is called again with them. */
   blob(digest: Digest): Uint8Array
+  /** Runs a rule or a schema. The output may be assumed at first: `prepare` is then called again with the real one. */
+  readonly evaluate: Evaluate
 }
 
 /** What became of an input, once its record is durable. */
@@ -60,6 +63,7 @@ export interface Leader {
    * Resolves when its record is durable; rejects with the fold's refusal as a `KonorError`, with
    * `KONOR_ENGINE_QUEUE_FULL` past the bound, or with `KONOR_ENGINE_NO_LEADER`. A control finds room where others are
    * told to come back: it may be what ends the flood.
+   * An input that needs the evaluator leaves the queue meanwhile, so later inputs may overtake it.
    */
   submit(prepare: (preparation: Preparation) => Prepared, isControl?: boolean): Promise<Recorded>
   /**
@@ -77,6 +81,8 @@ export interface Leader {
 /** A leader with what previews need, which write nothing. */
 export interface SealingLeader extends Leader {
   readonly seals: Seals
+  /** As in `LeaderOptions`. */
+  readonly evaluator?: Evaluator | undefined
   /**
    * Prepares and folds an input as `submit` does, and drops what came of it. Rejects with whatever would refuse the
    * input now; resolves with what `prepare` made.
@@ -113,6 +119,8 @@ export interface LeaderOptions {
   readonly logger: Logger
   readonly faults: Faults
   readonly seals: Seals
+  /** Runs rules and schemas outside the main thread. Without it they run inline. */
+  readonly evaluator?: Evaluator | undefined
   readonly timeline: number
   readonly epoch: number
   /** No journaled deadline fires before this much has passed: the world must first be able to answer. */

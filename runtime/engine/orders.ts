@@ -59,7 +59,7 @@ export function orderOf(
   const spec = given as unknown as DeploymentSpec
   const stack = contextAt(preparation.view, stackAddress(path))
   const offer = offerFor(preparation, by, spec, stack, documents)
-  const made = madeOf(preparation.view, { path, spec, labels }, offer, documents, checkForm)
+  const made = madeOf(preparation, { path, spec, labels }, offer, documents, checkForm)
   const carried = upgradeUnderWay(stack, spec) !== undefined && { isUpgrade: true as const }
   return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made, ...carried } }
 }
@@ -68,10 +68,11 @@ export function orderOf(
  * What a deployment's document orders, with another version of its offer. It has no job yet. Its author stays who
  * declared it, since rules and shares go by that person's teams. Throws as `ordersOf` does.
  */
-export function orderAt({ view, blob }: Preparation, stack: StackContext, pin: Order['offer']): PlacedOrder {
+export function orderAt(preparation: Preparation, stack: StackContext, pin: Order['offer']): PlacedOrder {
+  const { view, blob } = preparation
   const { path, declared } = stack
   const { by, spec, labels } = declared
-  const made = madeOf(view, { path, spec, labels }, { ...offerIn(blob(pin.digest)), ...pin }, [])
+  const made = madeOf(preparation, { path, spec, labels }, { ...offerIn(blob(pin.digest)), ...pin }, [])
   const order: Order = { jobs: [], by, to: 'change', spec, labels, ...made, isUpgrade: true }
   // References that were allowed once stay so, also when their author has left.
   const placesOf = ({ needs = [] }: Order) => digestOf(needs.map(need => [need.path, need.output, need.at]))
@@ -81,7 +82,7 @@ export function orderAt({ view, blob }: Preparation, stack: StackContext, pin: O
 }
 
 function madeOf(
-  view: StateView,
+  { view, evaluate }: Preparation,
   { path, spec, labels }: Pick<Order, 'spec' | 'labels'> & { readonly path: string },
   offer: OfferVersion,
   documents: readonly ManifestDocument[],
@@ -102,7 +103,7 @@ function madeOf(
   const { form = {} } = offer.spec
   const values = withDefaults(form, spec.with ?? {}) as Entries
   const { needs } = referencesIn(values)
-  checkForm(spec.uses, form, values, needs)
+  checkForm(evaluate, spec.uses, form, values, needs)
   const inputs = digestOf([offer.digest, engine, module, values, ...(options ? [options] : [])])
   const pin = { version: offer.version, digest: offer.digest }
   return {

@@ -6,6 +6,7 @@ import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Caller } from '../control/caller.ts'
 import type { ApplyOptions, EntryChange } from '../control/writes.ts'
 import { ownerField } from '../governance/access.ts'
+import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
 import { refuseMisfits } from '../governance/schemas.ts'
 import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
@@ -49,6 +50,7 @@ import { gate } from './routes/gate.ts'
 import { pathsToRedeclare } from './redeclare.ts'
 import { refuseDenied } from './rules.ts'
 import { refuseUnfitPolicies } from './upgrade-policy.ts'
+import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 
 /** What becomes of sealed values, by the action of a job. */
 const MODES: Readonly<Record<string, SealEntries['sealed']>> = {
@@ -62,8 +64,6 @@ export interface JobRequest {
   readonly caller: Caller
   readonly action: string
   readonly options: ApplyOptions
-  /** In a preview for a key that only reads: that key, whose catalog and teams count for its orders. */
-  readonly orderedBy?: string
   /** As in `JobWish`. */
   readonly skipsPolicyIfSame?: true
 }
@@ -96,20 +96,18 @@ export function prepareApply(
     return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
   // Before anything is evaluated: the error of a Rule or Schema would show what it says.
   const references = addedReferences(preparation.view, given)
-  const { caller, orderedBy = caller.principal, action } = request
-  if (action === DRAFT_ACTION || orderedBy !== caller.principal)
-    refuseHidden(preparation.view, orderedBy, references)
+  const { caller, action } = request
+  const isReadOnlyPreview = isPerson(caller.principal) && !caller.scopes.includes('admin')
+  if (action === DRAFT_ACTION || isReadOnlyPreview)
+    refuseHidden(preparation.view, caller.principal, references)
   else if (gate(preparation.view, prepareDenied(request, { references }).input))
     return prepareDenied(request, { references })
+  refuseFailedChecks(preparation.evaluate, given)
   const isOfOutputs = [OUTPUTS_ACTION, WITHDRAW_ACTION].includes(request.action)
   const layered = isOfOutputs ? given : withOutputsKept(preparation, given, wishes)
   const declared = sealedDocuments(preparation, layered, MODES[request.action])
-  const orders = ordersOf(
-    preparation,
-    { job: request.id, by: request.orderedBy ?? request.caller.principal },
-    declared,
-  )
-  refuseDenied(preparation.view, orders, declared)
+  const orders = ordersOf(preparation, { job: request.id, by: request.caller.principal }, declared)
+  refuseDenied(preparation, orders, declared)
   refuseUnfitPolicies(preparation.view, declared)
   if (!isOfOutputs && request.action !== SEAL_ACTION)
     refuseEditedOutputs(preparation, declared, namedIn(wishes).edits ?? [])
@@ -192,7 +190,7 @@ function newVersions(
         head: head.deleted ? null : opened(head.entries),
         live: () => liveVersions(preparation, path).map(opened),
       }
-      refuseMisfits(preparation.view, { path, entries: opened(entries) }, before, declared)
+      refuseMisfits(preparation, { path, entries: opened(entries) }, before, declared)
     }
     changes.push(changed.change)
     blobs.push(...changed.blobs)

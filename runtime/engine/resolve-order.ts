@@ -51,9 +51,15 @@ export function resolveOrder(preparation: Preparation, order: Order, offer?: Off
       `with the outputs that it refers to, its values have more than ${RESOLVED_LENGTH_MAX} characters`,
     )
   const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
-  refuseUnfitValues(order.spec.uses, form, values, closed)
+  refuseUnfitValues(preparation.evaluate, order.spec.uses, form, values, closed)
   if (closed.length > 0)
-    refuseUnfitSecrets(order, form, openedValues(preparation, { ...order, values }).values, closed)
+    refuseUnfitSecrets(
+      preparation,
+      order,
+      form,
+      openedValues(preparation, { ...order, values }).values,
+      closed,
+    )
   const given = givenNow(preparation.view, order)
   const options = order.options ? [order.options] : []
   return {
@@ -109,9 +115,15 @@ export function appliedValues(
 }
 
 /** The complaint itself is left out: it may name a key within the secret. */
-function refuseUnfitSecrets({ spec }: Order, form: Entries, opened: Entries, closed: readonly Need[]): void {
+function refuseUnfitSecrets(
+  { evaluate }: Preparation,
+  { spec }: Order,
+  form: Entries,
+  opened: Entries,
+  closed: readonly Need[],
+): void {
   try {
-    refuseUnfitValues(spec.uses, form, opened)
+    refuseUnfitValues(evaluate, spec.uses, form, opened)
   } catch {
     throw new KonorError(
       'KONOR_ENGINE_INVALID',

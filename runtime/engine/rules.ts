@@ -1,4 +1,3 @@
-import { totalOf } from '../../actors/stack/context.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { rulesAt } from '../governance/namespaces.ts'
 import { personOf } from '../governance/person.ts'
@@ -7,13 +6,10 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import { referencesIn } from '../manifest/output-references.ts'
 import type { RuleSpec } from '../manifest/document-kind.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import {
-  answersOf,
-  mayRead,
-  planFacts,
-  type PlanToJudge,
-  type RuleFacts,
-} from '../manifest/rule-expression.ts'
+import type { Evaluate } from '../manifest/evaluation.ts'
+import type { OrderQuestion } from '../manifest/judge-order.ts'
+import type { PlanToJudge, RuleAnswer, RuleFacts } from '../manifest/rule-expression.ts'
+import type { Preparation } from './leader.ts'
 import { declaredDocument } from './documents-to-changes.ts'
 import { labelsAbove, plainOf } from './orders.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
@@ -28,17 +24,17 @@ export interface Denial {
   readonly fault?: string
 }
 
-type Place = readonly string[]
+type Evaluating = Pick<Preparation, 'view' | 'evaluate'>
 type NamedRule = RuleSpec & { readonly rule: string }
 
 /** Throws for the first order that a rule denies before there is a plan. `together` is declared in the same record. */
 export function refuseDenied(
-  view: StateView,
+  preparation: Evaluating,
   orders: readonly PlacedOrder[],
   together: readonly ManifestDocument[] = [],
 ): void {
   for (const placed of orders) {
-    const denials = denialsOf(view, placed, undefined, together)
+    const denials = denialsOf(preparation, placed, undefined, together)
     if (denials.length === 0) continue
     const { path } = placed
     throw new KonorError('KONOR_ENGINE_RULE_DENIED', `${path}: ${denials.map(denialText).join('; ')}`, {
@@ -53,36 +49,39 @@ export function refuseDenied(
  * so that a deployment which breaks another rule can be taken away.
  */
 export function denialsOf(
-  view: StateView,
+  { view, evaluate }: Evaluating,
   placed: PlacedOrder,
   planOf: (() => PlanToJudge) | undefined,
   together: readonly ManifestDocument[] = [],
 ): readonly Denial[] {
   const { rules, missing } = rulesFor(view, placed.path, together)
   if (rules.length === 0) return missing
-  const isDeletion = placed.order.to === 'destroy'
   const references = referencesIn(placed.order.values).needs.map(({ at }) => [
     'deployment',
     'with',
     ...at.map(String),
   ])
-  const later = planOf === undefined ? [['plan'], ...references] : []
-  const asked = rules.filter(({ expression }) =>
-    isDeletion && planOf !== undefined
-      ? mayRead(expression, ['plan'])
-      : !later.some(place => mayRead(expression, place)),
-  )
-  const plan = asked.some(({ expression }) => mayRead(expression, ['plan'])) ? planOf?.() : undefined
-  const answers = answersOf(
-    asked.map(({ expression }) => expression),
-    { ...factsOf(view, placed, together), ...(plan && { plan: planFacts(plan, isDeletion) }) },
-  )
-  const denials = asked.flatMap(({ rule, message, expression }, index): Denial[] => {
-    const answer =
-      unseenOutput(expression, references) ?? unseenChanges(expression, plan) ?? answers[index] ?? true
+  const plan = planOf?.()
+  const answers = answersTo(evaluate, {
+    expressions: rules.map(({ expression }) => expression),
+    facts: factsOf(view, placed, together),
+    references,
+    isDeletion: placed.order.to === 'destroy',
+    ...(plan && { plan: { counts: plan.counts, changes: plan.changes } }),
+  })
+  const denials = rules.flatMap(({ rule, message }, index): Denial[] => {
+    const answer = answers[index] ?? false
     return answer === true ? [] : [{ rule, message, ...(answer !== false && answer) }]
   })
   return [...missing, ...denials]
+}
+
+/** If the rules exceed a limit together, each is evaluated alone to find the rule at fault. */
+function answersTo(evaluate: Evaluate, input: OrderQuestion): readonly RuleAnswer[] {
+  const output = evaluate({ kind: 'order', input })
+  if (!('exceeded' in output)) return output
+  if (input.expressions.length === 1) return [{ fault: output.exceeded }]
+  return input.expressions.flatMap(one => answersTo(evaluate, { ...input, expressions: [one] }))
 }
 
 export function denialText({ rule, message, fault }: Denial): string {
@@ -128,24 +127,4 @@ function factsOf(
     },
     by: { name: identity, teams: [...teams].sort() },
   }
-}
-
-/** A sensitive output stays a reference until it reaches the runner, and would pass every `!=`. */
-function unseenOutput(
-  expression: string,
-  references: readonly Place[],
-): { readonly fault: string } | undefined {
-  const place = references.find(one => mayRead(expression, one))
-  return place && { fault: `${place.join('.')} is a sensitive output, which no rule sees` }
-}
-
-/** A runner names only so many changes. The one that a rule looks for may be among the others. */
-function unseenChanges(
-  expression: string,
-  plan: PlanToJudge | undefined,
-): { readonly fault: string } | undefined {
-  const total = plan === undefined ? 0 : totalOf(plan.counts)
-  const named = plan?.changes.length ?? 0
-  if (named >= total || !mayRead(expression, ['plan', 'changes'])) return undefined
-  return { fault: `the plan has ${total} changes, and only ${named} are known by name` }
 }

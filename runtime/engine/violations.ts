@@ -56,7 +56,7 @@ export function violationsOf(
     linked.set(path, { ...order, needs })
     const lack = checkOrder(view, person, placed)
     if (lack !== undefined) violations.push({ check: 'rights', path, message: lack.message })
-    for (const denial of denialsOf(view, placed, undefined))
+    for (const denial of denialsOf(preparation, placed, undefined))
       violations.push({ check: 'rule', path, message: denialText(denial) })
   }
   attempt({ check: 'cycle' }, () => refuseCycle(view, by, linked))

@@ -8,6 +8,7 @@ import { denialsOf } from '../engine/rules.ts'
 import { STACK_PATH, type StackDeed, stackStory } from '../engine/stack-story.test.kit.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import { governed, manifests } from './central.test.kit.ts'
+import { evaluateInline } from '../manifest/evaluation.ts'
 
 const MAKE: readonly StackDeed[] = ['order 1', 'assign', 'add', 'assign', 'done']
 const ruleAt = (path: string, expression: string) =>
@@ -36,7 +37,7 @@ async function start(t: ExecutionContext) {
       const { declared } = stack() ?? t.fail('nothing is ordered')
       const plan = changes && (() => ({ changes, counts: { ...countChanges(changes), add } }))
       return denialsOf(
-        engine.leader.view,
+        { view: engine.leader.view, evaluate: evaluateInline },
         { path: STACK_PATH, order: { ...declared, values: values as never } },
         plan,
       )

@@ -11,10 +11,11 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Problem } from '../manifest/problems.ts'
-import { entryOf, isUnchecked, misfitsOf } from '../manifest/value-schema.ts'
+import { entryOf, isUnchecked } from '../manifest/value-schema.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
 import { type Namespace, namespacesOf, schemaPathFor } from './namespaces.ts'
 import type { NamespaceSpec, SchemaSpec } from './vocabulary.ts'
+import type { Evaluate } from '../manifest/evaluation.ts'
 
 /** A schema, and the path that it is declared at. */
 export interface SchemaAt {
@@ -61,6 +62,8 @@ function schemaAt(
 /** Problems that one refusal names. */
 const PROBLEMS_MAX = 100
 
+type MisfitsOf = (entries: Entries, before: Entries) => readonly Problem[]
+
 /** What a path had before a change. */
 export interface EntriesBefore {
   /** As declared; null where nothing is. */
@@ -75,16 +78,23 @@ export interface EntriesBefore {
  * refuses nobody: the person who changes another key did not set it.
  */
 export function refuseMisfits(
-  view: StateView,
+  { view, evaluate }: { readonly view: StateView; readonly evaluate: Evaluate },
   { path, entries }: Pick<ConfigSetDocument, 'path' | 'entries'>,
   before: EntriesBefore,
   together: readonly ManifestDocument[],
 ): void {
   const found = schemaFor(view, path, together)
-  const misfits = found === undefined ? [] : misfitsOf(found.schema, entries, before.head ?? {})
-  if (found === undefined || misfits.length === 0) return
+  if (found === undefined) return
+  const misfitsOf: MisfitsOf = (version, earlier) =>
+    evaluate({
+      kind: 'misfits',
+      subject: path,
+      input: { schema: found.schema, entries: version, before: earlier },
+    })
+  const misfits = misfitsOf(entries, before.head ?? {})
+  if (misfits.length === 0) return
   // A job that changes the schema, too, has to mend the old values.
-  const isKept = isSchemaUnchanged(view, path, found) ? keptMisfits(found, entries, before) : () => false
+  const isKept = isSchemaUnchanged(view, path, found) ? keptMisfits(misfitsOf, entries, before) : () => false
   const problems = misfits.filter(one => !isKept(one))
   const [first] = problems
   if (first === undefined) return
@@ -108,12 +118,12 @@ function sameSchema(one: SchemaAt['schema'], other: SchemaAt['schema']): boolean
 
 /** Tells the problems that there were before, with values that stay as they are. */
 function keptMisfits(
-  { schema }: SchemaAt,
+  misfitsOf: MisfitsOf,
   entries: Entries,
   { head, live }: EntriesBefore,
 ): (problem: Problem) => boolean {
   const versions = head === null ? [] : [head, ...live()]
-  const known = versions.map(version => ({ version, problems: misfitsOf(schema, version, version) }))
+  const known = versions.map(version => ({ version, problems: misfitsOf(version, version) }))
   return problem => {
     const { pointer, message } = problem
     const key = entryOf(pointer)

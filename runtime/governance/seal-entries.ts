@@ -2,7 +2,8 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
-import { encryptedOf } from '../manifest/value-schema.ts'
+import type { Evaluate } from '../manifest/evaluation.ts'
+import { hasNotes } from '../manifest/schema-notes.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
 import { isSealed, type SealedValue } from '../sealing/sealed-value.ts'
 import type { Seals } from '../sealing/seals.ts'
@@ -13,6 +14,7 @@ import type { NotifySpec } from './vocabulary.ts'
 export interface SealEntries {
   readonly view: StateView
   readonly seals: Seals
+  readonly evaluate: Evaluate
   readonly path: string
   /** The entries that are there: a value that stays keeps the text that it is sealed as. */
   readonly before: Entries
@@ -94,7 +96,7 @@ function encryptedIn(wish: SealEntries, entries: readonly string[]): ReadonlySet
   const { view, path, together, unseal = [] } = wish
   const found = schemaFor(view, path, together)
   if (found === undefined) return new Set()
-  const encrypted = encryptedAt(found, path, entries)
+  const encrypted = encryptedAt(wish, found, entries)
   const refused = unseal.find(entry => encrypted.has(entry))
   if (refused === undefined) return encrypted
   throw new KonorError('KONOR_ENGINE_INVALID', `${refused} of ${path} stays sealed: ${found.at} says so`, {
@@ -103,20 +105,18 @@ function encryptedIn(wish: SealEntries, entries: readonly string[]): ReadonlySet
 }
 
 function encryptedAt(
+  { evaluate, path }: SealEntries,
   { at, schema }: SchemaAt,
-  path: string,
-  entries: readonly string[],
+  keys: readonly string[],
 ): ReadonlySet<string> {
-  try {
-    return encryptedOf(schema, entries)
-  } catch (cause) {
-    // Without an answer nothing may be written: it could be a secret in plain.
-    throw new KonorError(
-      'KONOR_ENGINE_INVALID',
-      `nobody can say what ${at} seals in ${path}: ${(cause as Error).message}`,
-      { cause },
-    )
-  }
+  if (!hasNotes(schema)) return new Set()
+  const notes = evaluate({ kind: 'notes', subject: path, input: { schema, keys } })
+  if (!('exceeded' in notes)) return new Set(keys.filter((_, index) => notes[index]?.isEncrypted))
+  // Without an answer nothing may be written: it could be a secret in plain.
+  throw new KonorError(
+    'KONOR_ENGINE_INVALID',
+    `cannot determine which keys ${at} seals in ${path}: ${notes.exceeded}`,
+  )
 }
 
 /**

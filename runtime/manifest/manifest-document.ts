@@ -91,6 +91,15 @@ export interface PlainDocument {
   /** Where its kind names other things. Those have to be declared as long as this is. */
   readonly references: readonly ReferenceRule[]
   readonly origin: DocumentOrigin
+  /** Checks that have not run yet. `refuseFailedChecks` runs them. */
+  readonly deferred?: readonly DeferredCheck[]
+}
+
+export interface DeferredCheck {
+  readonly kind: 'rule' | 'schema'
+  readonly input: object
+  /** JSON pointers with their lines. A problem gets the line of the last pointer that contains it. */
+  readonly lines: readonly (readonly [pointer: string, line: number])[]
 }
 
 export type ManifestDocument = ConfigSetDocument | GroupDocument | PolicyDocument | PlainDocument

@@ -1,8 +1,8 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { hintAtSpaces } from './as-typed.ts'
+import { deferringChecks } from './deferred-checks.ts'
 import { ASIDES_MAX, DOCUMENTS_MAX, refuseTooManyBytes, tooLarge } from './manifest-bounds.ts'
-import type { ManifestDocument, ManifestSource } from './manifest-document.ts'
-import { Problems } from './problems.ts'
+import type { DeferredCheck, ManifestDocument, ManifestSource } from './manifest-document.ts'
+import { Problems, refusalOf } from './problems.ts'
 import type { ReadDocument } from './read-document.ts'
 import { readDocuments } from './read-documents.ts'
 import type { DocumentKind } from './document-kind.ts'
@@ -13,10 +13,12 @@ import { type Validated, validateDocument } from './validate-document.ts'
  * with every problem (file, line from 1, JSON pointer within the document, what was expected), at most 100
  * and a count of the rest. `KONOR_MANIFEST_KIND_UNAVAILABLE` when the only problem are kinds that come later;
  * `KONOR_MANIFEST_TOO_LARGE` past 20 MiB or 1,000 documents. `kinds` are those that are served.
+ * With `deferChecks`, no CEL runs and no schema is compiled: the documents carry those checks as `deferred`.
  */
 export function parseManifests(
   sources: readonly ManifestSource[],
   kinds: readonly DocumentKind[],
+  { deferChecks = false } = {},
 ): ManifestDocument[] {
   refuseTooManyBytes(sources)
   const problems = new Problems()
@@ -27,14 +29,14 @@ export function parseManifests(
     const found = readDocuments(source, (line, problem) => problems.add(source.file, () => line, problem))
     seen += found.length
     if (seen > DOCUMENTS_MAX) throw tooLarge(`more than ${DOCUMENTS_MAX} documents`, DOCUMENTS_MAX, seen)
-    for (const document of found) validate(source.file, document, kinds, declared, problems)
+    for (const document of found) validate(source.file, document, { kinds, deferChecks }, declared, problems)
   }
   problems.hint = () => ''
   refuseDuplicates(declared, problems)
   if (seen === 0 && problems.count === 0) {
     problems.add(sources[0]?.file ?? '-', () => 1, { pointer: '', message: 'expected at least one document' })
   }
-  if (problems.count > 0) throw refusal(problems)
+  if (problems.count > 0) throw refusalOf(problems)
   return declared.map(({ document }) => document)
 }
 
@@ -43,15 +45,20 @@ type Declared = Extract<Validated, { readonly document: ManifestDocument }>
 function validate(
   file: string,
   read: ReadDocument,
-  kinds: readonly DocumentKind[],
+  { kinds, deferChecks }: { readonly kinds: readonly DocumentKind[]; readonly deferChecks: boolean },
   declared: Declared[],
   problems: Problems,
 ): void {
   const { asides = [] } = read
   const told = asides.length === 0 ? {} : { asides: asides.slice(0, ASIDES_MAX) }
-  const validated = validateDocument(read.value, { file, line: read.lineOf(''), ...told }, kinds)
+  const deferred: DeferredCheck[] = []
+  const checks = deferChecks ? deferringChecks(read, deferred) : {}
+  const validated = validateDocument(read.value, { file, line: read.lineOf(''), ...told }, kinds, checks)
   if ('document' in validated) {
-    declared.push(validated)
+    const { document } = validated
+    if (deferred.length === 0) declared.push(validated)
+    else if (document.kind === 'Plain') declared.push({ ...validated, document: { ...document, deferred } })
+    else throw new TypeError(`a ${document.kind} cannot carry deferred checks`)
   } else if ('unavailable' in validated) {
     const { unavailable } = validated
     problems.addUnavailable(file, () => read.lineOf(unavailable.pointer), unavailable)
@@ -80,16 +87,5 @@ function refuseDuplicates(declared: readonly Declared[], problems: Problems): vo
   }
 }
 
-function refusal(problems: Problems): KonorError {
-  const [first] = problems.details
-  const place =
-    first === undefined
-      ? ''
-      : `${first.file ?? ''}:${first.line ?? 1} ${first.pointer ?? ''}: ${first.message}`
-  const rest = problems.count > 1 ? ` (and ${problems.count - 1} more)` : ''
-  const code = problems.onlyUnavailable ? 'KONOR_MANIFEST_KIND_UNAVAILABLE' : 'KONOR_MANIFEST_INVALID'
-  return new KonorError(code, `Nothing was declared: ${place}${rest}`, { errors: problems.details })
-}
-
-/** As `parseManifests`, in a time that others need not wait for. */
+/** As `parseManifests` with `deferChecks`. Other callers do not wait for a large manifest. */
 export type ReadManifests = (sources: readonly ManifestSource[]) => Promise<readonly ManifestDocument[]>

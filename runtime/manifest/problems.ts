@@ -1,4 +1,4 @@
-import type { ErrorDetail } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { MANIFEST_ERRORS_MAX } from './manifest-bounds.ts'
 
 /** One problem of one document, before its place is known as a line. */
@@ -46,4 +46,15 @@ export class Problems {
     this.#unavailable++
     this.add(file, lineOf, problem)
   }
+}
+
+export function refusalOf(problems: Problems): KonorError {
+  const [first] = problems.details
+  const place =
+    first === undefined
+      ? ''
+      : `${first.file ?? ''}:${first.line ?? 1} ${first.pointer ?? ''}: ${first.message}`
+  const rest = problems.count > 1 ? ` (and ${problems.count - 1} more)` : ''
+  const code = problems.onlyUnavailable ? 'KONOR_MANIFEST_KIND_UNAVAILABLE' : 'KONOR_MANIFEST_INVALID'
+  return new KonorError(code, `Nothing was declared: ${place}${rest}`, { errors: problems.details })
 }

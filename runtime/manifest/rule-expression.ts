@@ -4,7 +4,7 @@ import type { ChangeCounts, ResourceChange } from '../../actors/vocabulary/engin
 import { hintFor } from './nearest-name.ts'
 import { withinTime } from './value-schema.ts'
 
-/** How long all rules about one order may take: central does nothing else meanwhile. */
+/** How long all rules about one order may take. */
 const RULES_MS_MAX = 500
 const COMPILED_MAX = 1_000
 const FAULT_LENGTH_MAX = 300

@@ -41,6 +41,7 @@ export function validateDocument(
   value: unknown,
   origin: DocumentOrigin,
   kinds: readonly DocumentKind[],
+  replaced: Partial<Checks> = {},
 ): Validated {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     return refused('', 'expected an object with apiVersion, kind, metadata and spec')
@@ -57,7 +58,7 @@ export function validateDocument(
   const text = { name, labels: metadata.labels ?? {}, spec, origin }
   const { namespace } = metadata
   const document = { ...kind.read(text), ...(namespace !== undefined && { namespace }) }
-  const objections = kind.check?.(document, CHECKS, text) ?? []
+  const objections = kind.check?.(document, { ...CHECKS, ...replaced }, text) ?? []
   return objections.length > 0 ? { problems: objections } : { document, kind, name }
 }
 

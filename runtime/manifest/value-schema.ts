@@ -7,18 +7,23 @@ import type { Schema } from './json-schema.ts'
 import type { Entries } from './manifest-document.ts'
 import type { Problem } from './problems.ts'
 import { faultsIn } from './schema-faults.ts'
-import { ALLOWED, DEPRECATED, hasNotes, notesOf } from './schema-notes.ts'
+import { ALLOWED, DEPRECATED, type EntryNotes, notesOf } from './schema-notes.ts'
 import { validatorOf } from './value-validator.ts'
 
-/** How long the entries of one ConfigSet may take: central does nothing else meanwhile. */
+/** How long the entries of one ConfigSet may take to validate. */
 const CHECK_MS_MAX = 500
 
 const TOO_SLOW = 'takes too long to check: look for a slow pattern in the schema'
-const ENDLESS = 'cannot be checked: its schema refers to itself without end'
+const UNCHECKED = 'cannot be checked: '
+const ENDLESS = `${UNCHECKED}its schema refers to itself without end`
 
 /** Whether a problem only says that nobody knows whether the entries fit. */
 export function isUnchecked({ message }: Problem): boolean {
-  return message === TOO_SLOW || message === ENDLESS
+  return message === TOO_SLOW || message.startsWith(UNCHECKED)
+}
+
+export function uncheckedProblem(why: string): Problem {
+  return { pointer: '', message: `${UNCHECKED}${why}` }
 }
 
 /** Why this is no schema that entries could be held against. */
@@ -56,12 +61,9 @@ export function misfitsOf(schema: Schema, entries: Entries, before: Entries): re
   ]
 }
 
-/** The entries of these that are to be sealed. Throws `RangeError` when a pattern in the schema takes too long. */
-export function encryptedOf(schema: Schema, entries: readonly string[]): ReadonlySet<string> {
-  if (!hasNotes(schema)) return new Set()
-  const found = withinTime(CHECK_MS_MAX, () => entries.filter(entry => notesOf(schema, entry).isEncrypted))
-  if (found === undefined) throw new RangeError('a pattern in the schema takes too long')
-  return new Set(found)
+/** The notes of each key. Returns undefined when a pattern in the schema takes too long. */
+export function notesWithinTime(schema: Schema, keys: readonly string[]): readonly EntryNotes[] | undefined {
+  return withinTime(CHECK_MS_MAX, () => keys.map(key => notesOf(schema, key)))
 }
 
 /** Mistakes are kept, and shown to others: they must not tell what is inside of a value that is to be sealed. */

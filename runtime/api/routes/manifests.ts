@@ -92,7 +92,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<{ Body: ManifestBody }>(
     '/api/v1/plan',
     {
-      config: { takesManifests: true },
+      config: { takesManifests: true, isPreview: true },
       schema: routeSchema({
         access: 'filtered-command',
         tag,
@@ -110,7 +110,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<{ Body: ManifestBody }>(
     '/api/v1/diff',
     {
-      config: { takesManifests: true },
+      config: { takesManifests: true, isPreview: true },
       schema: routeSchema({
         access: 'filtered-command',
         tag,
@@ -160,7 +160,7 @@ function checkRoute(app: FastifyInstance, { control }: ApiContext): void {
   app.post<{ Body: ManifestBody }>(
     '/api/v1/policies/check',
     {
-      config: { takesManifests: true },
+      config: { takesManifests: true, isPreview: true },
       schema: routeSchema({
         access: 'command',
         tag: 'policies',

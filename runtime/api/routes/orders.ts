@@ -57,6 +57,7 @@ export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<Orders>(
     '/api/v1/validate-dependencies',
     {
+      config: { isPreview: true },
       schema: routeSchema({
         access: 'command',
         tag,
@@ -70,6 +71,7 @@ export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<Orders & { Params: { readonly name: string } }>(
     '/api/v1/teams/:name/validate',
     {
+      config: { isPreview: true },
       schema: routeSchema({
         access: 'command',
         tag: 'teams',

@@ -63,7 +63,7 @@ export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void
     '/api/v1/rehearsals',
     {
       bodyLimit: MANIFEST_BODY_BYTES_MAX,
-      config: { happensAgain: true },
+      config: { happensAgain: true, isPreview: true },
       schema: routeSchema({
         access: 'command',
         tag,

@@ -23,7 +23,7 @@ import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import { stateScope } from '../../sealing/seals.ts'
 import { withBlobs } from '../writes/preview.ts'
-import { newId } from '../writes/writes-context.ts'
+import { type AdmitPreview, newId } from '../writes/writes-context.ts'
 import { recordDelivery, targetField } from './deliveries.ts'
 import { OutputFollower } from './follow-outputs.ts'
 import { noRunnerText, Previews, type Rank } from './previews.ts'
@@ -149,17 +149,27 @@ export class Dispatcher {
   }
 
   /** The plan that an order would have, made on a copy of the state. Drift that it finds is recorded. */
-  async preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview> {
+  async preview(
+    path: string,
+    order: Order,
+    offer: OfferContent | undefined,
+    admit: AdmitPreview,
+  ): Promise<EnginePreview> {
     const { leader } = this.#options
-    if (order.needs === undefined) return this.#preview(path, order, offer)
+    if (order.needs === undefined) return this.#preview(path, order, offer, admit)
     const hold = holdOf(leader.view, path, order)
     if (hold !== undefined) return { path, unplanned: `it would wait for ${holdText(hold)}` }
     const event = await withBlobs(leader, preparation => resolutionOf(preparation, order, offer))
     if (event.type === 'FAILED') return { path, unplanned: event.diagnostics.map(diagnosticText).join('; ') }
-    return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, offer)
+    return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, offer, admit)
   }
 
-  async #preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview> {
+  async #preview(
+    path: string,
+    order: Order,
+    offer: OfferContent | undefined,
+    admit: AdmitPreview,
+  ): Promise<EnginePreview> {
     const { leader, clock, random } = this.#options
     const stack = contextAt(leader.view, stackAddress(path))
     const node = this.#choose(path, order, stack)
@@ -169,9 +179,10 @@ export class Dispatcher {
     if (this.#previews.count(({ rank }) => rank === 'diff') >= PREVIEWS_MAX)
       return { path, unplanned: `${PREVIEWS_MAX} plans are being made already` }
     const id = newId(clock, random)
-    const result = await this.#previews.ask({ id, node, link, rank: 'diff' }, () =>
-      this.#taskOf(path, order, stack, { id, do: 'preview' }, offer),
-    )
+    const result = await this.#previews.ask({ id, node, link, rank: 'diff' }, async () => {
+      const task = await this.#taskOf(path, order, stack, { id, do: 'preview' }, offer)
+      return (await admit(node, task)) ?? task
+    })
     return typeof result === 'string'
       ? { path, unplanned: result }
       : recordPreview(leader, { path, order, id, stack }, result)

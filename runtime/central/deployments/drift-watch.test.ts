@@ -142,7 +142,9 @@ test('a look that has begun gives way to an order and to a diff, and records not
   await pass(RETRY_PAUSE_MS + MOMENT_MS)
   const second = looks().filter(({ path }) => path === '/db')[1]
   const order = stack('/other')?.declared
-  t.like(order && (await dispatcher().preview('/other', order)), { changes: [] })
+  t.like(order && (await dispatcher().preview('/other', order, undefined, async () => undefined)), {
+    changes: [],
+  })
   t.true(stops.includes(second?.id ?? ''))
   await answer()
   t.like(stack('/db'), { trouble: null, unlooked: undefined })

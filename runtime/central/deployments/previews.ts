@@ -41,8 +41,8 @@ export class Previews {
     this.#clock = clock
   }
 
-  /** Answers what the runner said, or why it has said nothing. */
-  async ask(asked: Asked, taskOf: () => Promise<Task>): Promise<TaskResult | string> {
+  /** Returns the runner's result, or why there is none. If `taskOf` returns a reason, no task is sent. */
+  async ask(asked: Asked, taskOf: () => Promise<Task | string>): Promise<TaskResult | string> {
     const { id, node, link, rank } = asked
     if (rank !== 'daily') this.makeWayOn(node)
     const answered = new Promise<TaskResult | string>(answer => this.#open.set(id, { ...asked, answer }))
@@ -51,6 +51,7 @@ export class Previews {
     const cancel = this.#clock.startTimer(timeoutMs, () => this.end(late, one => one.id === id))
     try {
       const task = await taskOf()
+      if (typeof task === 'string') return task
       if (this.#open.has(id)) link.send(id, () => encodeRunnerMessage({ t: 'task', task }))
       return await answered
     } finally {

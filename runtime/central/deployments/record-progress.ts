@@ -141,22 +141,23 @@ export async function recordPreview(
  * The failure of an apply that a rule denies just before it would go to its runner. Rules may have changed while its
  * plan waited for a promotion, a thaw or a runner.
  */
-export function deniedApply({ view, blob }: Preparation, path: string): StackEvent | undefined {
+export function deniedApply(preparation: Preparation, path: string): StackEvent | undefined {
+  const { view, blob } = preparation
   const stack = contextAt(view, stackAddress(path))
   if (stack?.task?.do !== 'apply' || stack.task.isAssigned || stack.plan === null) return undefined
   const { digest } = stack.plan
-  return deniedPlan(view, stack, () => decodeCanonical(blob(digest)) as unknown as PlanToJudge)
+  return deniedPlan(preparation, stack, () => decodeCanonical(blob(digest)) as unknown as PlanToJudge)
 }
 
 function deniedPlan(
-  view: StateView,
+  preparation: Preparation,
   { path, order }: StackContext,
   plan: () => PlanToJudge,
 ): StackEvent | undefined {
   // A rule that protects a deployment from a destroy protects it from being forgotten, too.
   const loss = [{ address: path, action: 'destroy' }] as const
   const judged = order?.isForgetting ? () => ({ counts: countChanges(loss), changes: loss }) : plan
-  const denials = order === null ? [] : denialsOf(view, { path, order }, judged)
+  const denials = order === null ? [] : denialsOf(preparation, { path, order }, judged)
   const diagnostics = denials.slice(0, DIAGNOSTICS_MAX).map(denial => ({ summary: denialText(denial) }))
   return denials.length === 0 ? undefined : { type: 'FAILED', diagnostics }
 }
@@ -182,7 +183,7 @@ function factOf(
   if (result.is === 'cut-off' && !isPlan)
     return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
   if (result.is === 'planned' && isPlan) {
-    const denied = deniedPlan(preparation.view, stack, () => result)
+    const denied = deniedPlan(preparation, stack, () => result)
     if (denied !== undefined) return { event: denied }
     const { plan, blob } = planOf(preparation.view, stack.path, stack.task.id, result)
     return { event: { type: 'PLANNED', plan }, blobs: [blob] }

@@ -61,7 +61,12 @@ test('an offer without runners gives no node the work or the outputs of a Namesp
     t.regex(waitsFor(path), /names no runners.*spec\.version/)
     t.true(condition(path)?.needsPerson)
   }
-  const preview = await dispatcher().preview('/bank/db', stack('/bank/db')?.declared as never)
+  const preview = await dispatcher().preview(
+    '/bank/db',
+    stack('/bank/db')?.declared as never,
+    undefined,
+    async () => undefined,
+  )
   t.regex(JSON.stringify(preview), /names no runners/)
 
   await apply(offer('runners') + order('/bank/db', { version: 2 }))

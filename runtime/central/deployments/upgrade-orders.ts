@@ -51,7 +51,7 @@ export function stepBack(
 function orderOrRefusal(preparation: Preparation, stack: StackContext, pin: OfferPin): Order | string {
   try {
     const placed = orderAt(preparation, stack, pin)
-    refuseDenied(preparation.view, [placed])
+    refuseDenied(preparation, [placed])
     return placed.order
   } catch (thrown) {
     if (isKonorError(thrown, 'KONOR_ENGINE_INVALID') || isKonorError(thrown, 'KONOR_ENGINE_RULE_DENIED'))

@@ -18,7 +18,8 @@ import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './look-up.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import { versionsChanging, withChanges } from './path-changes.ts'
-import { misfitWarnings, valueWarnings, type Warnings } from './value-warnings.ts'
+import { misfitWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
+import type { Evaluator } from '../../manifest/evaluation.ts'
 
 /** Versions whose changes are told at once: the entries of each are read. */
 const CHANGES_PAGE_MAX = 20
@@ -30,6 +31,7 @@ export function createConfigReads(
   leader: PositionedState,
   blobs: DecodedBlobs,
   wallMs: () => number,
+  evaluator: Evaluator,
 ): ConfigReads {
   return {
     async key(path, key, version) {
@@ -42,14 +44,10 @@ export function createConfigReads(
       const changedAt = Object.hasOwn(versions, key) ? Number(versions[key]) : entry.version
       const changed = changeOf(set, changedAt)
       const atMs = Date.parse(changed.updatedAt)
-      const misfits = version === undefined ? misfitWarnings(leader.view, path, entries) : {}
-      const { [key]: warning = misfits[key] } = valueWarnings(
-        leader.view,
-        path,
-        { [key]: value },
-        () => atMs,
-        wallMs(),
-      )
+      const reading = { view: leader.view, evaluator }
+      const misfits = version === undefined ? await misfitWarnings(reading, path, entries) : {}
+      const notes = await valueWarnings(reading, path, entries, () => atMs, wallMs())
+      const { [key]: warning = misfits[key] } = notes
       const warned = warning === undefined ? {} : { warning }
       const view = { path, key, value, version: changedAt, ...changed, ...warned }
       if (version !== undefined) return view
@@ -67,9 +65,10 @@ export function createConfigReads(
       const entry = versionAt(set, version)
       const running = version === undefined ? runningBeside(leader.view, set) : []
       const entries = await blobs.get(entry.digest)
+      const reading = { view: leader.view, evaluator }
       const warnings = {
-        ...(version === undefined ? misfitWarnings(leader.view, path, entries) : {}),
-        ...(await warningsAt(leader.view, blobs, set, entry, entries, wallMs())),
+        ...(version === undefined ? await misfitWarnings(reading, path, entries) : {}),
+        ...(await warningsAt(reading, blobs, set, entry, entries, wallMs())),
       }
       const warned = Object.keys(warnings).length === 0 ? {} : { warnings }
       const view = {
@@ -100,19 +99,19 @@ export function createConfigReads(
 
 /** Most schemas say nothing that a value could come to be against: then nothing more is read. */
 async function warningsAt(
-  view: StateView,
+  reading: SchemaReading,
   blobs: DecodedBlobs,
   set: ConfigSetContext,
   entry: VersionEntry,
   entries: PathView['entries'],
   nowMs: number,
 ): Promise<Warnings> {
-  const schema = schemaFor(view, set.path)?.schema
+  const schema = schemaFor(reading.view, set.path)?.schema
   if (schema === undefined || !hasNotes(schema)) return {}
   const versions = await blobs.get(entry.versions)
   const changedAtMs = (key: string): number =>
     Date.parse(changeOf(set, Number(versions[key] ?? entry.version)).updatedAt)
-  return valueWarnings(view, set.path, entries, changedAtMs, nowMs)
+  return valueWarnings(reading, set.path, entries, changedAtMs, nowMs)
 }
 
 /** What runs instead of the declared head, the newest first. */

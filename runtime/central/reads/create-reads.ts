@@ -35,6 +35,7 @@ import { indexText } from './record-index.ts'
 import type { TimeReference } from './rollout-view.ts'
 import { stateText } from './look-up.ts'
 import { waitForIndex, WaitingRoom } from './waiting-room.ts'
+import { type Evaluator, INLINE_EVALUATOR } from '../../manifest/evaluation.ts'
 
 export interface ReadsOptions {
   readonly leader: Leader
@@ -46,20 +47,22 @@ export interface ReadsOptions {
   readonly version: string
   /** Whose plain documents are listed among the actors. */
   readonly kinds?: readonly Kind[]
+  /** Validates entries against their schema. Without it they are validated inline. */
+  readonly evaluator?: Evaluator | undefined
   /** What else must hold for this central to be ready: its listeners, its disk. */
   healthChecks?(): readonly HealthCheck[]
 }
 
 /** The reading half of `Control`: answers from the durable state, and from the journal for history. */
 export function createReads(options: ReadsOptions): ControlReads {
-  const { leader, journal, clock, version } = options
+  const { leader, journal, clock, version, evaluator = INLINE_EVALUATOR } = options
   const feed = new FoldedFeed(leader)
   const room = new WaitingRoom(feed, clock)
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
   const now = (): TimeReference => timeReference(leader, feed, clock)
   const kinds = options.kinds ?? KINDS
   const wallMs = (): number => clock.wallMs()
-  const present = createStateReads({ standing: leader, blobs, now, wallMs, kinds, version })
+  const present = createStateReads({ standing: leader, blobs, now, wallMs, kinds, evaluator, version })
   const past = new PastStates(journal, clock, options.kernel)
   const courses = new Courses({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })
   const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now(), version) }
@@ -78,7 +81,14 @@ export function createReads(options: ReadsOptions): ControlReads {
       const { timeMs } = position
       const then = { timeMs, wallMs: await wallAt(journal, seq) }
       const standing = { view, position }
-      const reads = createStateReads({ standing, blobs, now: () => then, wallMs: () => then.wallMs, kinds })
+      const reads = createStateReads({
+        standing,
+        blobs,
+        now: () => then,
+        wallMs: () => then.wallMs,
+        kinds,
+        evaluator,
+      })
       return { ...reads, readerOf: principal => readerOf(leader.view, principal, view) }
     },
     records: (around, limit) => readRecords(leader, journal, around, limit),

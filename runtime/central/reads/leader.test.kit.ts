@@ -15,6 +15,7 @@ import { timerDueRoute } from '../../kernel/fold.ts'
 import { Kernel } from '../../kernel/kernel.ts'
 import { encodeInputs, encodeOutputs } from '../../kernel/record-codec.ts'
 import { VirtualClock } from '../../ports/virtual-clock.ts'
+import { evaluateInline } from '../../manifest/evaluation.ts'
 
 /**
  * What an input of the route `do` asks for: the instructions as they are, so that a test tells actors
@@ -106,6 +107,7 @@ export class TestLeader implements Leader {
       wallMs,
       seals: this.seals,
       blob: noBlob,
+      evaluate: evaluateInline,
     })
     const position = {
       timeline: before.timeline,

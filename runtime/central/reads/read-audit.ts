@@ -41,7 +41,7 @@ function matches(
   )
 }
 
-function auditView({ id, epoch, wallMs, output }: FoundOutput): AuditView {
+export function auditView({ id, epoch, wallMs, output }: FoundOutput): AuditView {
   const { actor, action, resource, outcome, code, trace, ip, message, detail } = output.data
   return {
     id: outputIdText(id),

@@ -33,6 +33,7 @@ import { createRequestReads } from './request-reads.ts'
 import type { TimeReference } from './rollout-view.ts'
 import { createUpgradeReads } from './upgrade-reads.ts'
 import { ownerField } from '../../governance/access.ts'
+import type { Evaluator } from '../../manifest/evaluation.ts'
 
 export interface StateSources {
   readonly standing: PositionedState
@@ -42,15 +43,17 @@ export interface StateSources {
   /** The wall now: a quiet cluster may have written nothing for weeks. */
   wallMs(): number
   readonly kinds: readonly Kind[]
+  readonly evaluator: Evaluator
   /** Of this central; left out for a past state, when it may have had another. */
   readonly version?: string
 }
 
 /** All reads that need a state and nothing else: the same for the present one and for one that was. */
-export function createStateReads({ standing, blobs, now, wallMs, kinds, version }: StateSources): StateReads {
+export function createStateReads(sources: StateSources): StateReads {
+  const { standing, blobs, now, wallMs, kinds, evaluator, version } = sources
   return {
     ...createJobReads(standing, blobs),
-    ...createConfigReads(standing, blobs, wallMs),
+    ...createConfigReads(standing, blobs, wallMs, evaluator),
     ...createGroupReads(standing, now),
     ...createEffectiveReads(blobs, name => contextOf(groupRecord(standing, name))),
     ...nodeReads(standing, version),

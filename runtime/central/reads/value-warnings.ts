@@ -1,8 +1,9 @@
 import { type SchemaAt, schemaFor } from '../../governance/schemas.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import type { Evaluator, Task, TaskKind, TaskOutput } from '../../manifest/evaluation.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
-import { hasNotes, notesOf } from '../../manifest/schema-notes.ts'
-import { entryOf, misfitsOf } from '../../manifest/value-schema.ts'
+import { hasNotes } from '../../manifest/schema-notes.ts'
+import { entryOf } from '../../manifest/value-schema.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1_000
@@ -13,18 +14,34 @@ export type Warnings = Readonly<Record<string, string>>
 /** The wall time of the version in which a key got its value. */
 export type ChangedAtMs = (key: string) => number
 
+export interface SchemaReading {
+  readonly view: StateView
+  readonly evaluator: Evaluator
+}
+
+type Cache<Kind extends TaskKind> = WeakMap<
+  Entries,
+  { readonly schema: SchemaAt['schema']; readonly output: Promise<TaskOutput<Kind>> }
+>
+
+const cachedNotes: Cache<'notes'> = new WeakMap()
+const cachedMisfits: Cache<'misfits'> = new WeakMap()
+
 /** Entries that are too old for their schema, or that should be sealed and are plain: a person has to change them. */
-export function valueWarnings(
-  view: StateView,
+export async function valueWarnings(
+  { view, evaluator }: SchemaReading,
   path: string,
   entries: Entries,
   changedAtMs: ChangedAtMs,
   nowMs: number,
-): Warnings {
+): Promise<Warnings> {
   const schema = schemaFor(view, path)?.schema
   if (schema === undefined || !hasNotes(schema)) return {}
-  const found = Object.entries(entries).flatMap(([key, value]) => {
-    const { isEncrypted, rotationDays } = notesOf(schema, key)
+  const task = { kind: 'notes', input: { schema, keys: Object.keys(entries) } } as const
+  const notes = await evaluateOnce(evaluator, cachedNotes, { path, entries }, task)
+  if ('exceeded' in notes) return {}
+  const found = Object.entries(entries).flatMap(([key, value], index) => {
+    const { isEncrypted, rotationDays } = notes[index] ?? {}
     const days = Math.floor((nowMs - changedAtMs(key)) / DAY_MS)
     const texts = [
       ...(isEncrypted && !isSealed(value)
@@ -39,23 +56,38 @@ export function valueWarnings(
   return Object.fromEntries(found)
 }
 
-/** Entries are held against a schema once, however often people look: that may take long. */
-const looked = new WeakMap<Entries, { readonly schema: SchemaAt['schema']; readonly misfits: Warnings }>()
-
 /**
  * All entries of a path that do not fit its schema, since it became stricter after they were declared. What is missing
  * stands under the path of the schema.
  */
-export function misfitWarnings(view: StateView, path: string, entries: Entries): Warnings {
+export async function misfitWarnings(
+  { view, evaluator }: SchemaReading,
+  path: string,
+  entries: Entries,
+): Promise<Warnings> {
   const found = schemaFor(view, path)
   if (found === undefined) return {}
-  const known = looked.get(entries)
-  if (known?.schema === found.schema) return known.misfits
-  const misfits = Object.fromEntries(
-    misfitsOf(found.schema, entries, entries).map(({ pointer, message }) =>
+  const task = { kind: 'misfits', input: { schema: found.schema, entries, before: entries } } as const
+  const misfits = await evaluateOnce(evaluator, cachedMisfits, { path, entries }, task)
+  return Object.fromEntries(
+    misfits.map(({ pointer, message }) =>
       pointer === '' ? [found.at, message] : [entryOf(pointer), `does not fit ${found.at}: ${message}`],
     ),
   )
-  looked.set(entries, { schema: found.schema, misfits })
-  return misfits
+}
+
+/** Entries are evaluated once for each schema, however often they are read. Reads share a turn by top-level path. */
+function evaluateOnce<Kind extends 'notes' | 'misfits'>(
+  evaluator: Evaluator,
+  cache: Cache<Kind>,
+  { path, entries }: { readonly path: string; readonly entries: Entries },
+  task: Task<Kind>,
+): Promise<TaskOutput<Kind>> {
+  const { schema } = task.input
+  const known = cache.get(entries)
+  if (known?.schema === schema) return known.output
+  const output = evaluator.forRequest(path.split('/', 2).join('/'))(task)
+  cache.set(entries, { schema, output })
+  output.catch(() => cache.delete(entries))
+  return output
 }

@@ -27,6 +27,7 @@ export function answerWhenLost(leader: SealingLeader, { isLost, clock }: LostLog
   }
   return {
     seals: leader.seals,
+    evaluator: leader.evaluator,
     get view() {
       return leader.view
     },

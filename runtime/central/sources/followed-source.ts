@@ -5,7 +5,7 @@ import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import { syncedOf } from '../../engine/synced.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { INTERVAL_DEFAULT } from '../../kinds/source/source.ts'
-import { parseManifests } from '../../manifest/parse-manifests.ts'
+import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
 import type { CancelTimer } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { SourceDisk } from '../../sources/source-disk.ts'
@@ -14,6 +14,8 @@ import type { WritesContext } from '../writes/writes-context.ts'
 import { type CheckedFiles, checkFiles } from './check-files.ts'
 import { SyncRun } from './run-sync.ts'
 import type { Seen } from './source-views.ts'
+import { checkedDocuments } from '../../manifest/deferred-checks.ts'
+import { withBlobs } from '../writes/preview.ts'
 
 /** How long Git may talk to a host in one look. */
 export const FETCH_MS_MAX = 120_000
@@ -145,8 +147,12 @@ export class FollowedSource {
       this.#endGit(`it took longer than ${FETCH_MS_MAX / 1_000} s`),
     )
     const found = await disk.read({ name, spec, has: before?.mark, known, stalled }).finally(cancel)
+    const read: ReadManifests = async sources => {
+      const documents = await readManifests(sources)
+      return withBlobs(leader, ({ evaluate }) => checkedDocuments(evaluate, documents), `source/${name}`)
+    }
     if (found !== undefined)
-      return { mark: found.mark, commit: found.commit, files: await checkFiles(found.files, readManifests) }
+      return { mark: found.mark, commit: found.commit, files: await checkFiles(found.files, read) }
     if (before === undefined) throw new TypeError('a source that was never read has not changed')
     return before
   }

@@ -1,9 +1,7 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { refuseUndeclaredChecks } from '../../checks/named-checks.ts'
-import type { Caller } from '../../control/caller.ts'
 import type { JobView } from '../../control/views.ts'
-import type { ApplyOptions, ControlWrites, DryRunView } from '../../control/writes.ts'
+import type { ControlWrites } from '../../control/writes.ts'
 import { declaredGroups } from '../../engine/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
@@ -16,28 +14,20 @@ import {
   prepareDeleteSet,
   prepareEntries,
 } from '../../engine/prepare-apply.ts'
-import { type DeclareBody, ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
-import { quotasExceeded } from '../../engine/routes/quotas.ts'
+import { ROLLBACK_ACTION } from '../../engine/routes/declare-body.ts'
 import { idleSelectors, lossesOf, movesOf } from '../../engine/selection.ts'
 import { likelyMistakes } from '../../governance/likely-mistakes.ts'
-import { hiddenFrom, kept, readerOf } from '../../governance/reader.ts'
-import type { ManifestDocument, ManifestSource } from '../../manifest/manifest-document.ts'
+import { readerOf } from '../../governance/reader.ts'
 import { parseManifests, type ReadManifests } from '../../manifest/parse-manifests.ts'
 import { checkDocuments } from '../../prover/prove-documents.ts'
-import {
-  deploymentWarnings,
-  prepareDestroy,
-  withEnginePlans,
-  withOfferFiles,
-  withoutEnginePlans,
-} from './deployment-writes.ts'
+import { deploymentWarnings, prepareDestroy, withOfferFiles } from './deployment-writes.ts'
 import { layerWarnings } from './layer-warnings.ts'
-import { previewOf } from './preview.ts'
 import { refuseUnfit, refuseUsed } from './refusals.ts'
 import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
 import { versionBefore } from './version-before.ts'
-import { plainSecretsLeft, rulesChanged, valuesThatBreak, withPlainSecrets } from './warnings.ts'
-import { dryRunJob, jobRequest, submitJob, type WritesContext } from './writes-context.ts'
+import { plainSecretsLeft, rulesChanged, valuesThatBreak } from './warnings.ts'
+import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
+import { type CheckSources, previewWrites } from './preview-writes.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -57,7 +47,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     return refuseRefuted(documents)
   }
   return {
-    ...dryRunWrites(context, checked),
+    ...previewWrites(context, checked),
     async apply(sources, options, caller) {
       const documents = await checked(sources, caller)
       const asked = jobRequest(context, caller, 'apply', options)
@@ -146,75 +136,4 @@ function deletionOf(
   const guard = kind === 'group' && !force ? { onlyUnused: true } : {}
   const body = { job, [kind]: name, idempotency: idempotencyOf(asked.caller), ...guard }
   return () => ({ input: inputOf(asked.caller, `delete-${kind}`, body) })
-}
-
-/** A caller that no role restricts. */
-const ANYBODY: Caller = { principal: 'system', scopes: ['admin'] }
-
-/** Reads manifests, and refuses those that an apply by this caller refuses before it is prepared. */
-export type CheckSources = (
-  sources: readonly ManifestSource[],
-  caller: Pick<Caller, 'scopes'>,
-) => Promise<readonly ManifestDocument[]>
-
-/**
- * An apply that is prepared and folded as any other, and dropped then. So no check can be missing here: what refuses
- * the apply refuses this, in the same words.
- */
-function dryRunWrites(
-  context: WritesContext,
-  check: CheckSources,
-): Pick<ControlWrites, 'dryRun' | 'preview'> {
-  const tryOut = async (
-    documents: readonly ManifestDocument[],
-    options: ApplyOptions,
-    { principal, scopes }: Caller,
-    shownTo = principal,
-  ): Promise<DryRunView> => {
-    // Without its idempotency key: the apply itself may follow under that.
-    const asked = { ...jobRequest(context, { principal, scopes }, 'apply', options), orderedBy: shownTo }
-    const { preview, orders, from } = await dryRunJob(context, asked, preparation => {
-      const { from, ...prepared } = prepareApply(preparation, asked, documents)
-      if (shownTo !== principal) refuseOverQuota(preparation, shownTo, prepared)
-      return {
-        ...prepared,
-        from,
-        orders: from?.orders ?? [],
-        preview: from && previewOf(preparation, documents, from),
-      }
-    })
-    if (preview === undefined) throw kept('a part of what is declared')
-    const rules = rulesChanged(context.leader.view, documents)
-    const broken = [
-      ...(await valuesThatBreak(context, shownTo, documents, rules)),
-      ...layerWarnings(from, readerOf(context.leader.view, shownTo)),
-      ...policyWarnings(context.leader.view, documents),
-      ...deploymentWarnings(context.leader.view, shownTo, documents),
-    ]
-    // An engine's plan runs code with the cloud's keys: it is made for people who may order.
-    const planned =
-      shownTo === principal
-        ? await withEnginePlans(context, preview.diff, orders, documents)
-        : withoutEnginePlans(preview.diff, orders)
-    const diff = await withPlainSecrets(planned)
-    if (broken.length === 0) return { ...preview, diff }
-    return { ...preview, diff: { ...diff, warnings: [...(diff.warnings ?? []), ...broken] } }
-  }
-  return {
-    dryRun: async (sources, options, caller) => tryOut(await check(sources, caller), options, caller),
-    async preview(sources, caller) {
-      if (caller.scopes.includes('admin')) return tryOut(await check(sources, caller), {}, caller)
-      const documents = await check(sources, ANYBODY)
-      const hidden = hiddenFrom(context.leader.view, caller.principal, documents)
-      if (hidden !== undefined) throw kept(hidden.path)
-      return tryOut(documents, {}, ANYBODY, caller.principal)
-    },
-  }
-}
-
-/** The fold would refuse it too, but for `ANYBODY`: with the paths of deployments that the reader may not see. */
-function refuseOverQuota({ view }: Preparation, reader: string, { input }: Prepared): void {
-  const [first] = quotasExceeded(view, reader, input.body as unknown as DeclareBody)
-  if (first !== undefined)
-    throw new KonorError('KONOR_ENGINE_QUOTA', first.message, { details: first.details })
 }

@@ -6,20 +6,18 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { SCRIPT_PROGRAMS } from '../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { type EnginePreview, forgettingText } from '../../control/deployment-views.ts'
-import type { DiffView } from '../../control/reads.ts'
+import { forgettingText } from '../../control/deployment-views.ts'
 import type { DeploymentWrites } from '../../control/writes.ts'
 import { isUsed } from '../../engine/dependencies.ts'
-import { declaredDocument, documentDigest } from '../../engine/documents-to-changes.ts'
+import { declaredDocument } from '../../engine/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared } from '../../engine/leader.ts'
-import { fallbackFor, type OfferContent, plainOf } from '../../engine/orders.ts'
+import { fallbackFor, plainOf } from '../../engine/orders.ts'
 import { type JobRequest, plainJob, prepareApply } from '../../engine/prepare-apply.ts'
 import { refuseUsedDeployment } from '../../engine/references.ts'
-import type { DeclareBody, PlacedOrder } from '../../engine/routes/declare-body.ts'
+import type { DeclareBody } from '../../engine/routes/declare-body.ts'
 import { isUnknown } from '../../engine/routes/stacks.ts'
-import { resolveOrder } from '../../engine/resolve-order.ts'
-import { denialsOf, denialText, refuseDenied } from '../../engine/rules.ts'
+import { refuseDenied } from '../../engine/rules.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { hiddenAt, kept } from '../../governance/reader.ts'
 import { contextAt, contextOf, isIn } from '../../kernel/actor-record.ts'
@@ -29,12 +27,9 @@ import { OFFER_CLIMBS_MAX } from '../../links/runner-protocol.ts'
 import type { ManifestDocument, ManifestSource, PlainDocument } from '../../manifest/manifest-document.ts'
 import { undoOrderOf } from '../reads/deployment-reads.ts'
 import { notFound } from '../reads/look-up.ts'
-import { withBlobs } from './preview.ts'
 import { validateOrders } from './validate-orders.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 
-/** Plans that one diff asks for at a time: as many as a runner makes side by side. */
-const PREVIEWS_AT_ONCE = 8
 const USED_NAMED_MAX = 3
 
 export function deploymentWrites(context: WritesContext): DeploymentWrites {
@@ -123,7 +118,7 @@ export function prepareRepair(preparation: Preparation, request: JobRequest, pat
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
   }
   if (isDeleting) return prepareDestroy(preparation, request, path)
-  refuseDenied(preparation.view, [{ path, order: declared }])
+  refuseDenied(preparation, [{ path, order: declared }])
   return prepareOrder(request, path, { ...declaredAgain(stack), to: 'repair' })
 }
 
@@ -174,39 +169,6 @@ function stackNamed(view: StateView, { caller }: JobRequest, path: string): Stac
   const record = view.get(stackAddress(path))
   if (record === undefined) throw notFound('deployment', path)
   return contextOf(record)
-}
-
-export async function withEnginePlans(
-  { runners, leader }: WritesContext,
-  diff: DiffView,
-  orders: readonly PlacedOrder[],
-  documents: readonly ManifestDocument[],
-): Promise<DiffView> {
-  if (runners === undefined || orders.length === 0) return diff
-  const deployments: EnginePreview[] = []
-  for (let from = 0; from < orders.length; from += PREVIEWS_AT_ONCE) {
-    const some = orders.slice(from, from + PREVIEWS_AT_ONCE).map(async ({ path, order }) => {
-      const coming = plainOf(documents, 'offer').find(one => documentDigest(one) === order.offer.digest)
-      const plan = await runners.preview(path, order, coming as OfferContent | undefined)
-      if ('unplanned' in plan) return plan
-      const denials = await withBlobs(leader, preparation => {
-        const resolved = order.needs && resolveOrder(preparation, order, coming as OfferContent | undefined)
-        return denialsOf(preparation.view, { path, order: { ...order, ...resolved } }, () => plan, documents)
-      })
-      return denials.length === 0 ? plan : { ...plan, denied: denials.map(denialText) }
-    })
-    deployments.push(...(await Promise.all(some)))
-  }
-  // What could not be planned is not known to be the same.
-  const changed = diff.changed || deployments.some(one => 'unplanned' in one || one.changes.length > 0)
-  return { ...diff, changed, deployments }
-}
-
-/** For a caller that may only read: its diff must not say that nothing differs. */
-export function withoutEnginePlans(diff: DiffView, orders: readonly PlacedOrder[]): DiffView {
-  if (orders.length === 0) return diff
-  const unplanned = 'an engine plans only for people who may order, and this key only reads'
-  return { ...diff, changed: true, deployments: orders.map(({ path }) => ({ path, unplanned })) }
 }
 
 /** What is valid in offers and deployments, and likely a mistake. */

@@ -9,7 +9,7 @@ import type { ThreadAnswer } from './read-in-thread.ts'
 /** A thread that reads the manifests of one request, and ends. */
 function read(sources: readonly ManifestSource[]): ThreadAnswer {
   try {
-    const documents = parseManifests(sources, KINDS)
+    const documents = parseManifests(sources, KINDS, { deferChecks: true })
     const forms = documents.map(document =>
       document.kind === 'ConfigSet' ? canonicalForm(document.entries) : undefined,
     )

@@ -33,6 +33,8 @@ import type { Compiled } from '../../planner/planning.ts'
 import { diffEntries, layerEntries } from '../../planner/resolve-bundle.ts'
 import { shownAddress } from '../../sealing/sealed-address.ts'
 import { ownerField } from '../../governance/access.ts'
+import { Evaluations } from '../../engine/evaluations.ts'
+import { evaluateInline } from '../../manifest/evaluation.ts'
 
 /**
  * What an apply of these documents would change, whether or not it would be accepted: a draft may be wrong, and people
@@ -180,8 +182,23 @@ function changesIn(path: string, before: Entries, after: Entries) {
   return diffEntries(layerEntries([{ path, entries: before }]), layerEntries([{ path, entries: after }]))
 }
 
-/** Runs a pure computation on the durable state, loading the blobs that it asks for between attempts. */
-export async function withBlobs<Result>(
+/**
+ * Runs a pure computation on the durable state. Between attempts it loads the blobs that the computation needs, and
+ * evaluates its rules and schemas within the limits of `owner`.
+ */
+export function withBlobs<Result>(
+  leader: SealingLeader,
+  compute: (preparation: Preparation) => Result,
+  owner = 'system',
+): Promise<Result> {
+  if (leader.evaluator === undefined) return loadingBlobs(leader, compute)
+  const evaluations = new Evaluations(leader.evaluator, owner)
+  return evaluations.settle(() =>
+    loadingBlobs(leader, given => evaluations.compute(evaluate => compute({ ...given, evaluate }))),
+  )
+}
+
+async function loadingBlobs<Result>(
   leader: SealingLeader,
   compute: (preparation: Preparation) => Result,
 ): Promise<Result> {
@@ -193,7 +210,8 @@ export async function withBlobs<Result>(
   }
   for (;;) {
     try {
-      return compute({ view: leader.view, position: leader.position, wallMs: 0, seals: leader.seals, blob })
+      const { view, position, seals } = leader
+      return compute({ view, position, wallMs: 0, seals, blob, evaluate: evaluateInline })
     } catch (thrown) {
       if (!(thrown instanceof BlobsNeeded)) throw thrown
       await held.load(thrown.digests)

@@ -16,7 +16,8 @@ export async function readAhead(
   { kinds, readManifests }: Pick<WritesContext, 'kinds' | 'readManifests'>,
   sources: readonly ManifestSource[],
 ): Promise<ReadSources> {
-  const readNow: ReadSources = given => withOfferFiles(parseManifests(given, kinds), given)
+  const readNow: ReadSources = given =>
+    withOfferFiles(parseManifests(given, kinds, { deferChecks: true }), given)
   if (sources.length === 0) return readNow
   const outcome = await outcomeOf(async () =>
     refuseRefuted(

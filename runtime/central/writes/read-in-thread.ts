@@ -42,7 +42,7 @@ export function createThreadReader(read: ReadManifests = readInThread): ReadMani
     refuseTooManyBytes(sources)
     let length = 0
     for (const { text } of sources) length += text.length
-    if (length < THREAD_LENGTH_MIN) return parseManifests(sources, KINDS)
+    if (length < THREAD_LENGTH_MIN) return parseManifests(sources, KINDS, { deferChecks: true })
     if (open > READS_WAITING_MAX) throw busy()
     open++
     const reading = last.then(() => read(sources)).finally(() => open--)

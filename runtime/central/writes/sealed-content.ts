@@ -105,10 +105,10 @@ function sealAt(
   entries: Entries,
   more: Pick<SealEntries, 'together' | 'unseal'>,
 ): Entries {
-  const { view, seals } = preparation
+  const { view, seals, evaluate } = preparation
   const before = declaredSet(preparation, path).entries
   const standing = () => liveVersions(preparation, path)
-  return sealEntries({ view, seals, path, before, standing, ...more }, entries)
+  return sealEntries({ view, seals, evaluate, path, before, standing, ...more }, entries)
 }
 
 /**

@@ -31,8 +31,10 @@ export async function validateOrders(
     { principal: by, scopes: team === undefined ? caller.scopes : ['admin'] },
     'apply',
   )
-  const found = await withBlobs(leader, preparation =>
-    violationsOf(preparation, { job: asked.id, by }, documents),
+  const found = await withBlobs(
+    leader,
+    preparation => violationsOf(preparation, { job: asked.id, by }, documents),
+    caller.principal,
   )
   const violations =
     found.violations.length > 0

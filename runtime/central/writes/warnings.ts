@@ -10,10 +10,11 @@ import { schemaFor } from '../../governance/schemas.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Entries, ManifestDocument, PlainDocument } from '../../manifest/manifest-document.ts'
-import { entryOf, misfitsOf } from '../../manifest/value-schema.ts'
+import { entryOf } from '../../manifest/value-schema.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { withBlobs } from './preview.ts'
 import { breathe } from './refuse-refuted.ts'
+import { INLINE_EVALUATOR } from '../../manifest/evaluation.ts'
 
 /** Keys that a warning names. */
 const NAMED_MAX = 20
@@ -135,6 +136,7 @@ async function lookThrough(
     .filter(({ path, head }) => !head.deleted && !declared.has(path) && reader.may('viewer', path))
     .map(({ path }) => path)
   const found = new Map<string, string[]>()
+  const evaluate = (leader.evaluator ?? INLINE_EVALUATOR).forRequest(principal)
   const untilMs = clock.monotonicMs() + LOOK_MS_MAX
   for (const path of paths) {
     const schema = schemaFor(view, path, documents)
@@ -142,7 +144,10 @@ async function lookThrough(
     if (clock.monotonicMs() > untilMs)
       return [...texts(found), `there was no time to hold every ConfigSet against ${schema.at}`]
     const entries = await withBlobs(leader, preparation => declaredSet(preparation, path).entries)
-    const broken = misfitsOf(schema.schema, entries, entries)
+    const broken = await evaluate({
+      kind: 'misfits',
+      input: { schema: schema.schema, entries, before: entries },
+    })
     const keys = new Set(broken.map(({ pointer, message }) => (pointer === '' ? message : entryOf(pointer))))
     if (keys.size > 0)
       found.set(schema.at, [...(found.get(schema.at) ?? []), `${path} (${named([...keys], KEYS_NAMED_MAX)})`])

@@ -11,6 +11,7 @@ import { type Idempotency, receiptOf } from '../../engine/routes/idempotency.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Kind } from '../../kinds/kind.ts'
+import type { Task } from '../../links/runner-protocol.ts'
 import type { ReadManifests } from '../../manifest/parse-manifests.ts'
 import type { CommandName } from '../../engine/routes/commands.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -27,8 +28,16 @@ const CONTROLS: ReadonlySet<string> = new Set([
   'thaw',
 ])
 
+/** Called just before a runner gets a preview. Resolves with the reason why it must not, or with undefined. */
+export type AdmitPreview = (node: string, task: Task) => Promise<string | undefined>
+
 export interface PlanPreviews {
-  preview(path: string, order: Order, offer?: OfferContent): Promise<EnginePreview>
+  preview(
+    path: string,
+    order: Order,
+    offer: OfferContent | undefined,
+    admit: AdmitPreview,
+  ): Promise<EnginePreview>
 }
 
 export interface WritesContext {

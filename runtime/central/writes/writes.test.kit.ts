@@ -4,13 +4,14 @@ import { SeededRandom } from '../../ports/seeded-random.ts'
 import { createReads } from '../reads/create-reads.ts'
 import { createTokenMint } from './token-mint.ts'
 import { createWrites } from './create-writes.ts'
+import type { PlanPreviews } from './writes-context.ts'
 
 export function readsOf({ leader, journal, clock }: TestEngine) {
   return { leader, journal, clock, clusterId: 'c1', version: '1.0.0' }
 }
 
 /** The writing half of a central over a test's engine. */
-export function writesOf(engine: TestEngine) {
+export function writesOf(engine: TestEngine, runners?: PlanPreviews) {
   const { leader, clock } = engine
   const random = new SeededRandom('writes')
   const reads = createReads(readsOf(engine))
@@ -21,5 +22,5 @@ export function writesOf(engine: TestEngine) {
     address: () => '127.0.0.1:1',
     bundleKey: () => random.bytes(32),
   })
-  return createWrites({ leader, clock, random, tokens, kinds: KINDS, reads })
+  return createWrites({ leader, clock, random, tokens, kinds: KINDS, reads, runners })
 }

@@ -60,6 +60,13 @@ export const JOURNAL_SETTINGS: readonly Setting[] = [
     value: 'url',
     help: 'Where the other centrals reach REST here, as in https://konor-1:7600; what was bound, unless given.',
   },
+  {
+    name: 'audit-log',
+    section: 'up',
+    type: 'text',
+    value: 'file',
+    help: 'Appends one JSON line to this file for each audit entry, denied request, preview and secret read. Give each central its own file.',
+  },
 ]
 
 /** Settings of `konor up` for people who sign in through an identity provider. */

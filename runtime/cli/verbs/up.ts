@@ -56,8 +56,10 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       const ended = new Promise<unknown>(resolve => (depose = resolve))
       const identity = await identityProvider(settings, ports.clock, reloads)
       const traces = await openTraces(settings, ports, reloads)
+      const auditLog = await openAuditLog(settings, ports)
       const all = {
         ...options,
+        auditLog,
         ...(identity === undefined ? {} : { identity }),
         ...(traces === undefined ? {} : { tracer: traces.tracer }),
         ...ports,
@@ -82,7 +84,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       )
       const close = async (): Promise<void> => {
         await central.close()
-        await traces?.close()
+        await Promise.all([traces?.close(), auditLog?.close()])
       }
       await runUntilSignalled({ logger: ports.logger, close, ended })
     })
@@ -135,6 +137,15 @@ async function identityProvider(
   if (said === undefined) return undefined
   const { OidcProvider } = await import('../../identity/oidc-provider.ts')
   return new OidcProvider(said, clock)
+}
+
+async function openAuditLog(settings: Settings, { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>) {
+  const file = settings.text('audit-log')
+  if (file === undefined) return undefined
+  const { AuditFile } = await import('../../ports/node/audit-file.ts')
+  return AuditFile.open(file, clock, logger).catch((cause: NodeJS.ErrnoException) => {
+    throw new KonorError('KONOR_CLI_USAGE', `--audit-log: cannot write ${file} (${cause.code})`, { cause })
+  })
 }
 
 /** The exporter is loaded only when a collector is set. */

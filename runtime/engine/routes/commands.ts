@@ -12,6 +12,7 @@ import {
   checkNamedGroup,
   checkNewToken,
   checkNode,
+  checkPreview,
   checkReveal,
   checkSteerDeployment,
   checkTokenRevocation,
@@ -20,7 +21,7 @@ import {
 import { absenceRoute } from './absence.ts'
 import { adoptRoute } from './adopt.ts'
 import { alertRoute, receiverRoute, testAlertsRoute } from './alerts.ts'
-import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
+import { previewRoute, revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import {
   announceRoute,
   barrierRoute,
@@ -75,6 +76,7 @@ export const COMMANDS = {
   'forget-process': { scope: 'admin', authorize: checkNode, apply: forgetProcessRoute },
   freeze: { scope: 'admin', authorize: checkEveryGroup, apply: freezeRoute },
   'hand-over': { scope: 'admin', authorize: operatorsOnly, apply: handOverRoute },
+  preview: { scope: 'admin', authorize: checkPreview, apply: previewRoute },
   // `whyNotStep` decides. Its refusal is audited under the request.
   propose: { scope: 'admin', authorize: checkedByRoute, apply: requestRoute },
   'remove-node': { scope: 'admin', authorize: checkNode, apply: removeNodeRoute },

@@ -107,3 +107,8 @@ export function checkEveryGroup(view: StateView, person: Person): Refused {
   if (isStrict(view)) return operatorsOnly(view, person)
   return firstOf(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
 }
+
+/** The dry run before it has authorized the whole order. This rule covers a role that was removed since. */
+export function checkPreview(view: StateView, person: Person, { path }: { readonly path: string }) {
+  return checkEditor(view, person, path)
+}

@@ -1,0 +1,105 @@
+// A preview with an engine runs an offer's code on a runner, with that runner's credentials.
+
+import type { Order } from '../../../actors/stack/context.ts'
+import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
+import type { Caller } from '../../control/caller.ts'
+import type { EnginePreview } from '../../control/deployment-views.ts'
+import type { DiffView } from '../../control/reads.ts'
+import { documentDigest } from '../../engine/documents-to-changes.ts'
+import { inputOf } from '../../engine/input-of.ts'
+import { type OfferContent, plainOf } from '../../engine/orders.ts'
+import { resolveOrder } from '../../engine/resolve-order.ts'
+import type { PreviewBody } from '../../engine/routes/audit-only.ts'
+import type { PlacedOrder } from '../../engine/routes/declare-body.ts'
+import { gate } from '../../engine/routes/gate.ts'
+import { denialsOf, denialText } from '../../engine/rules.ts'
+import { isGoverned } from '../../governance/access.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import type { Task } from '../../links/runner-protocol.ts'
+import type { ManifestDocument } from '../../manifest/manifest-document.ts'
+import { withBlobs } from './preview.ts'
+import { type PlanPreviews, submitPlain, type WritesContext } from './writes-context.ts'
+
+/** Plans that one diff asks for at a time: as many as a runner makes side by side. */
+const PREVIEWS_AT_ONCE = 8
+
+export async function withEnginePlans(
+  { runners, leader }: WritesContext,
+  caller: Caller,
+  diff: DiffView,
+  orders: readonly PlacedOrder[],
+  documents: readonly ManifestDocument[],
+): Promise<DiffView> {
+  if (runners === undefined || orders.length === 0) return diff
+  const deployments: EnginePreview[] = []
+  for (let from = 0; from < orders.length; from += PREVIEWS_AT_ONCE) {
+    const some = orders.slice(from, from + PREVIEWS_AT_ONCE)
+    deployments.push(...(await Promise.all(some.map(one => planOf(leader, runners, caller, one, documents)))))
+  }
+  // What could not be planned is not known to be the same.
+  const changed = diff.changed || deployments.some(one => 'unplanned' in one || one.changes.length > 0)
+  return { ...diff, changed, deployments }
+}
+
+/** A read-only caller gets no engine plan, so its diff must not report that nothing differs. */
+export function withoutEnginePlans(diff: DiffView, orders: readonly PlacedOrder[]): DiffView {
+  if (orders.length === 0) return diff
+  const unplanned = 'an engine plans only for people who may order, and this key only reads'
+  return { ...diff, changed: true, deployments: orders.map(({ path }) => ({ path, unplanned })) }
+}
+
+async function planOf(
+  leader: WritesContext['leader'],
+  runners: PlanPreviews,
+  caller: Caller,
+  { path, order }: PlacedOrder,
+  documents: readonly ManifestDocument[],
+): Promise<EnginePreview> {
+  const given = plainOf(documents, 'offer').find(one => documentDigest(one) === order.offer.digest)
+  const offer = given as OfferContent | undefined
+  const declared = given === undefined || isDeclared(leader.view, order)
+  const plan = await runners.preview(path, order, offer, async (node, task) => {
+    const obstacle = obstacleTo(leader.view, caller, task, declared)
+    if (obstacle !== undefined) return obstacle
+    const body: PreviewBody = { path, offer: order.spec.uses, digest: order.offer.digest, declared, node }
+    // The audit entry is durable before the code runs.
+    await submitPlain({ leader }, caller, 'preview', body)
+    return undefined
+  })
+  if ('unplanned' in plan) return plan
+  const denials = await withBlobs(
+    leader,
+    preparation => {
+      const resolved = order.needs && resolveOrder(preparation, order, offer)
+      return denialsOf(preparation, { path, order: { ...order, ...resolved } }, () => plan, documents)
+    },
+    caller.principal,
+  )
+  return denials.length === 0 ? plan : { ...plan, denied: denials.map(denialText) }
+}
+
+function isDeclared(view: StateView, { spec, offer }: Order): boolean {
+  const { versions = [] } = contextAt(view, addressNamed('offer', spec.uses)) ?? {}
+  return versions.some(({ digest, deleted }) => !deleted && digest === offer.digest)
+}
+
+/** Why the engine must not run. Without Namespaces every writer may thaw and reveal, so nothing is in the way. */
+function obstacleTo(
+  view: StateView,
+  caller: Caller,
+  { path, secrets = [], state }: Task,
+  declared: boolean,
+): string | undefined {
+  if (!isGoverned(view)) return undefined
+  if (contextAt(view, CLUSTER)?.frozen)
+    return 'the cluster is frozen, and a preview runs no engine during a freeze'
+  if (declared) return undefined
+  if (secrets.length > 0)
+    return 'it has sealed inputs, which only a declared version of its offer receives. Apply the offer first'
+  // The engine state holds the deployment's secrets.
+  if (state !== null && gate(view, inputOf(caller, 'reveal', { path, keys: [] })) !== undefined)
+    return `an undeclared version of its offer would receive its engine state, which needs the right to reveal secrets at ${path}. Apply the offer first`
+  return undefined
+}
