@@ -10,7 +10,7 @@ export function encodedForms(secret: string): readonly string[] {
 
 /**
  * Base64 encodes three bytes at a time, so a secret inside a longer text has one of three encodings. Each form holds
- * only the characters that depend on the secret alone.
+ * just the characters that the surrounding text cannot change.
  */
 function base64Forms(bytes: Buffer): readonly string[] {
   const embedded = [0, 1, 2].map(offset =>
