@@ -300,4 +300,32 @@ export const CANARIES: readonly Canary[] = [
     after: 'if (isOver || epoch <= this.position.epoch)',
     noticedBy: 'runtime/engine/follower',
   },
+  // access
+  {
+    name: 'references are not authorized',
+    harm: "an offer runs its code on another team's runners",
+    promise: 14,
+    file: 'runtime/engine/routes/reference-rights',
+    before: "if (needs === 'order')",
+    after: "if (needs !== 'viewer')",
+    noticedBy: 'runtime/governance/owners',
+  },
+  {
+    name: 'approvals cover only ConfigSets',
+    harm: 'one publisher changes a protected group through its layers',
+    promise: 14,
+    file: 'runtime/engine/routes/approvals',
+    before: 'return person.isOperator || !hasOwnership(view)',
+    after: 'return true',
+    noticedBy: 'runtime/governance/group-approvals',
+  },
+  {
+    name: 'every caller is a viewer',
+    harm: "a team reads another team's values",
+    promise: 15,
+    file: 'runtime/governance/reader',
+    before: 'return namespaces.length === 0 || isAtLeast(',
+    after: "return role === 'viewer' || isAtLeast(",
+    noticedBy: 'runtime/governance/two-teams.laws',
+  },
 ]
