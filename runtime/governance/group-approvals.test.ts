@@ -87,3 +87,11 @@ test('only an operator lowers approvals, at a Namespace or below it', async t =>
   t.is(outcome(await bank.admin.apply('Namespace /bank/app { approvals: 2 }')), 'ok')
   t.is(outcome(await root.apply('Namespace /bank/lab { approvals: 0 }')), 'ok')
 })
+
+test('only an operator deletes a Check of a Namespace with approvals, and the refusal says so', async t => {
+  const { root, bank } = await twoTeams(t, ['Check spare@/bank { all: [{ metric: errors, max: 1 }] }'])
+  const refused = await bank.admin.ask('DELETE', 'checks/spare')
+  t.is(outcome(refused), NEEDS_REQUEST)
+  t.regex(refused.body.detail, /so ask an operator$/)
+  t.is(outcome(await root.ask('DELETE', 'checks/spare')), 'ok')
+})

@@ -100,11 +100,7 @@ export function checkApprovals(view: StateView, person: Person, body: DeclareBod
   const isUndo =
     body.action === ROLLBACK_ACTION &&
     body.sets.every(({ path, declare }) => declare !== null && wasPublished(view, path, declare.digest))
-  const isDeletion = [...body.sets, ...(body.documents ?? [])].some(({ declare }) => declare === null)
-  const [set] = body.sets
-  const how = isDeletion
-    ? 'a request cannot delete, so remove it from its groups by request first, or ask an operator'
-    : `konor request create ${set !== undefined && body.job.edits !== undefined ? `${set.path} KEY=VALUE` : '-f FILE'}`
+  const how = howToProceed(body)
   return (
     firstOf([...affectedBy(view, body)], ([path, subject]) => {
       const isInstant = isUndo && !needsApprovalToGoBack(namespacesOf(view, path))
@@ -114,6 +110,14 @@ export function checkApprovals(view: StateView, person: Person, body: DeclareBod
     firstOf(body.orders ?? [], order => checkOutputs(view, order)) ??
     checkNotLowered(view, body)
   )
+}
+
+function howToProceed({ sets, documents = [], job }: DeclareBody): string {
+  if (documents.some(({ declare }) => declare === null)) return 'a request cannot delete, so ask an operator'
+  if (sets.some(({ declare }) => declare === null))
+    return 'a request cannot delete, so remove it from its groups by request first, or ask an operator'
+  const [set] = sets
+  return `konor request create ${set !== undefined && job.edits !== undefined ? `${set.path} KEY=VALUE` : '-f FILE'}`
 }
 
 /** Deleting a group takes its configuration from its nodes. */
