@@ -69,16 +69,12 @@ export function shortCommit(commit: string | undefined): string | undefined {
  */
 export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   const { kind, plural, namedBy, spec, status, references = [], isOwnable = false } = shape
-  const singular = kind.toLowerCase()
   const { properties = {}, required = [] } = spec as MemberSchemas
-  const isOwn = (name: string): boolean =>
-    (name in OWN || name === 'source' || name === 'namespace') && !shape.hasOwnView
-  const taken = Object.keys(properties).find(name => isOwn(name) || name === namedBy)
-  if (taken !== undefined) throw new TypeError(`${kind}: spec.${taken} would hide what central says of it`)
+  const singular = kind.toLowerCase()
+  refuseReservedFields(shape, Object.keys(properties))
   const nameOf = (view: DocumentView): string => String(view[namedBy])
-  const optional = Object.entries(properties).filter(([name]) => !required.includes(name))
-  const always = Object.entries(properties).filter(([name]) => required.includes(name))
-  /** So that what is shown can be declared again. */
+  const [always, optional] = splitByRequired(properties, required)
+  // A view can be applied again.
   const named = (reads: StateReads, view: DocumentView): DocumentView => ({
     kind,
     ...view,
@@ -90,15 +86,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     plural,
     namedBy,
     spec,
-    read: ({ name, labels, spec, origin }) => ({
-      kind: 'Plain',
-      of: singular,
-      name,
-      labels,
-      spec,
-      references,
-      origin,
-    }),
+    read: written => ({ kind: 'Plain', of: singular, ...written, references }),
     check(document: PlainDocument, checks) {
       const problems = checkSpec(document.spec, checks, shape.blobMember)
       return problems.length > 0
@@ -143,6 +131,28 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       ),
     ],
   })
+}
+
+function refuseReservedFields<Spec>(
+  { kind, namedBy, hasOwnView }: PlainKind<Spec>,
+  fields: readonly string[],
+): void {
+  const reserved = [namedBy, ...(hasOwnView ? [] : [...Object.keys(OWN), 'source', 'namespace'])]
+  const taken = fields.find(name => reserved.includes(name))
+  if (taken !== undefined) throw new TypeError(`${kind}: spec.${taken} would hide what central says of it`)
+}
+
+type Fields = readonly (readonly [string, Schema])[]
+
+function splitByRequired(
+  properties: Readonly<Record<string, Schema>>,
+  required: readonly string[],
+): readonly [Fields, Fields] {
+  const fields = Object.entries(properties)
+  return [
+    fields.filter(([name]) => required.includes(name)),
+    fields.filter(([name]) => !required.includes(name)),
+  ]
 }
 
 interface MemberSchemas {

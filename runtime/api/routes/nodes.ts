@@ -62,6 +62,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   nodeWriteRoutes(app, context)
+  nodeRemovalRoutes(app, context)
 }
 
 function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
@@ -100,7 +101,9 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
         await control.undrainNode(request.params.name, callerOf(request)),
       ),
   )
+}
 
+function nodeRemovalRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.post<ByName & { Body: { process: string; group?: string } }>(
     '/api/v1/nodes/:name/forget',
     {

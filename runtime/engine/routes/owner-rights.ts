@@ -96,11 +96,8 @@ export function ownsSourceChange(
   const address = documentAddress('source', name)
   const owner = ownerOf(view, address)
   if (owner === undefined || checkPaths(view, person, [owner], 'admin') !== undefined) return false
-  const place = ({
-    branch: _,
-    interval: __,
-    ...rest
-  }: NonNullable<DocumentChange['declare']>['spec']): string => digestOf(rest)
+  const place = (spec: NonNullable<DocumentChange['declare']>['spec']): string =>
+    digestOf({ ...spec, branch: null, interval: null })
   return (
     declare === null ||
     (declare.namespace === owner && place(declare.spec) === place(contextAt(view, address)?.spec ?? {}))
