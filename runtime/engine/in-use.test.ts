@@ -36,7 +36,7 @@ test('what processes still need is deleted only when somebody insists', async t 
 test('journals in which the only namespace of a ConfigSet was deleted fold to what they did', async t => {
   const engine = await TestEngine.start()
   await engine.apply(declare('one'))
-  const spec = { roles: { admin: ['everyone'] } }
+  const spec = { approvals: 0, roles: { admin: ['everyone'] } }
   const namespace = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/a' }, spec }
   await engine.apply(JSON.stringify(namespace))
   const request = engine.request('namespace.delete')

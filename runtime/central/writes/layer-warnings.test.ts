@@ -49,7 +49,7 @@ test('a layer that the caller may not read causes no warning', async t => {
   const { first, person } = await governed(t)
   const ana = await person('ana')
   const namespaces =
-    document('Namespace', { path: '/base' }, { roles: { admin: ['owners'] } }) +
+    document('Namespace', { path: '/base' }, { approvals: 0, roles: { admin: ['owners'] } }) +
     document('Team', { name: 'owners' }, { members: ['bo'] })
   const applied = await first(
     'POST',
