@@ -16,9 +16,6 @@ const steady: GroupView = {
   counts: { nodes: 4, live: 4, has: 4, applied: 4, programs: 4 },
 }
 
-/** Other tests in this process can block the event loop for a minute on a busy machine. */
-const PATIENT_MS = 3_600_000
-
 const DIGEST = digestOfBytes(Buffer.from('values'))
 
 const revision = (number: number, outcome: string, reason?: string): RevisionView => ({
@@ -67,7 +64,7 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
   let asked = 0
   const client = {
     get: async <Answer>() => answers[Math.min(asked++, answers.length - 1)] as Answer,
-    list: async <Item>() => [...revisions] as Item[],
+    list: async <Item>(route: string) => (route.endsWith('/revisions') ? [...revisions] : []) as Item[],
   }
   const follow = (timeoutMs: number) =>
     followRollout({ io, timeoutMs, print: () => Promise.resolve() }, client, 'payments', {
@@ -79,7 +76,7 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
 test('a paused rollout says once how it goes on, and a limit of time says so again', async t => {
   const paused: GroupView = { ...steady, state: 'paused', reason: 'paused by an admin' }
   const resumed = setUp(paused, paused, steady)
-  await resumed.follow(PATIENT_MS)
+  await resumed.follow(60_000)
   t.deepEqual(resumed.notes, [
     'payments paused 4/4 applied (paused by an admin); go on with: konor rollout resume payments, or abort',
   ])
@@ -98,7 +95,7 @@ test('what is held is told beside a group that looks steady', async t => {
       { path: '/teams/new', pinned: null, head: 1 },
     ],
   })
-  await follow(PATIENT_MS)
+  await follow(60_000)
   t.deepEqual(notes, [
     'held: /teams/payments stays at version 2, its head is 3, until somebody changes or retries it',
     'held: /teams/new stays out, its head is 1, until somebody changes or retries it',
@@ -113,12 +110,12 @@ test('a change that went back is told, though the older content came back as a r
   ]
   const restored = { ...steady, committed: revision(3, 'committed') }
   const { follow } = setUpWith(revisions, rolling(1, 2), rolling(3, 3), restored)
-  await t.throwsAsync(follow(PATIENT_MS), {
+  await t.throwsAsync(follow(60_000), {
     code: 'KONOR_CLI_ROLLOUT_FAILED',
     message: 'payments: revision 2 was not committed: rejected: n1: no',
   })
   const newer = setUpWith([revision(3, 'committed'), revision(2, 'committed')], rolling(1, 2), restored)
-  await t.notThrowsAsync(newer.follow(PATIENT_MS), 'it was committed, and another one came soon after')
+  await t.notThrowsAsync(newer.follow(60_000), 'it was committed, and another one came soon after')
 })
 
 test('a change that went back before anybody looked is told, and one that has its turn next is waited for', async t => {
@@ -126,7 +123,7 @@ test('a change that went back before anybody looked is told, and one that has it
   const coming = { ...steady, held: [{ ...held, job: 'j2' }] }
   const wentBack = { job: 'j2', outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: no' } as const
   const { notes, follow } = setUp(coming, { ...steady, held: [held], wentBack })
-  await t.throwsAsync(follow(PATIENT_MS), {
+  await t.throwsAsync(follow(60_000), {
     code: 'KONOR_CLI_ROLLOUT_FAILED',
     message: 'payments: the newest change, revision 2, went back: rejected: n1: no',
   })
@@ -139,7 +136,7 @@ test('the advice for a hung process is to restart it', async t => {
       ...steady,
       wentBack: { job: 'j', outcome: 'rolled-back', revision: 2, reason },
     })
-    return (await t.throwsAsync<KonorError>(follow(PATIENT_MS))).help
+    return (await t.throwsAsync<KonorError>(follow(60_000))).help
   }
   t.regex((await helpFor('rejected: n1: shop did not answer in time')) ?? '', /Restart it/)
   t.regex((await helpFor('rejected: n1: shop: no')) ?? '', /Correct the value/)
