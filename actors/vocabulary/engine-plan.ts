@@ -39,6 +39,29 @@ export interface ResourceChange {
   readonly why?: string
 }
 
+export const NOTE_KINDS = ['warning', 'import', 'move', 'forget', 'hook'] as const
+
+/** A fact about a plan that a reviewer needs and that the counts do not show. */
+export interface PlanNote {
+  /** `forget`: the resource leaves the state and stays alive. `hook`: it runs during the apply. */
+  readonly kind: (typeof NOTE_KINDS)[number]
+  /** One sentence that can be read alone. */
+  readonly text: string
+  readonly address?: string
+  /** The plan waits for approval, as one that destroys a resource does. */
+  readonly needsApproval?: true
+}
+
+/** Flags of `konor deploy` that apply to one order only. The Deployment document does not keep them. */
+export interface OrderFlags {
+  /** Addresses of resources to destroy and create again. */
+  readonly replace?: readonly string[]
+  /** Take over fields that another Kubernetes field manager owns. */
+  readonly forceConflicts?: true
+  /** The name of an existing Helm release. The engine's state keeps it for later orders. */
+  readonly adopt?: string
+}
+
 export type ChangeCounts = Readonly<Record<ChangeAction, number>>
 
 /** An error in the engine's own words. */

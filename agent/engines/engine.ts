@@ -4,6 +4,8 @@ import {
   type Diagnostic,
   diagnosticText,
   type EngineOptions,
+  type OrderFlags,
+  type PlanNote,
   type ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
 import type { Target } from '../../runtime/links/runner-protocol.ts'
@@ -67,6 +69,7 @@ export interface Workplace {
   readonly valuesFile: string
   readonly values: Readonly<Record<string, CborValue>>
   readonly options: EngineOptions
+  readonly flags: OrderFlags
   readonly target?: Target | undefined
   /** Aborts when the task is to end. */
   readonly stop: AbortSignal
@@ -79,6 +82,9 @@ export interface EnginePlan {
   /** Nothing is to be applied. A plan without changes may still have new outputs. */
   readonly isEmpty: boolean
   readonly text: string
+  readonly notes?: readonly PlanNote[]
+  /** The outputs that exist after the apply. Left out when the engine cannot tell before it. */
+  readonly outputNames?: readonly string[]
   /** Values in it that must not leave the runner. */
   readonly secrets: readonly unknown[]
   /** The apply may make secrets that are not known yet. */

@@ -148,12 +148,13 @@ export class Site {
   }
 
   workplace(stop: AbortSignal): Workplace {
-    const { path, module, values, options = {} } = this.#task
+    const { path, module, values, options = {}, flags = {} } = this.#task
     const scratch = join(this.folder, 'scratch')
     return {
       path,
       values,
       options,
+      flags,
       target: this.#task.target,
       stop,
       module: isAbsolute(module) ? this.#root() : join(this.#root(), module),

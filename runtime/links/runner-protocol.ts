@@ -9,6 +9,7 @@ import {
   type EngineName,
   type EngineOptions,
   ENGINES,
+  type OrderFlags,
   type ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
 import type { ValueKey } from '../sealing/value-key.ts'
@@ -55,6 +56,7 @@ export interface Task {
   /** The folder of the module among `files`, or an absolute one on the runner. */
   readonly module: string
   readonly options?: EngineOptions
+  readonly flags?: OrderFlags
   /** With `options.deliver`; left out where that source is no target any more. */
   readonly target?: Target
   readonly files: Readonly<Record<string, Uint8Array>>
