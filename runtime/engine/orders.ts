@@ -15,7 +15,7 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import { referencesIn } from '../manifest/output-references.ts'
 import type { Entries, Labels, ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
 import { declaredDocument, declaredSet, documentContent, documentDigest } from './documents-to-changes.ts'
-import { refuseUnfitValues, withDefaults } from './form-values.ts'
+import { acceptedValues, refuseUnfitValues, withDefaults } from './form-values.ts'
 import type { Preparation } from './leader.ts'
 import { groupNamed } from './lookups.ts'
 import { withReferencesChecked } from './references.ts'
@@ -103,7 +103,7 @@ function madeOf(
   const { form = {} } = offer.spec
   const values = withDefaults(form, spec.with ?? {}) as Entries
   const { needs } = referencesIn(values)
-  checkForm(evaluate, spec.uses, form, values, needs)
+  checkForm(evaluate, spec.uses, form, values, { open: needs, accepted: acceptedValues(stack, offer) })
   const inputs = digestOf([offer.digest, engine, module, values, ...(options ? [options] : [])])
   const pin = { version: offer.version, digest: offer.digest }
   return {

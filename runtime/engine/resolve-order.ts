@@ -9,7 +9,7 @@ import type { Entries } from '../manifest/manifest-document.ts'
 import { isSealed, SEALED_KEY, type SealedValue } from '../sealing/sealed-value.ts'
 import { givenNow, isOutdated } from './dependencies.ts'
 import { declaredSet } from './documents-to-changes.ts'
-import { refuseUnfitValues } from './form-values.ts'
+import { acceptedValues, refuseUnfitValues } from './form-values.ts'
 import type { Preparation } from './leader.ts'
 import { type OfferContent, offerIn } from './orders.ts'
 import { noSuchOutput } from './references.ts'
@@ -21,7 +21,12 @@ const RESOLVED_LENGTH_MAX = 64 * 1024
  * An order's values with the outputs that it refers to. A sealed output stays a reference: it is opened only on its way
  * to the runner. Throws what makes the order fail.
  */
-export function resolveOrder(preparation: Preparation, order: Order, offer?: OfferContent): Resolution {
+export function resolveOrder(
+  preparation: Preparation,
+  path: string,
+  order: Order,
+  offer?: OfferContent,
+): Resolution {
   const { needs = [], engine, module } = order
   const found = (need: Need): CborValue => {
     const value = outputOf(preparation, need)
@@ -51,15 +56,15 @@ export function resolveOrder(preparation: Preparation, order: Order, offer?: Off
       `with the outputs that it refers to, its values have more than ${RESOLVED_LENGTH_MAX} characters`,
     )
   const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
-  refuseUnfitValues(preparation.evaluate, order.spec.uses, form, values, closed)
-  if (closed.length > 0)
-    refuseUnfitSecrets(
-      preparation,
-      order,
-      form,
-      openedValues(preparation, { ...order, values }).values,
-      closed,
-    )
+  const stack = contextAt(preparation.view, stackAddress(path))
+  const accepted = [order.values, ...acceptedValues(stack, order.offer)]
+  refuseUnfitValues(preparation.evaluate, order.spec.uses, form, values, { open: closed, accepted })
+  if (closed.length > 0) {
+    const opened = openedValues(preparation, { ...order, values }).values
+    // The applied order keeps no sealed value to compare with, so its sealed fields stay accepted.
+    const isApplied = stack?.applied?.digest === order.digest
+    refuseUnfitSecrets(preparation, order, form, opened, closed, isApplied ? [opened] : accepted)
+  }
   const given = givenNow(preparation.view, order)
   const options = order.options ? [order.options] : []
   return {
@@ -121,9 +126,10 @@ function refuseUnfitSecrets(
   form: Entries,
   opened: Entries,
   closed: readonly Need[],
+  accepted: readonly Entries[],
 ): void {
   try {
-    refuseUnfitValues(evaluate, spec.uses, form, opened)
+    refuseUnfitValues(evaluate, spec.uses, form, opened, { accepted })
   } catch {
     throw new KonorError(
       'KONOR_ENGINE_INVALID',

@@ -48,6 +48,10 @@ function ofNearestBranch(
   return branches.toSorted((a, b) => a.length - b.length)[0] ?? []
 }
 
+export function unknownFieldText(field: string, known: readonly string[]): string {
+  return `unknown field; expected one of ${known.join(', ')}${hintFor(field, known)}`
+}
+
 /** At the pointer that a reader should look at. */
 function problemOf(error: ErrorObject): Problem {
   const { instancePath: at, params } = error
@@ -55,11 +59,7 @@ function problemOf(error: ErrorObject): Problem {
     case 'additionalProperties': {
       const field = String(params['additionalProperty'])
       const known = Object.keys((error.parentSchema?.['properties'] as object | undefined) ?? {})
-      const hint = hintFor(field, known)
-      return {
-        pointer: at + pointerOf([field]),
-        message: `unknown field; expected one of ${known.join(', ')}${hint}`,
-      }
+      return { pointer: at + pointerOf([field]), message: unknownFieldText(field, known) }
     }
     case 'required':
       return { pointer: at, message: `expected the field "${String(params['missingProperty'])}"` }

@@ -11,7 +11,7 @@ import { ALLOWED, DEPRECATED, type EntryNotes, notesOf } from './schema-notes.ts
 import { validatorOf } from './value-validator.ts'
 
 /** How long the entries of one ConfigSet may take to validate. */
-const CHECK_MS_MAX = 500
+export const CHECK_MS_MAX = 500
 
 const TOO_SLOW = 'takes too long to check: look for a slow pattern in the schema'
 const UNCHECKED = 'cannot be checked: '

@@ -159,7 +159,7 @@ export class Dispatcher {
     if (order.needs === undefined) return this.#preview(path, order, offer, admit)
     const hold = holdOf(leader.view, path, order)
     if (hold !== undefined) return { path, unplanned: `it would wait for ${holdText(hold)}` }
-    const event = await withBlobs(leader, preparation => resolutionOf(preparation, order, offer))
+    const event = await withBlobs(leader, preparation => resolutionOf(preparation, path, order, offer))
     if (event.type === 'FAILED') return { path, unplanned: event.diagnostics.map(diagnosticText).join('; ') }
     return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, offer, admit)
   }

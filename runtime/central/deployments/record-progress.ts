@@ -97,18 +97,19 @@ export async function recordProgress(
 export function recordResolution(leader: SealingLeader, path: string, task: string): Promise<unknown> {
   return leader.submit(preparation => {
     const order = contextAt(preparation.view, stackAddress(path))?.order ?? null
-    const events = order === null ? [] : [resolutionOf(preparation, order)]
+    const events = order === null ? [] : [resolutionOf(preparation, path, order)]
     return { input: factsInput({ path, task, events }) }
   })
 }
 
 export function resolutionOf(
   preparation: Preparation,
+  path: string,
   order: Order,
   offer?: OfferContent,
 ): Extract<StackEvent, { readonly type: 'RESOLVED' | 'FAILED' }> {
   try {
-    return { type: 'RESOLVED', ...resolveOrder(preparation, order, offer) }
+    return { type: 'RESOLVED', ...resolveOrder(preparation, path, order, offer) }
   } catch (thrown) {
     if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
     return { type: 'FAILED', diagnostics: [{ summary: thrown.message }] }

@@ -72,7 +72,7 @@ async function planOf(
   const denials = await withBlobs(
     leader,
     preparation => {
-      const resolved = order.needs && resolveOrder(preparation, order, offer)
+      const resolved = order.needs && resolveOrder(preparation, path, order, offer)
       return denialsOf(preparation, { path, order: { ...order, ...resolved } }, () => plan, documents)
     },
     caller.principal,
