@@ -1,5 +1,5 @@
 import test from 'ava'
-import { chosenIn } from './offer-form.ts'
+import { chosenIn, droppedEntries, fieldsOf } from './offer-form.ts'
 
 test('what is typed for an order has the type that the form asks for', t => {
   const properties = {
@@ -25,4 +25,61 @@ test('what is typed for an order has the type that the form asks for', t => {
     tags: ['a'],
     other: 2,
   })
+})
+
+const NESTED = {
+  properties: {
+    'app.name': { type: 'string' },
+    app: { type: 'string' },
+    server: { $ref: '#/definitions/server' },
+    pool: { properties: { min: { type: 'integer' }, max: { type: 'integer' } }, default: { min: 1, max: 2 } },
+    labels: { type: 'object', additionalProperties: { type: 'string' } },
+    users: { additionalProperties: { properties: { pin: { type: 'string' } } } },
+    extra: { type: 'object' },
+  },
+  definitions: {
+    server: {
+      properties: { version: { type: 'string' }, 'a.b': {}, next: { $ref: '#/definitions/server' } },
+    },
+  },
+}
+
+test('dotted keys set nested fields, and names with dots stay whole', t => {
+  const typed = String.raw`app.name=1 app.other=2 free.key=3 server.version=16 server.a.b=4 server.next.version=5
+    pool.max=9 labels.example.com/tier=6 users.ana.pin=7 extra.x.y=8 extra.x\.y=9`
+  t.deepEqual(chosenIn(NESTED, typed.split(/\s+/), ['users.bob.pin=/vault#pin']), {
+    'app.name': '1',
+    'app.other': 2,
+    'free.key': 3,
+    server: { version: '16', 'a.b': 4, next: { version: '5' } },
+    pool: { min: 1, max: 9 },
+    labels: { 'example.com/tier': '6' },
+    users: { ana: { pin: '7' }, bob: { pin: { $output: '/vault#pin' } } },
+    extra: { x: { y: 8 }, 'x.y': 9 },
+  })
+  t.deepEqual(chosenIn(NESTED, ['pool.max=9', 'pool={"min":3}']), { pool: { min: 3, max: 9 } })
+  t.is(JSON.stringify(chosenIn(NESTED, ['extra.__proto__.x=1'])), '{"extra":{"__proto__":{"x":1}}}')
+})
+
+test('dotted keys that contradict each other are refused', t => {
+  t.throws(() => chosenIn(NESTED, ['pool=1', 'pool.max=2']), {
+    message: /cannot set pool\.max: pool already/,
+  })
+  t.throws(() => chosenIn(NESTED, ['pool.max=2'], ['pool=/a#b']), { message: /cannot set pool\.max/ })
+  t.throws(() => chosenIn(NESTED, ['pool.max=2'], ['pool.max=/a#b']), { message: /given twice/ })
+  t.throws(() => chosenIn(NESTED, ['pool..max=2']), { message: /a name on each side/ })
+  t.throws(() => chosenIn(NESTED, [`extra${'.a'.repeat(32)}=1`]), { message: /at most 32/ })
+})
+
+test('the catalog lists nested fields, and an order names the nested fields that it drops', t => {
+  const names = fieldsOf(NESTED).map(({ name }) => name)
+  t.deepEqual(names.slice(2, 8), [
+    'server',
+    'server.version',
+    'server.a.b',
+    'server.next',
+    'pool',
+    'pool.min',
+  ])
+  t.deepEqual(droppedEntries({ a: { b: 1, c: 2 }, d: 3 }, { a: { b: 5 } }), ['a.c=2', 'd=3'])
 })

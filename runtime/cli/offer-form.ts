@@ -1,6 +1,17 @@
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { OfferView } from '../control/deployment-views.ts'
 import type { Column } from '../kinds/column.ts'
+import { applicableSchemas, fieldSchemas, listedFields } from '../manifest/form-fields.ts'
+import type { Schema } from '../manifest/json-schema.ts'
+import { VALUE_DEPTH_MAX } from '../manifest/manifest-bounds.ts'
+import { OUTPUT_KEY, referencesIn } from '../manifest/output-references.ts'
+import { isSchema } from '../manifest/schema-parts.ts'
 import { lostNumber, typedEntries, typedValue } from './typed-entries.ts'
+
+/** Nested fields that `fieldsOf` lists. A recursive form has no end. */
+const NESTED_FIELDS_MAX = 1_000
+/** A dot that separates two names. `\.` is a dot within a name. */
+const SEPARATOR = /(?<!\\)\./
 
 type Form = OfferView['form']
 
@@ -15,13 +26,6 @@ interface Shape {
   readonly minimum?: number
   readonly maximum?: number
   readonly pattern?: string
-  readonly properties?: Readonly<Record<string, Shape>>
-  readonly required?: readonly string[]
-  readonly $ref?: string
-  readonly $defs?: Readonly<Record<string, Shape>>
-  readonly allOf?: readonly Shape[]
-  readonly anyOf?: readonly Shape[]
-  readonly oneOf?: readonly Shape[]
 }
 
 /** One field of an offer's form. */
@@ -33,38 +37,141 @@ export interface Field {
   readonly shape: Shape
 }
 
+type Values = Readonly<Record<string, unknown>>
+
+/** One name in a dotted key, with the schemas of its value. */
+interface Segment {
+  readonly name: string
+  readonly schemas: readonly Schema[]
+}
+
+/** The fields of a form. Nested fields follow their object, under dotted names. */
 export function fieldsOf(form: Form): readonly Field[] {
-  const parts = partsOf(form, form)
-  const names = new Set(parts.flatMap(({ properties = {} }) => Object.keys(properties)))
-  return [...names].map(name => {
-    const shapes = parts.flatMap(({ properties }) => partsOf(properties?.[name] ?? {}, form))
-    return {
-      name,
-      types: [...new Set(shapes.flatMap(({ type = [] }) => type))],
-      choices: shapes.flatMap(one => one.enum ?? (one.const === undefined ? [] : [one.const])),
-      isRequired: (form as Shape).required?.includes(name) === true,
-      shape: Object.assign({}, ...shapes.toReversed()) as Shape,
-    }
+  let nested = 0
+  const list = (schemas: readonly Schema[], prefix: string, above: readonly Schema[]): readonly Field[] =>
+    listedFields(schemas).flatMap(name => {
+      if (prefix !== '' && ++nested > NESTED_FIELDS_MAX) return []
+      const own = fieldSchemas(form, schemas, name)
+      // A nested field is needed only when its object is given.
+      const isRequired = prefix === '' && [form['required']].flat().includes(name)
+      const isRecursive = own.some(one => above.includes(one))
+      const inner = isRecursive ? [] : list(own, `${prefix}${name}.`, [...above, ...own])
+      return [fieldOf(prefix + name, own, isRequired), ...inner]
+    })
+  const top = applicableSchemas(form, [form])
+  return list(top, '', top)
+}
+
+function fieldOf(name: string, shapes: readonly Shape[], isRequired = false): Field {
+  return {
+    name,
+    types: [...new Set(shapes.flatMap(({ type = [] }) => type))],
+    choices: shapes.flatMap(one => one.enum ?? (one.const === undefined ? [] : [one.const])),
+    isRequired,
+    shape: Object.assign({}, ...shapes.toReversed()) as Shape,
+  }
+}
+
+/**
+ * The values of `KEY=VALUE` entries and of `KEY=PATH#OUTPUT` references. The form decides each type: `version=16` is a
+ * string where the form takes strings. `server.retention=30d` sets a nested field.
+ */
+export function chosenIn(form: Form, entries: readonly string[], from: readonly string[] = []): Values {
+  const settings = [
+    ...Object.entries(typedEntries(entries, true)).map(([key, text]) => {
+      const path = pathOf(form, key)
+      return { key, path, value: valueFor(fieldOf(key, path.at(-1)?.schemas ?? []), String(text)) }
+    }),
+    ...Object.entries(typedEntries(from, true)).map(([key, text]) => ({
+      key,
+      path: pathOf(form, key),
+      value: referenceOf(key, String(text)),
+    })),
+  ].toSorted((a, b) => a.path.length - b.path.length)
+  const places = new Set<string>()
+  let chosen: Values = {}
+  for (const { key, path, value } of settings) {
+    const place = JSON.stringify(path.map(({ name }) => name))
+    if (places.has(place)) throw new KonorError('KONOR_CLI_USAGE', `${key} is given twice: which is it?`)
+    places.add(place)
+    chosen = withValue(chosen, path, key, value)
+  }
+  return chosen
+}
+
+/** The `KEY=VALUE` entries of an earlier order that the new one leaves out. */
+export function droppedEntries(before: Values, chosen: Values, prefix = ''): readonly string[] {
+  return Object.entries(before).flatMap(([name, value]) => {
+    if (!Object.hasOwn(chosen, name)) return [`${prefix}${name}=${JSON.stringify(value)}`]
+    const now = chosen[name]
+    return isObject(value) && isObject(now) ? droppedEntries(value, now, `${prefix}${name}.`) : []
   })
 }
 
-/** A shape with those that it is made of. `seen` ends a `$ref` that leads back to itself. */
-function partsOf(shape: Shape, form: Shape, seen = new Set<Shape>()): readonly Shape[] {
-  if (seen.has(shape)) return []
-  seen.add(shape)
-  const { $ref, allOf = [], anyOf = [], oneOf = [] } = shape
-  const named = $ref === undefined ? [] : [form.$defs?.[$ref.replace('#/$defs/', '')] ?? {}]
-  return [shape, ...[...named, ...allOf, ...anyOf, ...oneOf].flatMap(part => partsOf(part, form, seen))]
+/** Central checks whether the output exists. */
+function referenceOf(key: string, text: string): unknown {
+  const reference = { [OUTPUT_KEY]: text }
+  const [problem] = referencesIn({ [key]: reference }).problems
+  if (problem === undefined) return reference
+  throw new KonorError('KONOR_CLI_USAGE', `--from ${key}: ${problem.message}`)
 }
 
-/** `KEY=VALUE…` as the form wants them: `version=16` is a text where the form has texts there. */
-export function chosenIn(form: Form, entries: readonly string[]): Record<string, unknown> {
-  const fields = fieldsOf(form)
-  const chosen = Object.entries(typedEntries(entries, true)).map(([key, text]) => {
-    const field = fields.find(({ name }) => name === key)
-    return [key, field === undefined ? typedValue(String(text)) : valueFor(field, String(text))]
-  })
-  return Object.fromEntries(chosen)
+/**
+ * Splits a key at its dots, as far as the form has objects there. The longest listed name wins, so a field with dots in
+ * its own name needs no escape. A top-level key that starts with no listed field stays whole.
+ */
+function pathOf(form: Form, key: string): readonly Segment[] {
+  const path: Segment[] = []
+  let rest = key.split(SEPARATOR).map(name => name.replaceAll('\\.', '.'))
+  if (rest.length > VALUE_DEPTH_MAX)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `${key.slice(0, 80)}: expected at most ${VALUE_DEPTH_MAX} dotted names`,
+    )
+  while (rest.length > 0) {
+    const parent = path.at(-1)?.schemas ?? applicableSchemas(form, [form])
+    const listed = listedFields(parent)
+    const prefixes = rest.map((_, index) => rest.slice(0, index + 1).join('.'))
+    const fits = (name: string): boolean =>
+      name === prefixes.at(-1) || takesObject(fieldSchemas(form, parent, name))
+    const longest = prefixes.findLastIndex(name => listed.includes(name) && fits(name))
+    const isMapKey = path.length > 0 && fits(prefixes[0] ?? '')
+    const end = longest >= 0 ? longest : isMapKey ? 0 : rest.length - 1
+    const name = prefixes[end] ?? ''
+    if (name === '') throw new KonorError('KONOR_CLI_USAGE', `${key}: expected a name on each side of a dot`)
+    path.push({ name, schemas: fieldSchemas(form, parent, name) })
+    rest = rest.slice(end + 1)
+  }
+  return path
+}
+
+function takesObject(schemas: readonly Schema[]): boolean {
+  const { types, choices } = fieldOf('', schemas)
+  return types.includes('object') || (types.length === 0 && choices.length === 0)
+}
+
+/** An object that is not given yet starts from its default, so that setting one field keeps the others. */
+function withValue(
+  values: Values,
+  [first, ...rest]: readonly Segment[],
+  key: string,
+  value: unknown,
+): Values {
+  if (first === undefined) return values
+  const { name, schemas } = first
+  if (rest.length === 0) return { ...values, [name]: value }
+  const { default: preset } = fieldOf(name, schemas).shape
+  const inner = Object.hasOwn(values, name) ? (values[name] ?? {}) : isObject(preset) ? preset : {}
+  if (!isObject(inner))
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `cannot set ${key}: ${name} already has a value that is not an object`,
+    )
+  return { ...values, [name]: withValue(inner, rest, key, value) }
+}
+
+function isObject(value: unknown): value is Values {
+  return isSchema(value) && !Object.hasOwn(value, OUTPUT_KEY)
 }
 
 function valueFor({ types, choices, shape }: Field, text: string): unknown {

@@ -3,13 +3,12 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { DeploymentView, OfferView } from '../../control/deployment-views.ts'
 import type { JobView } from '../../control/views.ts'
-import { OUTPUT_KEY, referencesIn } from '../../manifest/output-references.ts'
 import { deploymentDocument } from '../../manifest/documents-in.ts'
 import { tellWarnings } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { finishWrite } from '../follow-job.ts'
-import { chosenIn } from '../offer-form.ts'
+import { chosenIn, droppedEntries } from '../offer-form.ts'
 import { openSession } from '../session.ts'
 import { catalog, deployments } from '../things/deployments.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
@@ -37,7 +36,10 @@ export function declareDeploy(program: Command): void {
     )
     .argument('<offer>', 'as konor get catalog lists it')
     .argument('<path>', 'of the deployment, and of the ConfigSet with its outputs')
-    .argument('[entries...]', "KEY=VALUE for the fields of the offer's form")
+    .argument(
+      '[entries...]',
+      "KEY=VALUE for the fields of the offer's form; server.retention=30d sets a nested field",
+    )
     .option('--from <key=path#output>', 'a field gets an output of another deployment; repeatable', repeated)
     .option('--for <group...>', 'groups whose processes get what it gives out')
     .option('--prefix <text>', 'stands before the name of each output')
@@ -78,7 +80,7 @@ async function deploy(
   const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
   // `--for shop size=small`: the flag takes all words behind it, and no name has a `=`.
   const strays = [...(options.for ?? []), ...(options.share ?? [])].filter(word => word.includes('='))
-  const chosen = withReferences(chosenIn(offer.form, [...entries, ...strays]), options.from ?? [])
+  const chosen = chosenIn(offer.form, [...entries, ...strays], options.from)
   const document = deploymentDocument({
     path,
     labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },
@@ -90,9 +92,8 @@ async function deploy(
     prefix: options.prefix ?? before?.prefix,
     upgrade: options.upgrade ?? before?.upgrade,
   })
-  for (const [key, value] of Object.entries(before?.with ?? {}))
-    if (!Object.hasOwn(chosen, key))
-      io.note(`warning: ${key}=${JSON.stringify(value)} was chosen before, and is not in this order`)
+  for (const entry of droppedEntries(before?.with ?? {}, chosen))
+    io.note(`warning: ${entry} was chosen before, and is not in this order`)
   if (session.format === 'yaml') {
     await session.print({ data: document, names: [], text: () => '' })
     return io.note('nothing was ordered; order this with: konor apply -f FILE')
@@ -109,19 +110,6 @@ async function deploy(
 
 function repeated(one: string, before: readonly string[] = []): readonly string[] {
   return [...before, one]
-}
-
-/** `KEY=PATH#OUTPUT` each. Whether there is such an output is for central to say. */
-function withReferences(chosen: Record<string, unknown>, from: readonly string[]): Record<string, unknown> {
-  const references = Object.entries(typedEntries(from, true)).map(([key, text]) => {
-    const reference = { [OUTPUT_KEY]: String(text) }
-    const [problem] = referencesIn({ [key]: reference }).problems
-    if (problem !== undefined) throw new KonorError('KONOR_CLI_USAGE', `--from ${key}: ${problem.message}`)
-    if (Object.hasOwn(chosen, key))
-      throw new KonorError('KONOR_CLI_USAGE', `${key} is given twice: which is it?`)
-    return [key, reference] as const
-  })
-  return { ...chosen, ...Object.fromEntries(references) }
 }
 
 function namesIn(words: readonly string[] | undefined): readonly string[] | undefined {
