@@ -27,6 +27,7 @@ import { declareJournal } from './verbs/journal.ts'
 import { declareKey } from './verbs/key.ts'
 import { declareLogin, declareLogout } from './verbs/login.ts'
 import { declareNode } from './verbs/node.ts'
+import { declareOffer } from './verbs/offer.ts'
 import { declarePlan } from './verbs/plan.ts'
 import { declarePolicy } from './verbs/policy.ts'
 import { declareRead } from './verbs/read.ts'
@@ -63,7 +64,7 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareDelete,
     declareRequest,
   ],
-  'Order infrastructure:': [declareDeploy, declareSource],
+  'Order infrastructure:': [declareDeploy, declareOffer, declareSource],
   'Look at what runs:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
   'Steer or stop a change:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
   'Use configuration on a node:': [declareRead, declareRun],

@@ -112,6 +112,7 @@ export const ENGINE_ROOM = {
 /** Packages that one folder alone may know, so that replacing one is a change in one place. */
 export const DOORS: Readonly<Record<string, string>> = {
   '@openfeature/server-sdk': 'agent/openfeature',
+  '@cdktn/hcl2json': 'runtime/cli/offer-init',
   '@fastify/swagger': 'runtime/api',
   '@hyperswarm/secret-stream': 'runtime/links',
   '@marcbachmann/cel-js': 'runtime/manifest',

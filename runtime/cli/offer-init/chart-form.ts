@@ -1,0 +1,84 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { LineCounter, parseDocument } from 'yaml'
+import type { Schema } from '../../manifest/json-schema.ts'
+import { VALUE_DEPTH_MAX } from '../../manifest/manifest-bounds.ts'
+import { isSchema } from '../../manifest/schema-parts.ts'
+import { ChartSchema } from './chart-schema.ts'
+import { type DerivedForm, described, invalidFile, readJsonFile, readModuleFile } from './derived-form.ts'
+import { isSmallEnough } from './form-size.ts'
+
+/** Levels of JSON in the form, tried in turn until the form fits into an offer. */
+const DEPTHS = [22, 14, 10, 8, 6, 4, 2]
+/** Maps whose keys in `values.yaml` are examples, not a complete list. */
+const FREE_FORM = /(annotations|labels|selector|resources|securityContext|env|envVars)$/i
+
+/** Derives a form from a chart's `values.schema.json`, or else from its `values.yaml`. */
+export function chartForm(folder: string): DerivedForm {
+  const [schemaFile, valuesFile] = [join(folder, 'values.schema.json'), join(folder, 'values.yaml')]
+  const values = existsSync(valuesFile) ? readYamlMap(valuesFile) : {}
+  const { description: about } = described(readYamlMap(join(folder, 'Chart.yaml'))['description'])
+  const hasSchema = existsSync(schemaFile)
+  const source = hasSchema ? readJsonFile(schemaFile) : schemaOfValue('', values, VALUE_DEPTH_MAX)
+  if (!isSchema(source)) throw invalidFile(schemaFile, 'expected a JSON Schema object')
+  const schema = new ChartSchema(source)
+  for (const depth of DEPTHS) {
+    const form = schema.form(values, depth)
+    if (form === undefined || (!isSmallEnough(form) && depth !== DEPTHS.at(-1))) continue
+    const origin = hasSchema
+      ? []
+      : ['The chart has no values.schema.json. The types are inferred from values.yaml.']
+    return { form, ...(about !== undefined && { about }), notes: [...origin, ...notesOf(schema)] }
+  }
+  throw invalidFile(hasSchema ? schemaFile : valuesFile, 'it has too many top-level fields for a form')
+}
+
+function notesOf({ secrets, unresolved, isCut }: ChartSchema): readonly string[] {
+  const listed = (paths: ReadonlySet<string>, ...heading: readonly string[]): readonly string[] =>
+    paths.size === 0 ? [] : [...heading, ...[...paths].map(path => `  ${path}`)]
+  return [
+    ...listed(
+      secrets,
+      'These password fields are not in the form, because orders are stored in plain text. Use the',
+      "chart's setting for an existing Secret, or add the field and pass a sealed output with --from:",
+    ),
+    ...listed(unresolved, 'These fields take any value, because their $ref is remote or recursive:'),
+    ...(isCut ? ['The whole schema is too large for an offer. The deepest objects take any field.'] : []),
+  ]
+}
+
+/** Reads YAML as Helm does: version 1.1, where `yes` is true, but without dates and base-60 numbers. */
+function readYamlMap(file: string): Schema {
+  const lineCounter = new LineCounter()
+  const document = parseDocument(readModuleFile(file), {
+    schema: 'yaml-1.1',
+    customTags: tags =>
+      tags.filter(
+        tag => typeof tag === 'string' || (tag.format !== 'TIME' && !tag.tag.endsWith(':timestamp')),
+      ),
+    uniqueKeys: false,
+    logLevel: 'error',
+    lineCounter,
+  })
+  // The parser's message may quote a password.
+  const [error] = document.errors.filter(({ code }) => code !== 'MULTIPLE_DOCS')
+  if (error !== undefined)
+    throw invalidFile(`${file}:${lineCounter.linePos(error.pos[0]).line}`, `invalid YAML (${error.code})`)
+  let value: unknown
+  try {
+    value = JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }) ?? {}))
+  } catch {
+    throw invalidFile(file, 'it has an alias that is unknown, recursive or used too often')
+  }
+  if (isSchema(value)) return value
+  throw invalidFile(file, 'expected a YAML map')
+}
+
+function schemaOfValue(name: string, value: unknown, depth: number): Schema {
+  if (value === null) return {}
+  if (Array.isArray(value)) return { type: 'array' }
+  if (!isSchema(value)) return { type: typeof value }
+  const fields = FREE_FORM.test(name) || depth === 0 ? [] : Object.entries(value)
+  const properties = fields.map(([key, inner]) => [key, schemaOfValue(key, inner, depth - 1)])
+  return { type: 'object', properties: Object.fromEntries(properties) }
+}

@@ -1,0 +1,77 @@
+import { statSync } from 'node:fs'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { OFFER_BYTES_MAX } from '../../kinds/offer/offer.ts'
+import type { Schema } from '../../manifest/json-schema.ts'
+import { OUTPUT_KEY } from '../../manifest/output-references.ts'
+import { isTooDeep } from '../../manifest/read-json.ts'
+import { misfitsOf } from '../../manifest/value-schema.ts'
+import { readText } from '../text-file.ts'
+
+/** The longest default, as JSON. Central copies defaults into each order, and the engine has its own anyway. */
+const DEFAULT_LENGTH_MAX = 1_024
+
+/** What `konor offer init` finds in a folder. */
+export interface DerivedForm {
+  readonly form: Schema
+  readonly about?: string
+  /** Comment lines for the author of the offer. */
+  readonly notes: readonly string[]
+}
+
+/** Reads a file of a module or chart. */
+export function readModuleFile(file: string): string {
+  const found = statSync(file, { throwIfNoEntry: false })
+  if (found !== undefined && (!found.isFile() || found.size > OFFER_BYTES_MAX))
+    throw invalidFile(file, `expected a regular file of at most ${OFFER_BYTES_MAX / 2 ** 20} MiB`)
+  return readText(file, 'the module')
+}
+
+export function readJsonFile(file: string): unknown {
+  const text = readModuleFile(file)
+  if (isTooDeep(text)) throw invalidFile(file, 'its lists and objects are nested too deeply')
+  try {
+    return JSON.parse(text)
+  } catch (thrown) {
+    // The parser's message quotes the file, which may hold a password.
+    const [, offset] = /position (\d+)/.exec((thrown as Error).message) ?? []
+    const line = offset === undefined ? '' : `:${text.slice(0, Number(offset)).split('\n').length}`
+    throw invalidFile(file + line, 'expected valid JSON')
+  }
+}
+
+export function invalidFile(place: string, why: string): KonorError {
+  return new KonorError('KONOR_CLI_FILE_UNREADABLE', `${place}: ${why}`, {
+    help: 'Correct that, and run the command again.',
+  })
+}
+
+/** Adds a default where it fits the schema and a manifest can carry it unchanged. */
+export function withDefault(schema: Schema, value: unknown): Schema {
+  const isUsable =
+    value !== undefined &&
+    isPortable(value) &&
+    JSON.stringify(value).length <= DEFAULT_LENGTH_MAX &&
+    fits(schema, value)
+  return isUsable ? { ...schema, default: value } : schema
+}
+
+export function fits(
+  { description: _description, title: _title, ...schema }: Schema,
+  value: unknown,
+): boolean {
+  return misfitsOf({ properties: { value: schema } }, { value: value as null }, {}).length === 0
+}
+
+/** False for numbers that lost digits when they were parsed, and for objects that central reads as a reference. */
+export function isPortable(value: unknown): boolean {
+  if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  if (typeof value === 'string') return value.isWellFormed()
+  if (typeof value !== 'object' || value === null) return true
+  return !Object.hasOwn(value, OUTPUT_KEY) && Object.values(value).every(isPortable)
+}
+
+/** A description on one line, as the catalog's table shows it. */
+export function described(text: unknown): { readonly description?: string } {
+  const description = typeof text === 'string' ? text.replaceAll(/\s+/g, ' ').trim().toWellFormed() : ''
+  return description === '' ? {} : { description }
+}
