@@ -1,15 +1,20 @@
-import { setTimeout } from 'node:timers/promises'
 import type { ApplyLine } from './cluster-engine.ts'
-import { Cluster, type Ran, refusalOf, type Run } from './cluster.ts'
-import { conflictsOf, placed, refuseForeign, type Step } from './compare.ts'
-import { flagsOf, objectsOf, rendered, revisionsOf, revisionText, unlock } from './helm-release.ts'
+import { Cluster, MANAGED_FIELDS, refusalOf, type Run } from './cluster.ts'
+import { conflictsOf, refuseForeign, type Step } from './compare.ts'
+import { blockingConflicts, claimSharedFields, type Contested, releaseFields } from './field-managers.ts'
+import { HelmApply } from './helm-apply.ts'
 import { addressOf, failure, idOf, type KubeObject, refOf } from './objects.ts'
-import { unready, type Wait } from './readiness.ts'
-import { conflictsText } from './refusals.ts'
-import { LOOK_MS_MAX, LOOK_MS_MIN, Waiting } from './waiting.ts'
-import { type HelmWork, look, readState, type Work, writeState } from './work.ts'
+import { type Awaited, unready, type Wait } from './readiness.ts'
+import { type Conflict, conflictsIn, conflictsText } from './refusals.ts'
+import { expansionPatch } from './volume-claims.ts'
+import { Waiting } from './waiting.ts'
+import { type HelmWork, look, readState, STALE, stepsOf, type Work, writeState } from './work.ts'
 
-const STALE = 'it has changed since the plan was made: retry makes a new one'
+/** Fields of an object that the apply takes from other field managers. */
+interface Takeover {
+  readonly object: KubeObject
+  readonly fields: readonly string[]
+}
 
 /** Carries out a saved plan, and nothing else. Killed at any point, it leaves what the next plan can see. */
 export class Apply {
@@ -17,10 +22,13 @@ export class Apply {
   readonly #run: Run
   readonly #cluster: Cluster
   readonly #waiting: Waiting
+  /** As in the plan, but with the names that Helm has given to objects whose names vary. */
+  #awaited: readonly Awaited[]
 
   constructor(work: Work, run: Run, stop: AbortSignal, print: (line: ApplyLine) => void) {
     this.#work = work
     this.#run = run
+    this.#awaited = work.awaited
     this.#cluster = new Cluster(work.kubectl, run)
     this.#waiting = new Waiting(work.timeoutMs, stop, print)
   }
@@ -32,42 +40,129 @@ export class Apply {
 
   async #carryOut(): Promise<void> {
     const work = this.#work
-    const { steps, helm, awaited } = work
-    const those = (action: Step['action']) => steps.filter(one => one.action === action)
-    const staying = awaited.map(({ object }) => object)
+    const { steps, helm, record } = work
+    const release = helm && this.#helmApply(helm)
+    // The flag of an adoption lasts for one order. Without this entry a retry would install a second release.
+    if (helm?.adoption !== undefined && (await readState(work.stateFile)).objects.length === 0)
+      await writeState(work, { ...record, objects: [], isAdopting: true })
+    const newest = await release?.refuseStale()
     await this.#refuseStale()
-    await writeState(work, [...(await readState(work.stateFile)).objects, ...staying])
+    const takeovers = await this.#refuseConflicts()
+    await release?.adopt(newest)
+    await this.#noteObjects()
     if (work.isNamespaceNew) await this.#makeNamespace()
-    if (helm === undefined)
+    await this.#takeFields(takeovers)
+    await this.#expandClaims()
+    if (helm === undefined || (helm.first === 'nothing' && helm.upgrade === null))
       for (const step of steps.filter(one => one.action !== 'destroy')) await this.#make(step)
-    else await this.#release(helm, those('replace'))
+    else await release?.run()
+    await this.#claimFields()
     // What takes the place of an object is ready before that goes.
     await this.#waiting.until(() => this.#waits())
-    await this.#remove(those('destroy'))
-    await writeState(work, staying)
+    await this.#remove(stepsOf(work, 'destroy'))
+    await writeState(work, { ...record, objects: this.#objects() })
   }
 
-  /** A plan may have waited at the gate for days. A conflict is found here too, before anything has changed. */
+  #helmApply(helm: HelmWork): HelmApply {
+    return new HelmApply(helm, {
+      work: this.#work,
+      run: this.#run,
+      cluster: this.#cluster,
+      waiting: this.#waiting,
+      apply: object => this.#apply(object),
+      remove: steps => this.#remove(steps),
+      waits: () => this.#waits(),
+      expect: awaited => {
+        this.#awaited = awaited
+        return this.#noteObjects()
+      },
+    })
+  }
+
+  /** Records what the apply may create, before it does. */
+  async #noteObjects(): Promise<void> {
+    const { isAdopting: _isAdopting, ...state } = await readState(this.#work.stateFile)
+    const { record, steps, awaited } = this.#work
+    const started = new Set(
+      steps.filter(({ action }) => action !== 'change').map(({ object }) => idOf(object)),
+    )
+    const untouched = new Set(awaited.map(({ object }) => idOf(object)).filter(id => !started.has(id)))
+    const jobs = this.#awaited.filter(
+      ({ object, expires }) => expires === true && !untouched.has(idOf(object)),
+    )
+    await writeState(this.#work, {
+      ...state,
+      ...(record?.release !== undefined && { release: record.release }),
+      objects: [...state.objects, ...this.#objects()],
+      unfinishedJobs: [
+        ...new Set([...(state.unfinishedJobs ?? []), ...jobs.map(({ object }) => idOf(object))]),
+      ],
+    })
+  }
+
+  /** A plan may have waited at the gate for days. */
   async #refuseStale(): Promise<void> {
     const { steps, owner } = this.#work
     const live = await this.#cluster.get(steps.map(({ object }) => object))
     refuseForeign(owner, live.values())
-    for (const { object, action, uid, hasConflicts } of steps) {
+    for (const { object, action, uid } of steps) {
       const now = live.get(idOf(object))?.metadata.uid
       if (now !== uid && (now !== undefined || action === 'change'))
         throw failure({ address: this.#address(object), summary: STALE })
-      if (hasConflicts === true)
-        this.#refuseConflicts(object, await this.#cluster.dryRun([object], owner.manager))
     }
   }
 
-  #refuseConflicts(object: KubeObject, ran: Ran): void {
-    const conflicts = conflictsOf(this.#work.owner, ran)
+  /** Fails on a conflict before anything has changed. Returns the fields that the plan may take from other managers. */
+  async #refuseConflicts(): Promise<readonly Takeover[]> {
+    const { steps, owner } = this.#work
+    // A plan that an older version saved has no `contested`.
+    const contested: readonly Contested[] =
+      this.#work.contested ??
+      steps.filter(one => 'hasConflicts' in one).map(({ object }) => ({ object, forced: [] }))
+    const takeovers: Takeover[] = []
+    for (const one of contested) {
+      const conflicts = conflictsOf(owner, await this.#cluster.dryRun([one.object], owner.manager))
+      this.#failOn(one.object, await blockingConflicts(this.#cluster, owner, one, conflicts))
+      takeovers.push({ object: one.object, fields: conflicts.flatMap(({ fields }) => fields) })
+    }
+    return takeovers
+  }
+
+  #failOn(object: KubeObject, conflicts: readonly Conflict[]): void {
     if (conflicts.length === 0) return
     const summary = `conflict: ${conflictsText(conflicts)}`
     const detail =
-      'Nothing is forced. Remove that field from the object or from the offer, or order the same value'
+      'To keep that value, order it. To overwrite it, repeat the order with konor deploy --force-conflicts'
     throw failure({ address: this.#address(object), summary, detail })
+  }
+
+  async #takeFields(takeovers: readonly Takeover[]): Promise<void> {
+    for (const { object, fields } of takeovers)
+      for (const live of (await this.#cluster.get([object], [MANAGED_FIELDS])).values())
+        await releaseFields(this.#cluster, this.#work.owner, live, fields)
+  }
+
+  /** No value changes here, so a failure does not fail the apply. The next apply tries again. */
+  async #claimFields(): Promise<void> {
+    const { owner, reapplied = [] } = this.#work
+    if (reapplied.length > 0) await this.#cluster.apply(reapplied, owner.manager)
+    try {
+      for (const live of (await this.#cluster.get(this.#objects(), [MANAGED_FIELDS])).values())
+        await claimSharedFields(this.#cluster, owner, live)
+    } catch (thrown) {
+      this.#waiting.say(
+        `warning: fields stay shared with another field manager: ${(thrown as Error).message}`,
+      )
+    }
+  }
+
+  async #expandClaims(): Promise<void> {
+    for (const expansion of this.#work.expansions ?? []) {
+      const address = this.#address(expansion.claim)
+      this.#waiting.say(`expand ${address} to ${expansion.storage}`)
+      const ran = await this.#cluster.patch(expansion.claim, expansionPatch(expansion))
+      if (ran.code !== 0) throw refusalOf('kubectl patch', ran, address)
+    }
   }
 
   /** Deployments side by side share it, so another one may just have made it, and none deletes it. */
@@ -83,9 +178,7 @@ export class Apply {
     const address = this.#address(object)
     if (action === 'replace') await this.#remove([step])
     this.#waiting.say(`${action === 'change' ? 'change' : 'add'} ${address}`)
-    const ran = await this.#cluster.apply([object], this.#work.owner.manager)
-    this.#refuseConflicts(object, ran)
-    if (ran.code !== 0) throw refusalOf('kubectl apply', ran, address)
+    await this.#apply(object)
     if (object.kind !== 'CustomResourceDefinition') return
     await this.#waiting.until(async () => {
       const wait = unready((await this.#cluster.get([object])).get(idOf(object)) ?? refOf(object), [])
@@ -94,54 +187,13 @@ export class Apply {
     this.#cluster.forgetKinds()
   }
 
-  async #release(
-    { file, release, seen, first, upgrade }: HelmWork,
-    replaced: readonly Step[],
-  ): Promise<void> {
-    const { owner, awaited } = this.#work
-    const address = `release/${release}`
-    const [newest] = await revisionsOf(this.#cluster, release, owner.home)
-    if (revisionText(newest) !== seen) throw failure({ address, summary: STALE })
-    if (first === 'unlock' && newest !== undefined) {
-      this.#waiting.say(`note revision ${newest.number} of ${address} as failed`)
-      await unlock(this.#cluster, newest)
-    }
-    if (first === 'uninstall') {
-      this.#waiting.say(`helm uninstall ${release}`)
-      const args = [
-        'uninstall',
-        release,
-        `--namespace=${owner.home}`,
-        '--cascade=foreground',
-        this.#timeLeft(),
-      ]
-      const ran = await this.#run(file, args)
-      if (ran.code !== 0) throw refusalOf('helm uninstall', ran, address)
-    }
-    if (upgrade === null) return
-    if (first === 'uninstall') await this.#remove(replaced)
-    // Helm renders the chart once more, and a chart that looks into the cluster may have other objects by now.
-    const now = await placed(this.#cluster, owner, objectsOf(await rendered(this.#run, file, upgrade)))
-    const ids = (objects: readonly KubeObject[]): string => objects.map(idOf).sort().join()
-    if (ids(now) !== ids(awaited.map(({ object }) => object))) throw failure({ address, summary: STALE })
-    if (first !== 'uninstall') await this.#remove(replaced)
-    const { wait } = await flagsOf(this.#run, file)
-    this.#waiting.say(`helm upgrade --install ${release}`)
-    await this.#watch(this.#run(file, [...upgrade, ...wait, this.#timeLeft()]), address)
-  }
-
-  /** Helm does not say what it waits for, so the cluster is asked. Its notes may hold passwords, and are not shown. */
-  async #watch(running: Promise<Ran>, address: string): Promise<void> {
-    const waits = () => this.#waits().catch(() => [])
-    let ran: Ran | undefined
-    for (let pauseMs = 5 * LOOK_MS_MIN; ran === undefined; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
-      ran = await Promise.race([running, setTimeout(pauseMs, undefined, { ref: false })])
-      if (ran === undefined) this.#waiting.tell(await waits())
-    }
-    if (ran.code === 0) return
-    const reasons = (await waits()).filter(({ isAbsent }) => isAbsent !== true)
-    const { diagnostics } = refusalOf('helm upgrade', ran, address)
-    throw failure(...diagnostics, ...reasons.map(({ address, why }) => ({ address, summary: why })))
+  async #apply(object: KubeObject): Promise<void> {
+    const { owner } = this.#work
+    let ran = await this.#cluster.apply([object], owner.manager)
+    this.#failOn(object, conflictsOf(owner, ran))
+    // The server counts the client-side updates of Helm as another manager, although the name is the same.
+    if (conflictsIn(ran.stderr).length > 0) ran = await this.#cluster.apply([object], owner.manager, true)
+    if (ran.code !== 0) throw refusalOf('kubectl apply', ran, this.#address(object))
   }
 
   /** In the foreground: an object is gone only after all that it has made. */
@@ -153,10 +205,12 @@ export class Apply {
     for (const { object } of steps) this.#waiting.say(`destroy ${this.#address(object)}`)
     const there = await left()
     if (there.length === 0) return
-    await this.#cluster.must(
-      ['delete', '--cascade=foreground', '--wait=false', '--ignore-not-found'],
-      there.map(refOf),
-    )
+    const orphaning = new Set(steps.filter(one => one.keepsDependents).map(({ uid }) => uid))
+    for (const cascade of ['orphan', 'foreground']) {
+      const some = there.filter(one => orphaning.has(one.metadata.uid) === (cascade === 'orphan'))
+      const args = ['delete', `--cascade=${cascade}`, '--wait=false', '--ignore-not-found']
+      if (some.length > 0) await this.#cluster.must(args, some.map(refOf))
+    }
     await this.#waiting.until(async () =>
       (await left()).map(one => ({
         address: this.#address(one),
@@ -166,16 +220,16 @@ export class Apply {
   }
 
   async #waits(): Promise<readonly Wait[]> {
-    const { waits, secrets } = await look(this.#cluster, this.#work)
+    const { waits, secrets } = await look(this.#cluster, { ...this.#work, awaited: this.#awaited })
     this.#waiting.secrets.add(secrets)
     return waits
   }
 
-  #address(object: KubeObject): string {
-    return addressOf(object, this.#work.owner.home)
+  #objects(): readonly KubeObject[] {
+    return this.#awaited.map(({ object }) => object)
   }
 
-  #timeLeft(): string {
-    return `--timeout=${Math.max(1, Math.ceil(this.#waiting.leftMs() / 1_000))}s`
+  #address(object: KubeObject): string {
+    return addressOf(object, this.#work.owner.home)
   }
 }

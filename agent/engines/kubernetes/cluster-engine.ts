@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import type { Diagnostic, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Diagnostic, PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import { readIfThere } from '../engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, lastWords, type Workplace } from '../engine.ts'
 import { Secrets } from '../secrets.ts'
@@ -19,7 +19,7 @@ import {
   refOf,
   secretsIn,
 } from './objects.ts'
-import { sourcesOf } from './outputs.ts'
+import { checkSources, sourcesOf } from './outputs.ts'
 import { look, readState, type State, type Work } from './work.ts'
 
 const APPLY_PROGRAM = fileURLToPath(new URL('./apply-main.js', import.meta.url))
@@ -45,10 +45,17 @@ export interface Planning {
   readonly seen: (objects: Iterable<KubeObject>) => void
 }
 
-export interface Planned extends Pick<Work, 'owner' | 'steps' | 'awaited' | 'helm'> {
+export interface Planned extends Pick<
+  Work,
+  'owner' | 'steps' | 'contested' | 'expansions' | 'reapplied' | 'record' | 'awaited' | 'helm'
+> {
   /** Changes of what is no object. */
   readonly others?: readonly ResourceChange[]
-  readonly notes: readonly string[]
+  readonly notes: readonly PlanNote[]
+  /** Replaces `outputs` of the offer, where the engine has resolved the names. */
+  readonly outputs?: Readonly<Record<string, string>>
+  /** The objects of Helm hooks. An output may be read from one. */
+  readonly hooks?: readonly KubeObject[]
 }
 
 /** A line of the program that applies. */
@@ -74,6 +81,7 @@ export function clusterEngine(
       try {
         const state = await readState(stateFile)
         const planned = await plan({ place, isDestroy, cluster, run: runIn(place), names, state, seen })
+        const { hooks: _hooks, outputs = options.outputs ?? {}, ...saved } = planned
         const objects = planned.awaited.map(({ object }) => object)
         const isHomeNeeded =
           planned.helm?.upgrade || objects.some(one => one.metadata.namespace === names.namespace)
@@ -81,20 +89,18 @@ export function clusterEngine(
           one => one.kind === 'Namespace' && one.metadata.name === names.namespace,
         )
         const work: Work = {
-          ...planned,
+          ...saved,
           kubectl,
           stateFile,
           timeoutMs: durationMs(options.timeout ?? timeout),
           isNamespaceNew:
             Boolean(isHomeNeeded) && !isHomeMade && !(await cluster.hasNamespace(names.namespace)),
           awaited: planned.awaited.map(one => ({ ...one, object: refOf(one.object) })),
-          sources: isDestroy ? [] : await sourcesOf(cluster, options.outputs ?? {}, objects, names),
+          sources: isDestroy ? [] : await sourcesOf(cluster, outputs, objects, names),
         }
         await writeFile(workFile(place), JSON.stringify(work), { mode: 0o600 })
         const made = await shown(cluster, work, planned, secretsIn(known))
-        // After a restore the objects may be there and the state not; a deletion would find nothing then.
-        const noted = new Set(state.objects.map(idOf))
-        return { ...made, isEmpty: made.isEmpty && objects.every(one => noted.has(idOf(one))) }
+        return { ...made, isEmpty: made.isEmpty && (isDestroy || isRecorded(work, state)) }
       } catch (thrown) {
         throw thrown instanceof EngineFailure ? covered(thrown, secretsIn(known)) : thrown
       }
@@ -129,6 +135,18 @@ export function clusterEngine(
   }
 }
 
+/** The runner skips the apply of an empty plan, so a plan is not empty while the state lacks something. */
+function isRecorded({ awaited, record, helm }: Work, state: State): boolean {
+  // After a restore the objects may be there and the state not; a deletion would find nothing then.
+  const noted = new Set(state.objects.map(idOf))
+  return (
+    awaited.every(({ object }) => noted.has(idOf(object))) &&
+    record?.inputs === state.inputs &&
+    helm?.adoption === undefined &&
+    (state.unfinishedJobs ?? []).length === 0
+  )
+}
+
 export interface ShownChange extends ResourceChange {
   readonly fields?: readonly string[]
 }
@@ -147,6 +165,11 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
   const changes: ShownChange[] = [
     ...(work.isNamespaceNew ? [{ address: `Namespace/${home}`, action: 'add' } as const] : []),
     ...(planned.others ?? []),
+    ...(work.expansions ?? []).map(({ claim, storage }) => ({
+      address: addressOf(claim, home),
+      action: 'change' as const,
+      why: `the volume grows to ${storage}`,
+    })),
     ...work.steps.map(({ action, object, why, fields = [] }) => ({
       address: addressOf(object, home),
       action,
@@ -157,11 +180,27 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
   const now = await look(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
   const waits = changes.length === 0 ? now.waits : []
   const lines = changes.flatMap(changeLines)
-  const all = [...lines, ...waits.map(({ address, why }) => `wait for ${address}: ${why}`), ...planned.notes]
+  const hooks = (planned.hooks ?? []).map(one => ({ ...one, metadata: { namespace: home, ...one.metadata } }))
+  const missing = work.sources.filter(({ name }) => !Object.hasOwn(now.outputs, name))
+  const notes: readonly PlanNote[] = [
+    ...planned.notes,
+    ...checkSources(missing, [...planned.awaited.map(({ object }) => object), ...hooks], home),
+    ...[...cluster.warnings].map(text => ({
+      kind: 'warning' as const,
+      text: `The API server warns: ${text}`,
+    })),
+  ]
+  const all = [
+    ...lines,
+    ...waits.map(({ address, why }) => `wait for ${address}: ${why}`),
+    ...notes.map(({ text }) => text),
+  ]
   return {
     changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
     isEmpty: changes.length === 0 && waits.length === 0,
     text: all.length === 0 ? '' : [`in the namespace ${home}:`, ...all].join('\n'),
+    notes,
+    outputNames: work.sources.map(({ name }) => name),
     secrets: [...new Set([...secrets, ...now.secrets])],
     makesSecrets: false,
   } satisfies EnginePlan

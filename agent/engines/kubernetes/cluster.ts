@@ -3,6 +3,8 @@ import { failure, groupOf, idOf, type KubeObject, refOf } from './objects.ts'
 import { withoutSecretData } from './refusals.ts'
 
 const REQUEST_TIMEOUT = '--request-timeout=60s'
+/** Without this flag kubectl leaves `metadata.managedFields` out. */
+export const MANAGED_FIELDS = '--show-managed-fields'
 
 export interface Ran {
   readonly code: number
@@ -24,6 +26,8 @@ export interface ApiKind {
 
 /** The cluster that the runner's kubeconfig names. kubectl speaks to it, since it knows every way to sign in. */
 export class Cluster {
+  /** The warnings of the API server in dry runs, such as those about deprecated fields. */
+  readonly warnings = new Set<string>()
   readonly #kubectl: string
   readonly #run: Run
   #discovered: Ran | undefined
@@ -75,10 +79,11 @@ export class Cluster {
   }
 
   /** Those of them that exist. */
-  async get(objects: readonly KubeObject[]): Promise<Live> {
+  async get(objects: readonly KubeObject[], flags: readonly string[] = []): Promise<Live> {
     const known = new Set((await this.served(objects)).map(idOf))
     const refs = objects.filter(one => known.has(idOf(one))).map(refOf)
-    const found = refs.length > 0 ? await this.must(['get', '--ignore-not-found', '--output=json'], refs) : []
+    const found =
+      refs.length > 0 ? await this.must(['get', '--ignore-not-found', '--output=json', ...flags], refs) : []
     return new Map(found.map(one => [idOf(one), one]))
   }
 
@@ -89,14 +94,26 @@ export class Cluster {
     throw refusalOf('kubectl get', ran)
   }
 
-  apply(objects: readonly KubeObject[], manager: string): Promise<Ran> {
-    return this.ask(['apply', '--server-side', `--field-manager=${manager}`, '--output=name'], objects)
+  apply(objects: readonly KubeObject[], manager: string, isForced = false): Promise<Ran> {
+    const args = ['apply', '--server-side', `--field-manager=${manager}`, '--output=name']
+    return this.ask([...args, `--force-conflicts=${isForced}`], objects)
   }
 
   /** What the server would make of them. `pastConflicts` shows that as if no other manager were in the way. */
-  dryRun(objects: readonly KubeObject[], manager: string, pastConflicts = false): Promise<Ran> {
+  async dryRun(objects: readonly KubeObject[], manager: string, pastConflicts = false): Promise<Ran> {
     const args = ['apply', '--server-side', `--field-manager=${manager}`, '--dry-run=server', '--output=json']
-    return this.ask([...args, `--force-conflicts=${pastConflicts}`], objects)
+    const ran = await this.ask([...args, MANAGED_FIELDS, `--force-conflicts=${pastConflicts}`], objects)
+    for (const [, text = ''] of ran.stderr.matchAll(/^Warning: (.*)/gm))
+      this.warnings.add(withoutSecretData(text))
+    return ran
+  }
+
+  /** Sends a JSON patch. The patch is on the command line, so it must not hold a secret. */
+  patch(object: KubeObject, operations: readonly object[], flags: readonly string[] = []): Promise<Ran> {
+    return this.ask(
+      ['patch', '--type=json', `--patch=${JSON.stringify(operations)}`, ...flags],
+      [refOf(object)],
+    )
   }
 }
 

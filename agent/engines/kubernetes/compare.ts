@@ -1,7 +1,8 @@
 import type { ChangeAction } from '../../../actors/vocabulary/engine-plan.ts'
 import { type Cluster, type Live, printed, type Ran, refusalOf } from './cluster.ts'
 import { addressOf, distinct, failure, groupOf, idOf, isSecret, type KubeObject, refOf } from './objects.ts'
-import { type Conflict, conflictsIn, conflictsText, immutableFieldsIn } from './refusals.ts'
+import { type Conflict, conflictsIn, immutableFieldsIn } from './refusals.ts'
+import { deletesClaims } from './volume-claims.ts'
 
 /** A longer value is not shown in a plan. It is not clipped either, since half a secret could not be covered. */
 const SHOWN_LENGTH_MAX = 120
@@ -19,7 +20,15 @@ export interface Step {
   readonly uid?: string | undefined
   readonly why?: string
   readonly fields?: readonly string[]
-  readonly hasConflicts?: boolean
+  /** The replaced object is deleted without its dependents, and its successor adopts them. */
+  readonly keepsDependents?: boolean
+}
+
+/** How the wanted objects differ from the live ones. */
+export interface Differences {
+  readonly steps: readonly Step[]
+  /** The conflicts with other field managers, by `idOf`. */
+  readonly conflicts: ReadonlyMap<string, readonly Conflict[]>
 }
 
 /** How the objects of one deployment are told from all others. */
@@ -39,11 +48,23 @@ export function owns({ annotations }: Owner, { metadata }: KubeObject): boolean 
 /** It does not say whose the object is: the reader may be of a team that must not know. */
 export function refuseForeign(owner: Owner, live: Iterable<KubeObject>): void {
   const foreign = [...live].filter(one => !owns(owner, one))
-  const marks = Object.entries({ ...owner.annotations, ...owner.labels }).map(pair => pair.join('='))
   const summary = 'it exists, and does not belong to this deployment'
-  const detail = `Remove it, or hand it over by marking it with ${marks.join(' ')}`
-  if (foreign.length > 0)
-    throw failure(...foreign.map(one => ({ address: addressOf(one, owner.home), summary, detail })))
+  const diagnostics = foreign.map(one => {
+    const { name, namespace } = one.metadata
+    const target = `${[one.kind, groupOf(one)].filter(Boolean).join('.')}/${name}`
+    const flags = `${namespace === undefined ? '' : ` --namespace=${namespace}`} --overwrite`
+    const commands = Object.entries({ annotate: owner.annotations, label: owner.labels })
+      .map(([verb, marks]) => [
+        verb,
+        Object.entries(marks)
+          .map(pair => pair.join('='))
+          .join(' '),
+      ])
+      .flatMap(([verb, marks]) => (marks ? [`kubectl ${verb} ${target}${flags} ${marks}`] : []))
+    const detail = `Remove it, or hand it over: ${commands.join(' && ')}`
+    return { address: addressOf(one, owner.home), summary, detail }
+  })
+  if (diagnostics.length > 0) throw failure(...diagnostics)
 }
 
 export function conflictsOf({ manager }: Owner, { stderr }: Ran): readonly Conflict[] {
@@ -76,7 +97,12 @@ export async function placed(cluster: Cluster, owner: Owner, objects: readonly K
 }
 
 /** What it takes to get from `live` to `wanted`, as the API server itself tells in a dry run. */
-export async function stepsTo(cluster: Cluster, owner: Owner, wanted: readonly KubeObject[], live: Live) {
+export async function stepsTo(
+  cluster: Cluster,
+  owner: Owner,
+  wanted: readonly KubeObject[],
+  live: Live,
+): Promise<Differences> {
   const lacking = new Set<string | undefined>()
   const absent = wanted.filter(one => !live.has(idOf(one)))
   for (const name of new Set(absent.flatMap(({ metadata }) => metadata.namespace ?? [])))
@@ -87,22 +113,34 @@ export async function stepsTo(cluster: Cluster, owner: Owner, wanted: readonly K
   const together = askable.length > 0 ? await cluster.dryRun(askable, owner.manager) : undefined
   const results = new Map((together?.code === 0 ? printed(together) : []).map(one => [idOf(one), one]))
   const steps: Step[] = []
+  const conflicts = new Map<string, readonly Conflict[]>()
+  const alone = async (object: KubeObject, before: KubeObject | undefined): Promise<Step | undefined> => {
+    const first = await cluster.dryRun([object], owner.manager)
+    const isContested = conflictsIn(first.stderr).length > 0
+    if (conflictsOf(owner, first).length > 0) conflicts.set(idOf(object), conflictsOf(owner, first))
+    return stepAfter(
+      isContested ? await cluster.dryRun([object], owner.manager, true) : first,
+      owner,
+      object,
+      before,
+    )
+  }
   for (const object of wanted) {
     const [before, after] = [live.get(idOf(object)), results.get(idOf(object))]
     const step =
       after === undefined && askable.includes(object)
-        ? await stepAlone(cluster, owner, object, before)
+        ? await alone(object, before)
         : stepOf(object, before, after)
     // What a controller wrote between the look and the dry run is no change of ours.
     const hasMoved =
       after !== undefined && after.metadata.resourceVersion !== before?.metadata.resourceVersion
     const sure =
       step?.action === 'change' && hasMoved
-        ? await stepAlone(cluster, owner, object, (await cluster.get([object])).get(idOf(object)))
+        ? await alone(object, (await cluster.get([object])).get(idOf(object)))
         : step
     if (sure !== undefined) steps.push(sure)
   }
-  return steps
+  return { steps, conflicts }
 }
 
 /** What the deployment once had, does not want any more, and is still there; the last made goes first. */
@@ -113,25 +151,27 @@ export async function leftOver(cluster: Cluster, had: readonly KubeObject[], wan
 }
 
 export function destroying(live: KubeObject, why: string): Step {
-  const { kind, metadata } = live
-  return { action: 'destroy', object: refOf(live), uid: metadata.uid, why: why + (TAKES_ALONG[kind] ?? '') }
+  return { action: 'destroy', object: refOf(live), uid: live.metadata.uid, why: why + dependentsText(live) }
 }
 
-async function stepAlone(cluster: Cluster, owner: Owner, object: KubeObject, before: KubeObject | undefined) {
-  const first = await cluster.dryRun([object], owner.manager)
-  const ran =
-    conflictsIn(first.stderr).length > 0 ? await cluster.dryRun([object], owner.manager, true) : first
-  const conflicts = conflictsOf(owner, first)
-  const inTheWay = conflicts.length > 0 ? { why: conflictsText(conflicts), hasConflicts: true } : {}
-  if (ran.code === 0) {
-    const step = stepOf(object, before, printed(ran)[0])
-    return step && { ...step, ...inTheWay }
-  }
+/** What is lost together with a deleted object, as the end of a sentence. */
+export function dependentsText(live: KubeObject): string {
+  return deletesClaims(live) ? ', and its volume claims go with it' : (TAKES_ALONG[live.kind] ?? '')
+}
+
+/** The step that the dry run of one object calls for. */
+function stepAfter(
+  ran: Ran,
+  owner: Owner,
+  object: KubeObject,
+  before: KubeObject | undefined,
+): Step | undefined {
+  if (ran.code === 0) return stepOf(object, before, printed(ran)[0])
   const fixed = immutableFieldsIn(ran.stderr)
   if (before === undefined || fixed.length === 0)
     throw refusalOf('kubectl apply', ran, addressOf(object, owner.home))
-  const why = `${fixed.join(', ')} cannot be changed in place${TAKES_ALONG[object.kind] ?? ''}`
-  return { action: 'replace', object, uid: before.metadata.uid, why } satisfies Step
+  const why = `${fixed.join(', ')} cannot be changed in place${dependentsText(before)}`
+  return { action: 'replace', object, uid: before.metadata.uid, why }
 }
 
 function stepOf(object: KubeObject, before?: KubeObject, after?: KubeObject): Step | undefined {

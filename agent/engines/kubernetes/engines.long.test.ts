@@ -1,76 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import process from 'node:process'
-import test, { type ExecutionContext } from 'ava'
-import { diagnosticText, type EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
+import test from 'ava'
 import { startPlatform } from '../../../simulations/end-to-end/platform.test.kit.ts'
-import {
-  type KubernetesApi,
-  missingForKubernetes,
-  startKubernetes,
-} from '../../../simulations/kit/kubernetes-api.ts'
-import { pollUntil } from '../../../simulations/kit/poll-until.ts'
-import { testWithout } from '../../../simulations/kit/test-with.ts'
-import { engineConformance, runnerOf } from '../conformance.ts'
-import { findOnPath } from '../engine-process.ts'
-import type { Report } from '../task-work.ts'
-import { helmEngine } from './helm.ts'
-import { crossplaneEngine, kubernetesEngine } from './kubernetes.ts'
-import { type KubeObject, namesOf } from './objects.ts'
-import { DEFINITIONS, definitionOf, startOperator } from './operator.test.kit.ts'
+import { engineConformance } from '../conformance.ts'
+import { clusterTests, ENGINES, helm, job, map, NAME, said } from './engines.test.kit.ts'
+import type { KubeObject } from './objects.ts'
+import { definitionOf, startOperator } from './operator.test.kit.ts'
 
-const missing = missingForKubernetes()
-const withCluster = missing === undefined ? test.serial : testWithout(missing)
-const [helm, kubectl] = [findOnPath('helm') ?? '', findOnPath('kubectl') ?? '']
-const ENGINES = {
-  helm: helmEngine(helm, kubectl),
-  kubernetes: kubernetesEngine(kubectl),
-  crossplane: crossplaneEngine(kubectl),
-}
-const NAME = namesOf('/db').name
-const LONG = { timeoutMs: 120_000 }
-const teardowns: (() => void | Promise<void>)[] = []
-let api: KubernetesApi
-
-test.before(async () => {
-  if (missing !== undefined) return
-  api = await startKubernetes({ teardown: one => teardowns.unshift(one) }, DEFINITIONS)
-  process.env['KUBECONFIG'] = api.kubeconfig
-})
-test.after.always(async () => {
-  for (const one of teardowns) await one()
-})
+const { withCluster, api, start } = clusterTests(test)
 
 for (const name of ['helm', 'kubernetes', 'crossplane'] as const)
   engineConformance(withCluster, name, ENGINES[name], (t, log) => startOperator(t, api, log))
-
-/** A runner and its operator. `more` are objects beside the Database of the module. */
-async function start(t: ExecutionContext, name: keyof typeof ENGINES, more: readonly string[] = []) {
-  const log = (): string => runner.reports.flatMap(one => one.log).join('\n')
-  const world = await startOperator(t, api, log)
-  const file = name === 'helm' ? 'db/templates/more.yaml' : 'db/more.yaml'
-  const runner = runnerOf(t, name, ENGINES[name], { [file]: more.join('\n---\n') }, world)
-  const logged = (what: RegExp) =>
-    pollUntil(`the log has ${what}`, () => what.test(runner.reports.at(-1)?.log.join('\n') ?? ''), {
-      ...LONG,
-      onTimeout: log,
-    })
-  const having = (objects: readonly string[], options: EngineOptions = {}) => ({
-    files: { ...runner.files, [file]: Buffer.from(objects.join('\n---\n')) },
-    options: { ...world.options(), ...options },
-  })
-  return { ...runner, world, logged, having }
-}
-
-/** A report in one line: the changes of a plan, or the diagnostics, or how it has ended. */
-async function said(report: Promise<Report>): Promise<string> {
-  const { result } = await report
-  if (result?.is === 'failed') return result.diagnostics.map(diagnosticText).join('; ')
-  if (result?.is !== 'planned') return result?.is ?? ''
-  return result.changes.map(({ action, address }) => `${action} ${address.replace(NAME, 'NAME')}`).join(', ')
-}
-
-const map = (name: string, data = '{ color: blue }'): string =>
-  `{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} }, data: ${data} }`
 
 /** The helm that upgrades in this namespace, which only this test uses. */
 function killHelm(namespace: string): void {
@@ -89,32 +29,28 @@ function killHelm(namespace: string): void {
 }
 
 for (const name of ['helm', 'kubernetes'] as const) {
-  withCluster(
-    `${name}: what leaves is destroyed, and a change by hand is shown and never forced`,
-    async t => {
-      const { world, plan, apply, having } = await start(t, name, [
-        map('a'),
-        map('b', '{ x: "1", z: "2" }'),
-        map('c'),
-      ])
-      await plan()
-      t.is(await said(apply()), 'done')
-      const fewer = having([map('a'), map('b', '{ x: "1" }')])
-      t.is(await said(plan({}, fewer)), 'destroy ConfigMap/c, change ConfigMap/b')
-      t.is(await said(apply()), 'done')
-      t.is(await api.call('GET', `${world.core}/configmaps/c`), undefined)
-      await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: 'red' } })
-      await api.call('DELETE', `${world.core}/configmaps/b`)
-      t.is(await said(plan({}, fewer)), 'change ConfigMap/a, add ConfigMap/b')
-      t.regex(await said(apply()), /^ConfigMap\/a: conflict: by-hand has set \.data\.color/)
-      t.like(await api.call('GET', `${world.core}/configmaps/a`), { data: { color: 'red' } })
-      t.is(await api.call('GET', `${world.core}/configmaps/b`), undefined, 'nothing else was done')
-      await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: null } })
-      await plan({}, fewer)
-      t.is(await said(apply()), 'done')
-      t.is(await said(plan({}, fewer)), '')
-    },
-  )
+  withCluster(`${name}: what leaves is destroyed, and a change by hand stops a new order`, async t => {
+    const { world, plan, apply, having } = await start(t, name, [
+      map('a'),
+      map('b', '{ x: "1", z: "2" }'),
+      map('c'),
+    ])
+    await plan()
+    t.is(await said(apply()), 'done')
+    const fewer = having([map('a'), map('b', '{ x: "1" }')])
+    t.is(await said(plan({}, fewer)), 'destroy ConfigMap/c, change ConfigMap/b')
+    t.is(await said(apply()), 'done')
+    t.is(await api.call('GET', `${world.core}/configmaps/c`), undefined)
+    await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: 'red' } })
+    await api.call('DELETE', `${world.core}/configmaps/b`)
+    t.regex(await said(plan({ note: 'x' }, fewer)), /change ConfigMap\/a, add ConfigMap\/b/)
+    t.regex(await said(apply()), /^ConfigMap\/a: conflict: by-hand has set \.data\.color.*--force-conflicts/)
+    t.like(await api.call('GET', `${world.core}/configmaps/a`), { data: { color: 'red' } })
+    t.is(await api.call('GET', `${world.core}/configmaps/b`), undefined, 'nothing else was done')
+    await plan({ note: 'x' }, { ...fewer, flags: { forceConflicts: true } })
+    t.is(await said(apply()), 'done')
+    t.is(await said(plan({ note: 'x' }, fewer)), '')
+  })
 
   withCluster(
     `${name}: an object of somebody else is not taken, also if it comes after the plan`,
@@ -217,10 +153,8 @@ withCluster(
   'helm: killed in an install it begins anew as a loss, and in an upgrade it loses nothing',
   async t => {
     const { world, plan, apply, logged, having } = await start(t, 'helm')
-    const stuck =
-      '{ apiVersion: batch/v1, kind: Job, metadata: { name: stuck }, spec: { template: { spec: { restartPolicy: Never, containers: [{ name: c, image: none }] } } } }'
     const kill = async (): Promise<void> => {
-      await plan({}, having([stuck]))
+      await plan({}, having([job('stuck')]))
       const applying = apply()
       await logged(/waits for Job\/stuck: it has not completed/)
       killHelm(world.namespace)
@@ -290,3 +224,25 @@ withCluster(
     t.regex(await said(plan({}, having([map('a')]))), /expected one composite resource/)
   },
 )
+
+withCluster('crossplane: the status of a part counts only for its newest generation', async t => {
+  const { world, plan, apply, having } = await start(t, 'crossplane')
+  await plan()
+  await apply()
+  const ref = { apiVersion: 'test.example/v1', kind: 'Part' }
+  const synced = (observedGeneration: number) =>
+    api.call('PATCH', `${world.own}/parts/disk/status`, {
+      status: { conditions: [{ type: 'Synced', status: 'True', observedGeneration }] },
+    })
+  await api.call('POST', `${world.own}/parts`, { ...ref, metadata: { name: 'disk' }, spec: { size: 1 } })
+  await synced(1)
+  await api.call('PATCH', `${world.own}/parts/disk`, { spec: { size: 2 } })
+  await api.call('PATCH', `${world.own}/databases/${NAME}`, {
+    spec: { resourceRefs: [{ ...ref, name: 'disk' }] },
+  })
+  await plan({}, having([], { timeout: '1s' }))
+  t.regex(await said(apply()), /^Part\/disk: its controller has not seen generation 2 yet/)
+  await synced(2)
+  await plan()
+  t.is(await said(apply()), 'done')
+})

@@ -1,17 +1,38 @@
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { type Cluster, type Run, refusalOf } from './cluster.ts'
-import { documentsIn, type KubeObject, objectsIn } from './objects.ts'
+import { type Owner, placed } from './compare.ts'
+import { documentsIn, idOf, type KubeObject, objectsIn } from './objects.ts'
 
 /** The label that says which deployment a release belongs to. */
 export const DEPLOYMENT_LABEL = 'konor-deployment'
 /** `REVISION.INPUTS`. Helm hands labels on to later revisions, so the label names the one that it was given to. */
 export const STEP_LABEL = 'konor-step'
+export const HOOK_ANNOTATION = 'helm.sh/hook'
+const POLICY_ANNOTATION = 'helm.sh/resource-policy'
 
 /** A release as Helm 3 and 4 store it, and print it with `--output=json`. */
 export interface Release {
   readonly manifest?: string
-  readonly hooks?: readonly { readonly kind: string; readonly name: string; readonly events?: string[] }[]
+  readonly hooks?: readonly { readonly manifest?: string }[] | null
   readonly info?: object
+  readonly chart?: Chart
+  /** The values that were given over the chart's defaults. */
+  readonly config?: object | null
+  /** `ssa` if Helm 4 applies this release on the server. */
+  readonly apply_method?: string
+}
+
+interface Chart {
+  readonly metadata?: { readonly name?: string }
+  readonly lock?: { readonly digest?: string } | null
+  readonly templates?: readonly ChartFile[] | null
+  readonly files?: readonly ChartFile[] | null
+  readonly values?: object | null
+}
+
+interface ChartFile {
+  readonly name: string
+  readonly data: string
 }
 
 /** One revision of a release. `helm status` does not show labels, so it is read from its Secret. */
@@ -54,6 +75,27 @@ export function objectsOf({ manifest = '' }: Release): readonly KubeObject[] {
   return documentsIn(manifest, 'the rendered chart').flatMap(one => objectsIn(one, 'the rendered chart'))
 }
 
+/** The objects of a revision as Helm sends them, without those of kinds that the cluster no longer has. */
+export async function storedObjects(
+  cluster: Cluster,
+  owner: Owner,
+  revision: Revision | undefined,
+): Promise<readonly KubeObject[]> {
+  const stored = revision === undefined ? [] : objectsOf(releaseIn(revision))
+  const served = new Set((await cluster.served(stored)).map(idOf))
+  return placed(
+    cluster,
+    owner,
+    stored.filter(one => served.has(idOf(one))),
+  )
+}
+
+/** Whether the resource policy of a live object protects it. Helm accepts other spellings only in an uninstall. */
+export function isKept({ metadata }: KubeObject, isUninstall: boolean): boolean {
+  const policy = metadata.annotations?.[POLICY_ANNOTATION] ?? ''
+  return (isUninstall ? policy.trim().toLowerCase() : policy) === 'keep'
+}
+
 /** The flags in which Helm 3 and Helm 4 differ. */
 export async function flagsOf(
   run: Run,
@@ -64,8 +106,8 @@ export async function flagsOf(
   // Without `--validate` Helm 3 renders for a cluster that it makes up. The new wait of Helm 4 races with the first
   // status of a custom resource; `ready` waits for those.
   return ran.stdout.startsWith('v3.')
-    ? { wait: ['--wait', '--wait-for-jobs'], template: ['--validate'] }
-    : { wait: ['--wait=legacy', '--wait-for-jobs'], template: [] }
+    ? { wait: ['--wait'], template: ['--validate'] }
+    : { wait: ['--wait=legacy'], template: [] }
 }
 
 /** What the upgrade with these arguments would make. */
@@ -75,19 +117,71 @@ export async function rendered(run: Run, helm: string, upgrade: readonly string[
   return JSON.parse(ran.stdout.slice(ran.stdout.indexOf('{"'))) as Release
 }
 
+/** Renders with `helm template`. Helm refuses even the dry run of an upgrade while a revision is pending. */
+export async function templated(
+  run: Run,
+  helm: string,
+  chart: readonly string[],
+  isUpgrade: boolean,
+): Promise<Release> {
+  const flags = [...(await flagsOf(run, helm)).template, `--is-upgrade=${isUpgrade}`]
+  const ran = await run(helm, ['template', ...chart, '--dry-run=server', ...flags])
+  if (ran.code !== 0) throw refusalOf('helm', ran)
+  const documents = documentsIn(ran.stdout, 'the rendered chart')
+  const hooks = documents.filter(one => Object(one).metadata?.annotations?.[HOOK_ANNOTATION] !== undefined)
+  return {
+    manifest: manifestOf(documents.filter(one => !hooks.includes(one))),
+    hooks: hooks.map(one => ({ manifest: manifestOf([one]) })),
+  }
+}
+
+function manifestOf(documents: readonly unknown[]): string {
+  return documents.map(one => `---\n# Rendered by Helm\n${JSON.stringify(one)}\n`).join('')
+}
+
+/**
+ * Makes `helm uninstall` spare every existing object of the revision that is not in `doomed`, a set of `idOf`. An
+ * uninstall ignores the resource policy of a live object and reads only the stored manifest, so the policy goes there.
+ */
+export async function spareOthers(
+  cluster: Cluster,
+  owner: Owner,
+  revision: Revision,
+  doomed: ReadonlySet<string>,
+): Promise<void> {
+  const stored = await storedObjects(cluster, owner, revision)
+  const spared = await cluster.get(stored.filter(one => !doomed.has(idOf(one))))
+  if (spared.size === 0) return
+  const objects = stored.map(one => {
+    const annotations = {
+      ...one.metadata.annotations,
+      ...(spared.has(idOf(one)) && { [POLICY_ANNOTATION]: 'keep' }),
+    }
+    return { ...one, metadata: { ...one.metadata, annotations } }
+  })
+  await rewrite(cluster, revision, {}, { ...releaseIn(revision), manifest: manifestOf(objects) })
+}
+
 /**
  * Notes a pending revision as failed, as Helm does itself on SIGTERM; it takes upgrades again then. A rollback would do
  * too, but it starts the old pods once more and deletes what the killed upgrade has made.
  */
 export async function unlock(cluster: Cluster, revision: Revision): Promise<void> {
-  const { record } = revision
   const release = releaseIn(revision)
   const info = { ...release.info, status: 'failed', description: 'Killed before it was through' }
-  const packed = gzipSync(JSON.stringify({ ...release, info })).toString('base64')
-  const metadata = { ...record.metadata, labels: { ...record.metadata.labels, status: 'failed' } }
+  await rewrite(cluster, revision, { status: 'failed' }, { ...release, info })
+}
+
+/** Adds labels to the record of a revision, and replaces its content if `release` is given. */
+export async function rewrite(
+  cluster: Cluster,
+  { record }: Revision,
+  labels: Readonly<Record<string, string>>,
+  release?: Release,
+): Promise<void> {
+  const packed = release && gzipSync(JSON.stringify(release)).toString('base64')
+  const data = packed === undefined ? {} : { data: { release: Buffer.from(packed).toString('base64') } }
+  const metadata = { ...record.metadata, labels: { ...record.metadata.labels, ...labels } }
   // The record has its resourceVersion, so this fails if Helm has written it meanwhile.
-  await cluster.must(
-    ['replace'],
-    [{ ...record, metadata, data: { release: Buffer.from(packed).toString('base64') } }],
-  )
+  await cluster.must(['replace'], [{ ...record, metadata, ...data }])
 }

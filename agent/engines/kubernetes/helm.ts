@@ -1,21 +1,31 @@
 import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Engine } from '../engine.ts'
 import { clusterEngine, type Planned, type Planning } from './cluster-engine.ts'
-import { type Live, refusalOf } from './cluster.ts'
+import type { Live } from './cluster.ts'
 import {
   changedFields,
-  destroying,
+  dependentsText,
   leftOver,
   type Owner,
+  owns,
   placed,
   refuseForeign,
   type Step,
-  stepsTo,
 } from './compare.ts'
 import {
+  adoptionNote,
+  chooseRelease,
+  isSameRelease,
+  managerOf,
+  refuseUnavailable,
+  type ReleaseChoice,
+} from './helm-adoption.ts'
+import { eventsOf, hookNotes, hooksOf } from './helm-hooks.ts'
+import { chartNamesIn, withReleaseName } from './helm-names.ts'
+import {
   DEPLOYMENT_LABEL,
-  flagsOf,
+  isKept,
   objectsOf,
   type Release,
   releaseIn,
@@ -24,9 +34,20 @@ import {
   revisionsOf,
   revisionText,
   STEP_LABEL,
+  storedObjects,
+  templated,
 } from './helm-release.ts'
 import { filesIn } from './manifests.ts'
-import { addressOf, failure, idOf, isSecret, type KubeObject } from './objects.ts'
+import { addressOf, idOf, isSecret, type KubeObject, refOf } from './objects.ts'
+import {
+  isInNamespaceOf,
+  joined,
+  noteOn,
+  planDeletions,
+  type PlannedSteps,
+  planSteps,
+  REQUESTED,
+} from './plan-steps.ts'
 import { awaitedOf } from './readiness.ts'
 import type { HelmWork } from './work.ts'
 
@@ -35,9 +56,11 @@ const INPUTS_LENGTH = 40
 const CUT_OFF = 'its first install did not come to its end'
 
 /** The release of a deployment as a plan finds it. */
-interface Found extends Planning {
+interface Found extends Planning, ReleaseChoice {
   readonly helm: string
   readonly owner: Owner
+  /** The newest first. */
+  readonly revisions: readonly Revision[]
   readonly newest: Revision | undefined
   /** The revision that Helm compares an upgrade with. */
   readonly current: Revision | undefined
@@ -45,151 +68,223 @@ interface Found extends Planning {
   readonly before: readonly KubeObject[]
 }
 
+/** That release, with the chart and the values that are ordered. */
+interface Order extends Found {
+  /** The digest of chart and values. */
+  readonly inputs: string
+  readonly chartNames: readonly string[]
+  readonly isRepair: boolean
+}
+
 /** A chart as one release. The order is its values. */
 export function helmEngine(helm: string, kubectl: string): Engine {
   return clusterEngine(kubectl, '10m', async planning => {
-    const { cluster, names, state, isDestroy } = planning
-    const home = state.namespace ?? names.namespace
-    if (home !== names.namespace && !isDestroy)
-      throw failure({
-        summary: `its release is in ${home}, and cannot move to ${names.namespace}: delete it first`,
-      })
+    const { cluster, names, isDestroy } = planning
+    const choice = chooseRelease(planning)
+    const { release, home } = choice
     const owner: Owner = {
       home,
       manager: 'helm',
-      annotations: { 'meta.helm.sh/release-name': names.name, 'meta.helm.sh/release-namespace': home },
+      annotations: { 'meta.helm.sh/release-name': release, 'meta.helm.sh/release-namespace': home },
       labels: { 'app.kubernetes.io/managed-by': 'Helm' },
     }
-    const revisions = await revisionsOf(cluster, names.name, home)
+    if (isDestroy && choice.isAdopting) {
+      const notes = [noteOn('forget', `release/${release}`, 'stays: its adoption was never completed')]
+      return { owner, steps: [], awaited: [], notes }
+    }
+    const revisions = await revisionsOf(cluster, release, home)
+    refuseUnavailable(choice, names.name, revisions)
     const [newest] = revisions
-    if (newest !== undefined) refuseOthers(newest, names.name)
     const current = revisions.find(({ status }) => status === 'deployed') ?? newest
-    const stored = current === undefined ? [] : objectsOf(releaseIn(current))
-    const served = new Set((await cluster.served(stored)).map(idOf))
-    const before = await placed(
-      cluster,
-      owner,
-      stored.filter(one => served.has(idOf(one))),
-    )
+    const before = await storedObjects(cluster, owner, current)
     planning.seen(before)
-    const found = { ...planning, helm, owner, newest, current, before }
-    return isDestroy ? planDeletion(found) : planUpgrade(found)
+    const found = { ...planning, ...choice, helm, owner, revisions, newest, current, before }
+    const planned = await (isDestroy ? planDeletion(found) : planOrder(found))
+    return { ...planned, record: release === names.name ? {} : { release } }
   })
 }
 
-function refuseOthers({ record, status, number, inputs }: Revision, name: string): void {
-  const address = `release/${name}`
-  if (record.metadata.labels?.[DEPLOYMENT_LABEL] !== name) {
-    const detail = `Uninstall it, or hand it over with helm upgrade --labels ${DEPLOYMENT_LABEL}=${name}`
-    throw failure({ address, summary: 'it exists, and does not belong to this deployment', detail })
-  }
-  if (status.startsWith('pending-') && inputs === undefined) {
-    const summary = `revision ${number} is ${status}, and was begun by somebody else`
-    throw failure({ address, summary, detail: 'Retry when that has ended, or was rolled back' })
-  }
-}
-
 async function planDeletion(found: Found): Promise<Planned> {
-  const { owner, newest, names } = found
-  const { steps, notes } = await leaving(found, [], 'the deployment is deleted')
+  const { owner, newest, release } = found
+  const { steps, notes, kept, unprotected } = await leaving(found, [], 'the deployment is deleted', true)
   const isAllGone = newest !== undefined && steps.length === 0
   return {
     owner,
     steps,
-    notes,
+    notes: [...notes, ...(await uninstallHooks(found))],
     awaited: [],
-    others: isAllGone ? [{ address: `release/${names.name}`, action: 'destroy' }] : [],
-    helm: helmWork(found, newest === undefined ? 'nothing' : 'uninstall', null),
+    others: isAllGone ? [{ address: `release/${release}`, action: 'destroy' }] : [],
+    helm: { ...helmWork(found), first: newest === undefined ? 'nothing' : 'uninstall', kept, unprotected },
   }
 }
 
-async function planUpgrade(found: Found): Promise<Planned> {
-  const { place, cluster, owner, names, newest, before, seen } = found
-  const files = (await filesIn(place.module)).map(([name, bytes]) => [name, digestOfBytes(bytes)])
-  const inputs = digestOf([files, place.values]).slice(0, INPUTS_LENGTH)
-  const awaited = (objects: readonly KubeObject[]) =>
-    awaitedOf(objects, place.options.ready ?? [], names.name)
-  const liveOf = async (objects: readonly KubeObject[]): Promise<Live> => {
-    const live = await cluster.get(objects)
-    refuseForeign(owner, live.values())
-    seen([...objects, ...live.values()])
-    return live
+async function planOrder(found: Found): Promise<Planned> {
+  const { place, newest, revisions, isAdopting, names } = found
+  const files = await filesIn(place.module)
+  const digests = files.map(([name, bytes]) => [name, digestOfBytes(bytes)])
+  const inputs = digestOf([digests, place.values]).slice(0, INPUTS_LENGTH)
+  const applied = revisions.find(one => one.inputs && ['deployed', 'superseded'].includes(one.status))
+  const isRepair = !isAdopting && applied?.inputs === inputs
+  const order = { ...found, inputs, isRepair, chartNames: chartNamesIn(files, place.values) }
+  const mayStay = newest?.status === 'deployed' && (place.flags.replace ?? []).length === 0
+  if (mayStay && newest.inputs === inputs && !isAdopting) return planStored(order)
+  const next = await nextRevision(order)
+  const stored = isAdopting && newest !== undefined ? releaseIn(newest) : undefined
+  const hasSubcharts = files.some(([name]) => name.startsWith('charts/'))
+  const stays = mayStay && stored !== undefined && isSameRelease(stored, next.release, hasSubcharts)
+  const planned = await (stays ? planStored(order) : planUpgrade(order, next))
+  const notes = [...(stored ? [adoptionNote(found, stored, next.release)] : []), ...planned.notes]
+  if (!stays && files.some(([name]) => /(^|\/)crds\//.test(name)))
+    notes.push({ kind: 'warning', text: 'crds/ of the chart is not installed' })
+  if (stored === undefined) return { ...planned, notes }
+  const labels = {
+    [DEPLOYMENT_LABEL]: names.name,
+    ...(stays && { [STEP_LABEL]: `${newest.number}.${inputs}` }),
   }
-  // A chart may render differently each time, so the same order is compared with what it rendered then.
-  if (newest?.status === 'deployed' && newest.inputs === inputs) {
-    const drift = await stepsTo(cluster, owner, before, await liveOf(before))
-    if (drift.length === 0 && (await leaving(found, before, '')).steps.length === 0)
-      return { owner, steps: [], notes: [], awaited: awaited(before), helm: helmWork(found, 'nothing', null) }
+  return { ...planned, notes, helm: { ...planned.helm, adoption: { labels, manager: managerOf(revisions) } } }
+}
+
+/**
+ * A chart may render differently each time, so an unchanged order is compared with the manifest that Helm stored.
+ * Drift is repaired from that manifest too: an upgrade would run hooks and finished Jobs again.
+ */
+async function planStored(order: Order): Promise<Planned & { readonly helm: HelmWork }> {
+  const { owner, before, isRepair } = order
+  const live = await liveOf(order, before)
+  const drift = await planSteps(order, {
+    owner,
+    wanted: before,
+    live,
+    previous: before,
+    isRepair,
+    replace: [],
+  })
+  const left = await leaving(order, before, 'the chart has it no more', false)
+  return {
+    ...joined(drift, left),
+    ...expectations(order, before),
+    owner,
+    helm: { ...helmWork(order), kept: left.kept, unprotected: left.unprotected },
   }
-  const first = firstOf(found)
+}
+
+interface NextRevision {
+  readonly release: Release
+  readonly first: HelmWork['first']
+  readonly upgrade: readonly string[]
+  readonly isInstall: boolean
+}
+
+async function nextRevision(order: Order): Promise<NextRevision> {
+  const { place, run, helm, home, names, newest, inputs } = order
+  const first = firstOf(order)
   const number = first === 'uninstall' ? 1 : (newest?.number ?? 0) + 1
   // The definitions in `crds/` serve the whole cluster, and no plan would show them.
   const chart = [
-    names.name,
+    order.release,
     place.module,
-    `--namespace=${owner.home}`,
+    `--namespace=${home}`,
     `--values=${place.valuesFile}`,
     '--skip-crds',
   ]
   const labels = `--labels=${DEPLOYMENT_LABEL}=${names.name},${STEP_LABEL}=${number}.${inputs}`
   const upgrade = ['upgrade', '--install', ...chart, '--reset-values', labels]
   const release = await (first === 'nothing'
-    ? rendered(found.run, found.helm, upgrade)
-    : templated(found, chart, first))
+    ? rendered(run, helm, upgrade)
+    : templated(run, helm, chart, first === 'unlock'))
+  return { release, first, upgrade, isInstall: number === 1 }
+}
+
+async function planUpgrade(order: Order, next: NextRevision): Promise<Planned & { readonly helm: HelmWork }> {
+  const { place, cluster, owner, before, isRepair } = order
+  const { release, first, upgrade, isInstall } = next
+  const isReinstall = first === 'uninstall'
   const wanted = await placed(cluster, owner, objectsOf(release))
-  const live = await liveOf(wanted)
-  const left = await leaving(found, wanted, 'the chart has it no more')
-  const made = await stepsTo(cluster, owner, wanted, live)
-  const steps = [...wanted.flatMap(one => stepFor(found, first, one, live, made) ?? []), ...left.steps]
+  const live = await liveOf(order, wanted)
+  const left = await leaving(order, wanted, 'the chart has it no more', isReinstall)
+  const uninstalled = isReinstall ? [...live.values()].filter(one => !isKept(one, true)) : []
+  const replace = (place.flags.replace ?? []).filter(address => address !== `release/${order.release}`)
+  const made = await planSteps(order, {
+    owner,
+    wanted,
+    live,
+    previous: before,
+    isRepair,
+    replace,
+    rerunsJobs: true,
+  })
+  const steps = [
+    ...wanted.flatMap(one => stepFor(order, one, live, uninstalled, made.steps) ?? []),
+    ...left.steps,
+  ]
+  const replaced = new Set(uninstalled.map(idOf))
+  const hooks = [
+    ...(isReinstall ? await uninstallHooks(order) : []),
+    ...(await hookNotes(order, owner, release, isInstall ? 'install' : 'upgrade')),
+  ]
   return {
+    ...joined(made, left, { steps: [], notes: hooks }),
+    ...expectations(order, wanted),
     owner,
     steps,
-    awaited: awaited(wanted),
-    others: releaseChanges(found, first, steps),
-    notes: [
-      ...left.notes,
-      ...hookNotes(release, number),
-      ...(files.some(([name]) => /(^|\/)crds\//.test(name ?? ''))
-        ? ['crds/ of the chart is not installed']
-        : []),
-    ],
-    helm: helmWork(found, first, upgrade),
+    contested: (made.contested ?? []).filter(({ object }) => !replaced.has(idOf(object))),
+    hooks: hooksOf(release),
+    others: releaseChanges(order, first, steps),
+    helm: {
+      ...helmWork(order),
+      first,
+      upgrade,
+      kept: left.kept,
+      unprotected: [...left.unprotected, ...uninstalled.map(refOf)],
+    },
   }
 }
 
+async function liveOf({ cluster, owner, seen }: Found, objects: readonly KubeObject[]): Promise<Live> {
+  const live = await cluster.get(objects)
+  refuseForeign(owner, live.values())
+  seen([...objects, ...live.values()])
+  return live
+}
+
+function expectations(order: Order, objects: readonly KubeObject[]): Pick<Planned, 'awaited' | 'outputs'> {
+  const { outputs, ready } = withReleaseName(order.place.options, order.release, order.chartNames, objects)
+  return { outputs, awaited: awaitedOf(objects, ready, order.release) }
+}
+
 /** An upgrade does not run the hooks of an install, so a first install that was left half done begins anew. */
-function firstOf({ newest, current }: Found): HelmWork['first'] {
+function firstOf(found: Found): HelmWork['first'] {
+  const { newest, current } = found
   if (newest === undefined) return 'nothing'
-  if (['pending-install', 'uninstalling', 'uninstalled'].includes(newest.status)) return 'uninstall'
-  const isInstallOnly = ({ events = [] }: { events?: string[] }): boolean =>
-    ['pre', 'post'].some(when => events.includes(`${when}-install`) && !events.includes(`${when}-upgrade`))
-  if (current?.status !== 'deployed' && releaseIn(newest).hooks?.some(isInstallOnly)) return 'uninstall'
+  if (isReleaseReplaced(found) || ['pending-install', 'uninstalling', 'uninstalled'].includes(newest.status))
+    return 'uninstall'
+  const isInstallOnly = (hook: KubeObject): boolean =>
+    eventsOf(hook, 'install').some(
+      event => !eventsOf(hook, 'upgrade').includes(event.replace('install', 'upgrade')),
+    )
+  if (current?.status !== 'deployed' && hooksOf(releaseIn(newest)).some(isInstallOnly)) return 'uninstall'
   return newest.status.startsWith('pending-') ? 'unlock' : 'nothing'
 }
 
-/** Helm refuses even the dry run of an upgrade while a revision is pending. */
-async function templated(
-  { run, helm }: Found,
-  chart: readonly string[],
-  first: HelmWork['first'],
-): Promise<Release> {
-  const flags = [...(await flagsOf(run, helm)).template, `--is-upgrade=${first === 'unlock'}`]
-  const ran = await run(helm, ['template', ...chart, '--dry-run=server', '--no-hooks', ...flags])
-  if (ran.code !== 0) throw refusalOf('helm', ran)
-  return { manifest: ran.stdout }
+function isReleaseReplaced({ place, release }: Found): boolean {
+  return (place.flags.replace ?? []).includes(`release/${release}`)
+}
+
+function reinstallReason(found: Found): string {
+  return isReleaseReplaced(found) ? REQUESTED : CUT_OFF
 }
 
 function stepFor(
   found: Found,
-  first: HelmWork['first'],
   object: KubeObject,
   live: Live,
+  uninstalled: readonly KubeObject[],
   made: readonly Step[],
 ): Step | undefined {
   const [step, there] = [made.find(one => one.object === object), live.get(idOf(object))]
   const uid = there?.metadata.uid
-  if (there !== undefined && first === 'uninstall' && !isKept(there))
-    return { action: 'replace', object, uid, why: CUT_OFF }
+  if (there !== undefined && uninstalled.includes(there))
+    return { action: 'replace', object, uid, why: reinstallReason(found) + dependentsText(there) }
   const old = found.before.find(one => idOf(one) === idOf(object))
   if (step !== undefined || old === undefined) return step
   // Helm 3 does not apply on the server, and so a dry run there keeps the fields that have left the chart.
@@ -197,36 +292,49 @@ function stepFor(
   return fields.length === 0 ? undefined : { action: 'change', object, uid, fields }
 }
 
-/** Helm forgets what a failed upgrade has added; the state does not. */
-async function leaving(found: Found, wanted: readonly KubeObject[], why: string) {
-  const { cluster, owner, state, before } = found
-  const left = await leftOver(cluster, [...before, ...state.objects], wanted)
-  const going = left.filter(one => !isKept(one))
+/** The objects that leave the release. Helm forgets what a failed upgrade has added, so the plan looks for that too. */
+async function leaving(
+  found: Found,
+  wanted: readonly KubeObject[],
+  why: string,
+  isUninstall: boolean,
+): Promise<PlannedSteps & Required<Pick<HelmWork, 'kept' | 'unprotected'>>> {
+  const { cluster, owner, state, before, newest, current } = found
+  const attempted = newest === current ? [] : await storedObjects(cluster, owner, newest)
+  const known = new Set([...before, ...state.objects].map(idOf))
+  const all = await leftOver(cluster, [...before, ...state.objects, ...attempted], wanted)
+  const left = all.filter(one => known.has(idOf(one)) || owns(owner, one))
+  const unprotected = left.filter(one => !isKept(one, isUninstall))
+  const going = left.filter(one => unprotected.includes(one) || isInNamespaceOf(one, unprotected))
   // Helm deletes by name, without a look at whose the object is now.
   refuseForeign(owner, going)
+  const kept = left.filter(one => !going.includes(one)).map(refOf)
+  const notes = kept.map(one =>
+    noteOn('forget', addressOf(one, owner.home), 'stays, as its resource policy says'),
+  )
   return {
-    steps: going.map(one => destroying(one, why)),
-    notes: left.filter(isKept).map(one => `${addressOf(one, owner.home)} stays, as its resource policy says`),
+    ...joined(await planDeletions(found, owner, going, why), { steps: [], notes }),
+    kept,
+    unprotected: unprotected.map(refOf),
   }
 }
 
-function isKept({ metadata }: KubeObject): boolean {
-  return metadata.annotations?.['helm.sh/resource-policy'] === 'keep'
+async function uninstallHooks(found: Found): Promise<readonly PlanNote[]> {
+  const { newest, owner } = found
+  if (newest === undefined || newest.status === 'uninstalled') return []
+  return hookNotes(found, owner, releaseIn(newest), 'delete')
 }
 
-function releaseChanges(
-  { newest, names }: Found,
-  first: HelmWork['first'],
-  steps: readonly Step[],
-): ResourceChange[] {
-  const address = `release/${names.name}`
+function releaseChanges(found: Found, first: HelmWork['first'], steps: readonly Step[]): ResourceChange[] {
+  const { newest, release, isAdopting } = found
+  const address = `release/${release}`
   if (newest === undefined) return steps.length > 0 ? [] : [{ address, action: 'add' }]
   const { number, status, inputs } = newest
-  if (first === 'uninstall') return [{ address, action: 'replace', why: CUT_OFF }]
+  if (first === 'uninstall') return [{ address, action: 'replace', why: reinstallReason(found) }]
   if (first === 'unlock')
     return [{ address, action: 'change', why: `revision ${number} was killed in ${status}` }]
   const why =
-    inputs === undefined
+    inputs === undefined && !isAdopting
       ? `revision ${number} was made by somebody else`
       : status === 'deployed'
         ? 'its chart or its values change'
@@ -234,16 +342,7 @@ function releaseChanges(
   return steps.length > 0 ? [] : [{ address, action: 'change', why }]
 }
 
-function hookNotes({ hooks }: Release, revision: number): readonly string[] {
-  const occasion = revision === 1 ? '-install' : '-upgrade'
-  const running = (hooks ?? []).filter(({ events = [] }) => events.some(event => event.endsWith(occasion)))
-  return running.map(({ kind, name }) => `Helm runs the hook ${kind}/${name}`)
-}
-
-function helmWork(
-  { helm, names, newest }: Found,
-  first: HelmWork['first'],
-  upgrade: HelmWork['upgrade'],
-): HelmWork {
-  return { file: helm, release: names.name, seen: revisionText(newest), first, upgrade }
+/** The work of a plan in which Helm itself does not run. */
+function helmWork({ helm, release, newest }: Found): HelmWork {
+  return { file: helm, release, seen: revisionText(newest), first: 'nothing', upgrade: null }
 }

@@ -1,10 +1,13 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { changedFields } from './compare.ts'
+import { fieldPaths, withoutFields } from './field-managers.ts'
+import { chartNamesIn, renamed, withReleaseName } from './helm-names.ts'
 import { manifestsOf } from './manifests.ts'
 import { documentsIn, type KubeObject, namesOf } from './objects.ts'
 import { awaitedOf, unready } from './readiness.ts'
 import { conflictsIn, immutableFieldsIn, withoutSecretData } from './refusals.ts'
+import { bytesOf } from './volume-claims.ts'
 
 const NAMES = { path: '/shop/db', name: 'db-1', namespace: 'shop-1' }
 const mapWith = (data: string, values = {}) =>
@@ -108,4 +111,41 @@ test('the status of the order before does not make an object ready', t => {
   for (const less of [{ replicas: 3 }, { updatedReplicas: 1 }, { availableReplicas: 1 }])
     t.truthy(unready(object({ ...pods, ...less }, 'Deployment', 'apps/v1'), []))
   t.throws(() => awaitedOf([object({})], ['Databse#Ready'], 'a'), { message: /makes no such object/ })
+})
+
+const named = (kind: string, name: string): KubeObject => ({ apiVersion: 'v1', kind, metadata: { name } })
+
+test('managed fields are spelled as in a conflict, and can be removed one by one', t => {
+  const port = { '.': {}, 'f:name': {} }
+  const set = { 'f:ports': { 'k:{"port":80,"protocol":"TCP"}': port }, 'f:finalizers': { 'v:"a.b"': {} } }
+  const paths = [
+    '.ports[port=80,protocol="TCP"]',
+    '.ports[port=80,protocol="TCP"].name',
+    '.finalizers[="a.b"]',
+  ]
+  t.deepEqual(fieldPaths(set), paths)
+  t.deepEqual(fieldPaths(withoutFields(set, new Set(paths.slice(1)))), paths.slice(0, 1))
+})
+
+test('volume sizes are compared by value', t => {
+  t.deepEqual(['1Gi', '1024Mi', '1.5k', '1e3', '12'].map(bytesOf), [2 ** 30, 2 ** 30, 1_500, 1_000, 12])
+})
+
+test('{name}-CHART follows the fullname helper only where the chart does', t => {
+  const files = [['Chart.yaml', Buffer.from('{ name: shop, dependencies: [{ name: redis }] }')]] as const
+  const resolve = (pattern: string, release: string, secret: string): string | undefined =>
+    withReleaseName({ outputs: { a: pattern } }, release, chartNamesIn(files, {}), [named('Secret', secret)])
+      .outputs['a']
+  t.is(resolve('Secret/{name}-redis#a', 'cache', 'cache-redis'), 'Secret/cache-redis#a')
+  t.is(resolve('Secret/{name}-redis#a', 'my-redis', 'my-redis'), 'Secret/my-redis#a')
+  t.is(resolve('Secret/{name}-redis-app#a', 'my-redis', 'my-redis'), 'Secret/my-redis-app#a')
+  t.is(resolve('Secret/{name}-redis#a', 'my-redis', 'my-redis-redis'), 'Secret/my-redis-redis#a')
+  t.is(resolve('Secret/{name}-app#a', 'my-app', 'my-app'), 'Secret/my-app-app#a')
+})
+
+test('only an added object may get another name, and only within its kind', t => {
+  const [planned, job, claim] = [named('Job', 'a-1'), named('Job', 'a-2'), named('Claim', 'a-2')]
+  t.deepEqual(renamed([planned], [planned], [job]).unmatched, [])
+  t.deepEqual(renamed([planned], [], [job]).unmatched, [planned, job])
+  t.deepEqual(renamed([planned], [planned], [job, claim]).unmatched, [claim])
 })

@@ -1,8 +1,10 @@
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Engine } from '../engine.ts'
 import { clusterEngine, type Planned, type Planning } from './cluster-engine.ts'
-import { destroying, leftOver, type Owner, owns, placed, refuseForeign, stepsTo } from './compare.ts'
+import { leftOver, type Owner, owns, placed, refuseForeign } from './compare.ts'
 import { filesIn, manifestsOf } from './manifests.ts'
-import { addressOf, failure } from './objects.ts'
+import { addressOf, failure, idOf, isSecret } from './objects.ts'
+import { joined, noteOn, planDeletions, planSteps } from './plan-steps.ts'
 import { awaitedOf } from './readiness.ts'
 
 /** The annotation that says which deployment an object belongs to. */
@@ -20,16 +22,17 @@ export function crossplaneEngine(kubectl: string): Engine {
     const { length } = planned.awaited
     if (length > 1)
       throw failure({ summary: `expected one composite resource, and the folder has ${length} objects` })
-    const awaited = planned.awaited.map(({ object, conditions }) => ({
-      object,
-      conditions: ['Synced', 'Ready', ...conditions],
+    const awaited = planned.awaited.map(one => ({
+      ...one,
+      conditions: ['Synced', 'Ready', ...one.conditions],
       isComposite: true,
     }))
     return { ...planned, awaited }
   })
 }
 
-async function planFolder({ place, isDestroy, cluster, names, state, seen }: Planning): Promise<Planned> {
+async function planFolder(planning: Planning): Promise<Planned> {
+  const { place, isDestroy, cluster, names, state, seen } = planning
   const owner: Owner = {
     home: names.namespace,
     // With a manager each, two deployments that make one object at the same moment conflict at the annotation.
@@ -47,15 +50,31 @@ async function planFolder({ place, isDestroy, cluster, names, state, seen }: Pla
   seen(live.values())
   const leaving = await leftOver(cluster, state.objects, wanted)
   const why = isDestroy ? 'the deployment is deleted' : 'the offer has it no more'
-  return {
+  const inputs = digestOf(JSON.stringify(wanted))
+  const [previous, isRepair] = [state.applied ?? [], state.inputs === inputs]
+  const replace = isDestroy ? [] : (place.flags.replace ?? [])
+  const made = await planSteps(planning, { owner, wanted, live, previous, isRepair, replace })
+  const deletions = await planDeletions(
+    planning,
     owner,
-    steps: [
-      ...(await stepsTo(cluster, owner, wanted, live)),
-      ...leaving.filter(one => owns(owner, one)).map(one => destroying(one, why)),
-    ],
+    leaving.filter(one => owns(owner, one)),
+    why,
+  )
+  const notes = leaving
+    .filter(one => !owns(owner, one))
+    .map(one =>
+      noteOn('forget', addressOf(one, owner.home), 'stays: it no longer belongs to this deployment'),
+    )
+  const unchanged = new Set(previous.map(one => JSON.stringify(one)))
+  const reapplied = wanted
+    .filter(one => live.has(idOf(one)) && one.kind !== 'Job' && !unchanged.has(JSON.stringify(one)))
+    .filter(one => !made.steps.some(({ object }) => object === one))
+  const applied = wanted.filter(one => !isSecret(one) && one.kind !== 'CustomResourceDefinition')
+  return {
+    ...joined(made, deletions, { steps: [], notes }),
+    owner,
+    reapplied,
+    record: isDestroy ? {} : { inputs, applied },
     awaited: isDestroy ? [] : awaitedOf(wanted, place.options.ready ?? [], names.name),
-    notes: leaving
-      .filter(one => !owns(owner, one))
-      .map(one => `${addressOf(one, owner.home)} stays: it belongs to this deployment no more`),
   }
 }

@@ -8,6 +8,7 @@ import { EngineFailure } from '../engine.ts'
 const NAME_WORDS_LENGTH_MAX = 24
 const NAMESPACE_WORDS_LENGTH_MAX = 48
 const MARK_LENGTH = 10
+const LISTED_MAX = 10
 
 export interface Condition {
   readonly type: string
@@ -15,6 +16,18 @@ export interface Condition {
   readonly reason?: string
   readonly message?: string
   readonly observedGeneration?: number
+}
+
+/** A tree of fields in the format `FieldsV1`. */
+export interface FieldSet {
+  readonly [key: string]: FieldSet
+}
+
+/** The fields of an object that one field manager owns. */
+export interface ManagedFields {
+  readonly manager: string
+  readonly operation: 'Apply' | 'Update'
+  readonly fieldsV1?: FieldSet
 }
 
 /** An object of the Kubernetes API, as far as it is read here. */
@@ -29,6 +42,7 @@ export interface KubeObject {
     readonly generation?: number
     readonly deletionTimestamp?: string
     readonly finalizers?: readonly string[]
+    readonly managedFields?: readonly ManagedFields[]
     readonly labels?: Readonly<Record<string, string>>
     readonly annotations?: Readonly<Record<string, string>>
   }
@@ -89,6 +103,19 @@ export function addressOf({ kind, metadata: { name, namespace } }: KubeObject, h
 
 export function isSecret({ apiVersion, kind }: KubeObject): boolean {
   return apiVersion === 'v1' && kind === 'Secret'
+}
+
+/** The seconds after which Kubernetes deletes this Job once it has finished. Undefined for an object that stays. */
+export function ttlOf(object: KubeObject): number | undefined {
+  const ttl = object.spec?.['ttlSecondsAfterFinished']
+  const runs = object.kind === 'Job' && groupOf(object) === 'batch' && object.spec?.['suspend'] !== true
+  return runs && typeof ttl === 'number' ? ttl : undefined
+}
+
+/** The first few of a list, for a message. */
+export function listText(items: readonly string[]): string {
+  const more = items.length > LISTED_MAX ? ` and ${items.length - LISTED_MAX} more` : ''
+  return (items.slice(0, LISTED_MAX).join(', ') || 'none') + more
 }
 
 /** The data of the Secrets, in clear and in base64. A part of a name is left out: covered, no address could be read. */

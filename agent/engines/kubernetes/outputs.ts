@@ -1,8 +1,21 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Output } from '../engine.ts'
 import type { Cluster, Live } from './cluster.ts'
-import { addressOf, failure, groupOf, idOf, isSecret, type KubeObject, type Names } from './objects.ts'
+import {
+  addressOf,
+  failure,
+  groupOf,
+  idOf,
+  isSecret,
+  type KubeObject,
+  listText,
+  type Names,
+} from './objects.ts'
 import type { Wait } from './readiness.ts'
+
+/** Kubernetes itself derives objects of these kinds from workloads and Services. */
+const DERIVED_KINDS = ['Endpoints', 'EndpointSlice', 'Pod', 'PersistentVolumeClaim', 'PersistentVolume']
 
 /** Where an output is read. The object may be one that a controller makes. */
 export interface OutputSource {
@@ -39,6 +52,51 @@ export async function sourcesOf(
     sources.push({ name, object, steps: field.startsWith('/') ? pointed.slice(1) : ['data', field] })
   }
   return sources
+}
+
+/**
+ * Checks outputs that cannot be read yet against the objects of the order, so that a wrong name fails the plan and not
+ * the apply after its timeout. An output that a controller or a pod may still provide gets a warning at most.
+ */
+export function checkSources(
+  missing: readonly OutputSource[],
+  made: readonly KubeObject[],
+  home: string,
+): readonly PlanNote[] {
+  const mayWriteObjects = made.some(one => isCustom(one) || one.kind.endsWith('RoleBinding'))
+  return missing.flatMap(({ name, object, steps: [field, key = ''] }): PlanNote[] => {
+    const own = made.find(one => idOf(one) === idOf(object))
+    const address = addressOf(object, home)
+    if (own !== undefined) {
+      const keys = Object.keys({ ...own.data, ...own.stringData })
+      // An annotation can ask a controller to add the key.
+      const mayGetKey = mayWriteObjects || JSON.stringify(own.metadata).includes(key) || isTokenSecret(own)
+      if (field !== 'data' || key === '' || keys.length === 0 || keys.includes(key) || mayGetKey) return []
+      throw failure({
+        summary: `output ${name}: ${address} has no key ${key}`,
+        detail: `Its keys are: ${listText(keys)}`,
+      })
+    }
+    if (DERIVED_KINDS.includes(object.kind)) return []
+    const similar = made.filter(one => one.kind === object.kind).map(one => addressOf(one, home))
+    const summary = `output ${name}: the offer does not create ${address}`
+    const detail = `Its objects of that kind are: ${listText(similar)}`
+    // An Ingress, for example, names the Secret that a certificate controller creates.
+    const isMentioned = made.some(({ spec, metadata }) =>
+      JSON.stringify([spec, metadata.annotations]).includes(JSON.stringify(object.metadata.name)),
+    )
+    if (!mayWriteObjects && !isMentioned) throw failure({ summary, detail })
+    const text = `${summary}, so the apply waits for a controller to create it. ${detail}`
+    return similar.length === 0 ? [] : [{ kind: 'warning', address, text }]
+  })
+}
+
+function isCustom(object: KubeObject): boolean {
+  return groupOf(object).includes('.') && !/^(networking|rbac\.authorization)\.k8s\.io$/.test(groupOf(object))
+}
+
+function isTokenSecret({ metadata }: KubeObject): boolean {
+  return metadata.annotations?.['kubernetes.io/service-account.name'] !== undefined
 }
 
 /** Everything that is read from a Secret is sensitive. */

@@ -1,5 +1,15 @@
 import type { Cluster, Live } from './cluster.ts'
-import { addressOf, type Condition, failure, groupOf, idOf, type KubeObject } from './objects.ts'
+import {
+  addressOf,
+  type Condition,
+  failure,
+  groupOf,
+  idOf,
+  type KubeObject,
+  listText,
+  ttlOf,
+} from './objects.ts'
+import { claimsOf, pendingExpansion } from './volume-claims.ts'
 
 /** How far composite resources of Crossplane are followed into each other. */
 const COMPOSITE_DEPTH_MAX = 5
@@ -10,6 +20,8 @@ export interface Awaited {
   readonly conditions: readonly string[]
   /** The resources that it is composed of count too. */
   readonly isComposite?: boolean
+  /** A Job that Kubernetes deletes after it has finished. */
+  readonly expires?: boolean
 }
 
 /** Why something is not as it should be yet. */
@@ -31,24 +43,35 @@ export function awaitedOf(objects: readonly KubeObject[], ready: readonly string
         : [kind, `${kind}/${metadata.name}`].includes(target),
     )
     if (found.length > 0) return { condition, found }
-    throw failure({ summary: `ready has ${entry}, and the offer makes no such object` })
+    const detail = `Its objects are: ${listText(objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`))}`
+    throw failure({ summary: `ready has ${entry}, and the offer makes no such object`, detail })
   })
   return objects.map(object => ({
     object,
     conditions: meant.filter(({ found }) => found.includes(object)).map(({ condition }) => condition),
+    ...(ttlOf(object) !== undefined && { expires: true }),
   }))
 }
 
 export async function waitsOf(cluster: Cluster, awaited: readonly Awaited[], live: Live, home: string) {
   const waits: Wait[] = []
-  for (const { object, conditions, isComposite } of awaited) {
+  for (const { object, conditions, isComposite, expires } of awaited) {
     const found = live.get(idOf(object))
+    if (found === undefined && expires === true) continue
     const own =
       found === undefined ? { why: 'it does not exist', isAbsent: true } : unready(found, conditions)
     const parts = found !== undefined && isComposite === true ? await partsOf(cluster, found) : []
-    const child = firstUntrue(parts, 'Synced', home) ?? (own && firstUntrue(parts, 'Ready', home))
+    const child =
+      firstBehind(parts, home) ??
+      firstUntrue(parts, 'Synced', home) ??
+      (own && firstUntrue(parts, 'Ready', home))
     const wait = child ?? (own && { address: addressOf(object, home), ...own })
     if (wait !== undefined) waits.push(wait)
+    else if (found !== undefined)
+      for (const { claim } of (await claimsOf(cluster, found)) ?? []) {
+        const why = pendingExpansion(claim)
+        if (why !== undefined) waits.push({ address: addressOf(claim, home), why })
+      }
   }
   return waits
 }
@@ -58,9 +81,8 @@ export function unready(
   object: KubeObject,
   conditions: readonly string[],
 ): Omit<Wait, 'address'> | undefined {
-  const { generation = 0 } = object.metadata
-  const isOld = (seen: unknown): boolean => typeof seen === 'number' && seen < generation
-  const behind = { why: `its controller has not seen generation ${generation} yet` }
+  const isOld = (seen: unknown): boolean => isBehind(object, seen)
+  const behind = { why: behindText(object) }
   if (isOld(object.status?.['observedGeneration'])) return behind
   const all = conditionsOf(object)
   const fatal = all.find(one => isFatal(object, one) && !isOld(one.observedGeneration))
@@ -73,6 +95,14 @@ export function unready(
   }
   const why = rollingOut(object)
   return why === undefined ? undefined : { why }
+}
+
+function isBehind({ metadata }: KubeObject, observedGeneration: unknown): boolean {
+  return typeof observedGeneration === 'number' && observedGeneration < (metadata.generation ?? 0)
+}
+
+function behindText({ metadata }: KubeObject): string {
+  return `its controller has not seen generation ${metadata.generation} yet`
 }
 
 function isFatal({ kind }: KubeObject, { type, status, reason }: Condition): boolean {
@@ -106,6 +136,8 @@ function rollingOut(object: KubeObject): string | undefined {
       )
     case 'apps/DaemonSet':
       return pods(daemons, count('updatedNumberScheduled'), count('numberAvailable'), daemons)
+    case '/PersistentVolumeClaim':
+      return pendingExpansion(object)
     case 'batch/Job':
       return isTrue('Complete') || spec['suspend'] === true ? undefined : 'it has not completed'
     case 'apiextensions.k8s.io/CustomResourceDefinition':
@@ -138,6 +170,15 @@ async function partsOf(
   for (const part of (await cluster.get(refs)).values())
     parts.push(...(depth < COMPOSITE_DEPTH_MAX ? await partsOf(cluster, part, depth + 1) : []), part)
   return parts
+}
+
+/** A composite is Ready as soon as it has written its parts, so each provider must have seen its part's change. */
+function firstBehind(parts: readonly KubeObject[], home: string): Wait | undefined {
+  const part = parts.find(one => {
+    const synced = conditionsOf(one).find(({ type }) => type === 'Synced')
+    return isBehind(one, synced?.observedGeneration ?? one.status?.['observedGeneration'])
+  })
+  return part && { address: addressOf(part, home), why: behindText(part) }
 }
 
 /** A part without that condition, such as a Secret, is passed over. */

@@ -1,0 +1,111 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Planning } from './cluster-engine.ts'
+import { hooksOf } from './helm-hooks.ts'
+import { DEPLOYMENT_LABEL, objectsOf, type Release, type Revision } from './helm-release.ts'
+import { failure } from './objects.ts'
+import { noteOn } from './plan-steps.ts'
+
+/** Helm's own rule. It also keeps the name from being read as a flag or a label selector. */
+const RELEASE_NAME = /^(?=.{1,53}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
+
+/** Which release a plan is about. */
+export interface ReleaseChoice {
+  readonly release: string
+  readonly home: string
+  /** The order takes over an existing release, or an earlier attempt to do so failed before it changed anything. */
+  readonly isAdopting: boolean
+}
+
+export function chooseRelease({ place, names, state, isDestroy }: Planning): ReleaseChoice {
+  const adopt = isDestroy ? undefined : place.flags.adopt
+  const known = state.release ?? names.name
+  if (adopt !== undefined && !RELEASE_NAME.test(adopt))
+    throw failure({ summary: `--adopt ${adopt}: this is not a valid name of a Helm release` })
+  if (adopt !== undefined && adopt !== known && state.objects.length > 0)
+    throw failure({ summary: `--adopt ${adopt}: the deployment already has the release ${known}` })
+  const home = state.isAdopting === true ? names.namespace : (state.namespace ?? names.namespace)
+  if (home !== names.namespace && !isDestroy)
+    throw failure({
+      summary: `its release is in ${home}, and cannot move to ${names.namespace}: delete it first`,
+    })
+  return { release: adopt ?? known, home, isAdopting: adopt !== undefined || state.isAdopting === true }
+}
+
+/** The deployment that manages a release. A rollback to a revision from before the adoption does not end that. */
+export function managerOf(revisions: readonly Revision[]): string | undefined {
+  return revisions.map(({ record }) => record.metadata.labels?.[DEPLOYMENT_LABEL]).find(Boolean)
+}
+
+/** Throws unless the deployment may work on the release. No error names another team's deployment. */
+export function refuseUnavailable(
+  { release, home, isAdopting }: ReleaseChoice,
+  deployment: string,
+  revisions: readonly Revision[],
+): void {
+  const [address, manager, newest] = [`release/${release}`, managerOf(revisions), revisions[0]]
+  const label = `kubectl label secrets --namespace=${home} --selector=owner=helm,name=${release}`
+  if (isAdopting && (newest === undefined || newest.status === 'uninstalled')) {
+    const detail = `Check the name with helm list --namespace=${home}. The offer's \`namespace\` selects the namespace`
+    throw failure({
+      address,
+      summary: `there is no such Helm release to adopt in the namespace ${home}`,
+      detail,
+    })
+  }
+  if (newest === undefined) return
+  if (isAdopting && manager !== undefined && manager !== deployment) {
+    const detail = `If that deployment was deleted with --forget, remove its label: ${label} ${DEPLOYMENT_LABEL}-`
+    throw failure({ address, summary: 'another deployment manages this release', detail })
+  }
+  if (!isAdopting && manager !== deployment) {
+    const detail = `Uninstall it, or hand it over: ${label} --overwrite ${DEPLOYMENT_LABEL}=${deployment}`
+    throw failure({ address, summary: 'it exists, and does not belong to this deployment', detail })
+  }
+  if (newest.status.startsWith('pending-') && newest.inputs === undefined) {
+    const summary = `revision ${newest.number} is ${newest.status}, and was begun by somebody else`
+    throw failure({ address, summary, detail: 'Retry when that has ended, or was rolled back' })
+  }
+}
+
+/**
+ * Whether an upgrade from `stored` to `next` has no purpose. Equal manifests show that. A chart with random values
+ * never renders equal manifests, so equal charts and values count too.
+ */
+export function isSameRelease(stored: Release, next: Release, hasSubcharts: boolean): boolean {
+  const agree = (read: (release: Release) => unknown): boolean => isDeepStrictEqual(read(stored), read(next))
+  if (agree(objectsOf) && agree(hooksOf)) return true
+  // Helm does not store subcharts. Only the lock file tells their versions.
+  if (hasSubcharts && !next.chart?.lock) return false
+  const filesOf = ({ chart }: Release): unknown =>
+    Object.fromEntries(
+      [...(chart?.templates ?? []), ...(chart?.files ?? [])].map(one => [one.name, one.data]),
+    )
+  return (
+    agree(({ chart }) => [chart?.metadata, chart?.lock?.digest]) &&
+    agree(filesOf) &&
+    agree(({ chart, config }) => merged(chart?.values ?? {}, config ?? {}))
+  )
+}
+
+export function adoptionNote({ release, home }: ReleaseChoice, stored: Release, next: Release): PlanNote {
+  const note = noteOn('import', `release/${release}`, `in the namespace ${home} is adopted`)
+  const [before, after] = [stored, next].map(({ chart }) => chart?.metadata?.name)
+  if (after === undefined || before === after) return note
+  return {
+    ...note,
+    text: `${note.text}, and its chart changes from ${before} to ${after}`,
+    needsApproval: true,
+  }
+}
+
+/** Values over defaults, as Helm merges them: maps key by key, and everything else as a whole. */
+function merged(defaults: unknown, values: unknown): unknown {
+  if (!isMap(defaults) || !isMap(values)) return values
+  const entries = Object.entries(values).map(([key, value]) => [key, merged(defaults[key], value)])
+  return { ...defaults, ...Object.fromEntries(entries) }
+}
+
+function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

@@ -1,0 +1,186 @@
+import { setTimeout } from 'node:timers/promises'
+import { type Cluster, type Ran, refusalOf, type Run } from './cluster.ts'
+import { placed, type Step } from './compare.ts'
+import { managerOf } from './helm-adoption.ts'
+import { renamed } from './helm-names.ts'
+import {
+  flagsOf,
+  isKept,
+  objectsOf,
+  releaseIn,
+  rendered,
+  type Revision,
+  revisionsOf,
+  revisionText,
+  rewrite,
+  spareOthers,
+  storedObjects,
+  unlock,
+} from './helm-release.ts'
+import { addressOf, failure, idOf, type KubeObject, listText, refOf, secretsIn } from './objects.ts'
+import type { Awaited, Wait } from './readiness.ts'
+import { LOOK_MS_MAX, LOOK_MS_MIN, type Waiting } from './waiting.ts'
+import { type HelmWork, STALE, stepsOf, type Work } from './work.ts'
+
+/** What the Helm part of an apply needs from the rest. */
+export interface ApplyHost {
+  readonly work: Work
+  readonly run: Run
+  readonly cluster: Cluster
+  readonly waiting: Waiting
+  apply(object: KubeObject): Promise<void>
+  remove(steps: readonly Step[]): Promise<void>
+  waits(): Promise<readonly Wait[]>
+  /** Replaces the awaited objects, and records them in the state. */
+  expect(awaited: readonly Awaited[]): Promise<void>
+}
+
+/** The part of an apply that works on a Helm release. */
+export class HelmApply {
+  readonly #helm: HelmWork
+  readonly #host: ApplyHost
+  readonly #work: Work
+  readonly #run: Run
+  readonly #cluster: Cluster
+  readonly #waiting: Waiting
+
+  constructor(helm: HelmWork, host: ApplyHost) {
+    this.#helm = helm
+    this.#host = host
+    this.#work = host.work
+    this.#run = host.run
+    this.#cluster = host.cluster
+    this.#waiting = host.waiting
+  }
+
+  /** The release and the resource policies must be as the plan saw them. Returns the newest revision. */
+  async refuseStale(): Promise<Revision | undefined> {
+    const { release, seen, adoption, first, kept = [], unprotected = [] } = this.#helm
+    const { home } = this.#work.owner
+    const revisions = await revisionsOf(this.#cluster, release, home)
+    if (revisionText(revisions[0]) !== seen || (adoption && managerOf(revisions) !== adoption.manager))
+      throw failure({ address: `release/${release}`, summary: STALE })
+    const staying = new Set(kept.map(idOf))
+    for (const live of (await this.#cluster.get([...kept, ...unprotected])).values())
+      if (isKept(live, first === 'uninstall') !== staying.has(idOf(live)))
+        throw failure({
+          address: addressOf(live, home),
+          summary: STALE,
+          detail: 'Its resource policy is different',
+        })
+    return revisions[0]
+  }
+
+  /** Labels the release as this deployment's, if the plan adopts it. That makes no new revision. */
+  async adopt(newest: Revision | undefined): Promise<void> {
+    const { release, adoption } = this.#helm
+    if (adoption === undefined || newest === undefined) return
+    this.#waiting.say(`adopt release/${release}`)
+    await rewrite(this.#cluster, newest, adoption.labels)
+  }
+
+  async run(): Promise<void> {
+    const { file, release, first, upgrade } = this.#helm
+    const { owner } = this.#work
+    const [newest] = await revisionsOf(this.#cluster, release, owner.home)
+    if (first === 'unlock' && newest !== undefined) {
+      this.#waiting.say(`note revision ${newest.number} of release/${release} as failed`)
+      await unlock(this.#cluster, newest)
+    }
+    if (first === 'uninstall' && newest !== undefined) await this.#uninstall(newest)
+    if (upgrade === null) return
+    if (first === 'uninstall') await this.#host.remove(stepsOf(this.#work, 'replace'))
+    // Helm renders the chart once more, and a chart that looks into the cluster may have other objects by now.
+    await this.#matchPlan(
+      await placed(this.#cluster, owner, objectsOf(await rendered(this.#run, file, upgrade))),
+    )
+    if (first !== 'uninstall') await this.#host.remove(stepsOf(this.#work, 'replace'))
+    const { wait } = await flagsOf(this.#run, file)
+    // Helm fails if a Job is deleted while it waits. The apply waits for such Jobs itself.
+    const jobs = this.#work.awaited.some(({ expires }) => expires) ? [] : ['--wait-for-jobs']
+    this.#waiting.say(`helm upgrade --install ${release}`)
+    const running = this.#run(file, [...upgrade, ...wait, ...jobs, this.#timeLeft()])
+    await this.#watch(running, first === 'uninstall' ? 1 : (newest?.number ?? 0) + 1)
+  }
+
+  async #uninstall(newest: Revision): Promise<void> {
+    const { file, release } = this.#helm
+    const { owner } = this.#work
+    const doomed = [...stepsOf(this.#work, 'destroy'), ...stepsOf(this.#work, 'replace')].map(({ object }) =>
+      idOf(object),
+    )
+    await spareOthers(this.#cluster, owner, newest, new Set(doomed))
+    this.#waiting.say(`helm uninstall ${release}`)
+    const flags = [`--namespace=${owner.home}`, '--cascade=foreground', this.#timeLeft()]
+    const ran = await this.#run(file, ['uninstall', release, ...flags])
+    if (ran.code !== 0) throw refusalOf('helm uninstall', ran, `release/${release}`)
+  }
+
+  /** The awaited objects under the names of this rendering. Throws if the rendering has other objects than the plan. */
+  async #matchPlan(objects: readonly KubeObject[]): Promise<readonly Awaited[]> {
+    const { awaited } = this.#work
+    const planned = awaited.map(({ object }) => object)
+    const { names, unmatched } = renamed(
+      planned,
+      stepsOf(this.#work, 'add').map(({ object }) => object),
+      objects,
+    )
+    if (unmatched.length > 0) {
+      const detail = `The chart now renders these objects differently: ${listText(unmatched.map(one => addressOf(one, this.#work.owner.home)))}`
+      throw failure({ address: `release/${this.#helm.release}`, summary: STALE, detail })
+    }
+    return awaited.map(one => ({ ...one, object: refOf(names.get(idOf(one.object)) ?? one.object) }))
+  }
+
+  /** Helm does not say what it waits for, so the cluster is asked. Its notes may hold passwords, and are not shown. */
+  async #watch(running: Promise<Ran>, number: number): Promise<void> {
+    let made: Revision | undefined
+    const followRevision = async (): Promise<void> => {
+      if (made !== undefined) return
+      const revisions = await revisionsOf(this.#cluster, this.#helm.release, this.#work.owner.home)
+      const revision = revisions.find(one => one.number === number)
+      if (revision === undefined) return
+      const objects = await storedObjects(this.#cluster, this.#work.owner, revision)
+      this.#waiting.secrets.add(secretsIn(objects))
+      await this.#host.expect(await this.#matchPlan(objects))
+      made = revision
+    }
+    // A failed Job may be deleted before Helm ends.
+    const failedJobs = new Map<string, string>()
+    const waits = async (): Promise<readonly Wait[]> => {
+      const all = await followRevision()
+        .then(() => this.#host.waits())
+        .catch(() => [])
+      for (const { address, why, isFinal } of all)
+        if (isFinal && address.startsWith('Job/')) failedJobs.set(address, why)
+      return all
+    }
+    let ran: Ran | undefined
+    for (let pauseMs = 5 * LOOK_MS_MIN; ran === undefined; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
+      ran = await Promise.race([running, setTimeout(pauseMs, undefined, { ref: false })])
+      if (ran === undefined) this.#waiting.tell(await waits())
+    }
+    if (ran.code !== 0) {
+      const reasons = (await waits()).filter(({ isAbsent }) => isAbsent !== true)
+      const { diagnostics } = refusalOf('helm upgrade', ran, `release/${this.#helm.release}`)
+      throw failure(...diagnostics, ...reasons.map(({ address, why }) => ({ address, summary: why })))
+    }
+    await followRevision()
+    if (failedJobs.size > 0)
+      throw failure(...[...failedJobs].map(([address, summary]) => ({ address, summary })))
+    if (made !== undefined) await this.#overwriteForced(made)
+  }
+
+  /** Client-side Helm patches a custom resource only where the chart changed, so a manual change would stay. */
+  async #overwriteForced(revision: Revision): Promise<void> {
+    const { contested = [], owner } = this.#work
+    const forced = new Set(contested.filter(one => one.forced.length > 0).map(({ object }) => idOf(object)))
+    if (forced.size === 0 || releaseIn(revision).apply_method === 'ssa') return
+    for (const object of await storedObjects(this.#cluster, owner, revision))
+      if (forced.has(idOf(object))) await this.#host.apply(object)
+  }
+
+  #timeLeft(): string {
+    return `--timeout=${Math.max(1, Math.ceil(this.#waiting.leftMs() / 1_000))}s`
+  }
+}

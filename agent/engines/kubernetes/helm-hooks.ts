@@ -1,0 +1,71 @@
+import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Planning } from './cluster-engine.ts'
+import type { Owner } from './compare.ts'
+import { HOOK_ANNOTATION, type Release } from './helm-release.ts'
+import { addressOf, documentsIn, groupOf, idOf, type KubeObject, objectsIn } from './objects.ts'
+import { noteOn } from './plan-steps.ts'
+
+/** Helm can delete and recreate a hook of these kinds without losing data. */
+const STATELESS_KINDS = new Set([
+  'Job',
+  'Pod',
+  'ConfigMap',
+  'ServiceAccount',
+  'Role',
+  'RoleBinding',
+  'ClusterRole',
+  'ClusterRoleBinding',
+  'NetworkPolicy',
+  // Helm never deletes a hook of this kind.
+  'CustomResourceDefinition',
+])
+
+export type Operation = 'install' | 'upgrade' | 'delete'
+
+/** The objects of a release's hooks. One that has only a `generateName` is named `PREFIX*`. */
+export function hooksOf({ hooks }: Release): readonly KubeObject[] {
+  return (hooks ?? [])
+    .flatMap(({ manifest = '' }) => documentsIn(manifest, 'a hook of the chart'))
+    .flatMap(document => {
+      const { metadata = {} } = Object(document)
+      const name: unknown = metadata.name ?? `${metadata.generateName}*`
+      return objectsIn({ ...Object(document), metadata: { ...metadata, name } }, 'a hook of the chart')
+    })
+}
+
+/** The events of that operation at which the hook runs. */
+export function eventsOf({ metadata }: KubeObject, operation: Operation): readonly string[] {
+  const events = (metadata.annotations?.[HOOK_ANNOTATION] ?? '').split(',')
+  return events.map(event => event.trim().toLowerCase()).filter(event => event.endsWith(`-${operation}`))
+}
+
+/** A note for each hook that the operation runs, and for each hook object that an uninstall leaves behind. */
+export async function hookNotes(
+  { cluster, seen, isDestroy }: Planning,
+  { home }: Owner,
+  release: Release,
+  operation: Operation,
+): Promise<readonly PlanNote[]> {
+  const hooks: KubeObject[] = []
+  for (const hook of hooksOf(release)) {
+    const isNamespaced = (await cluster.kindOf(hook.kind, groupOf(hook)))?.isNamespaced ?? true
+    const namespace = isNamespaced ? hook.metadata.namespace || home : undefined
+    if (isDestroy || eventsOf(hook, operation).length > 0)
+      hooks.push({ ...hook, metadata: { ...hook.metadata, namespace } })
+  }
+  seen(hooks)
+  const live = await cluster.get(
+    hooks.filter(({ kind, metadata }) => !STATELESS_KINDS.has(kind) && !metadata.name.endsWith('*')),
+  )
+  seen(live.values())
+  return hooks.flatMap((hook): PlanNote[] => {
+    const [address, events] = [addressOf(hook, home), eventsOf(hook, operation)]
+    const exists = live.has(idOf(hook))
+    if (events.length === 0)
+      return exists ? [noteOn('forget', address, 'stays: Helm does not delete the objects of hooks')] : []
+    const text = `Helm runs the hook ${address} (${events.join(', ')})`
+    if (!exists) return [{ kind: 'hook', address, text }]
+    const loss = `${text}, which can delete the existing object and its data`
+    return [{ kind: 'hook', address, text: loss, needsApproval: true }]
+  })
+}

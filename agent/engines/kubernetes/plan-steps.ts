@@ -1,0 +1,208 @@
+import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Planning } from './cluster-engine.ts'
+import type { Live } from './cluster.ts'
+import { dependentsText, destroying, type Owner, type Step, stepsTo } from './compare.ts'
+import { blockingConflicts, type Contested } from './field-managers.ts'
+import { addressOf, failure, idOf, type KubeObject, listText, ttlOf } from './objects.ts'
+import { type Conflict, conflictsText } from './refusals.ts'
+import {
+  bytesOf,
+  claimsOf,
+  deletesClaims,
+  type Expansion,
+  expansionOf,
+  requestOf,
+  templatesOf,
+} from './volume-claims.ts'
+import { LOOK_MS_MAX } from './waiting.ts'
+
+export const REQUESTED = 'requested with --replace'
+/** Deleting one of these also deletes objects that the plan would not create again. */
+const CONTAINER_KINDS = ['Namespace', 'CustomResourceDefinition']
+
+/** The objects of an order, and what they are compared with. */
+export interface Comparison {
+  readonly owner: Owner
+  readonly wanted: readonly KubeObject[]
+  readonly live: Live
+  /** The objects as the previous order applied them. */
+  readonly previous: readonly KubeObject[]
+  /** The order is the one that was applied last, so every difference is drift. */
+  readonly isRepair: boolean
+  /** The apply creates every missing object, including a Job that has already run. `helm upgrade` does that. */
+  readonly rerunsJobs?: boolean
+  /** Addresses of objects to delete and create again. */
+  readonly replace: readonly string[]
+}
+
+export interface PlannedSteps {
+  readonly steps: readonly Step[]
+  readonly notes: readonly PlanNote[]
+  readonly contested?: readonly Contested[]
+  readonly expansions?: readonly Expansion[]
+}
+
+/** The steps that bring the wanted objects into the cluster. */
+export async function planSteps(planning: Planning, comparison: Comparison): Promise<PlannedSteps> {
+  const { owner, wanted, live, replace } = comparison
+  refuseReplacements(comparison)
+  const found = await stepsTo(planning.cluster, owner, wanted, live)
+  const parts: PlannedSteps[] = []
+  for (const object of wanted) {
+    const [id, step] = [idOf(object), found.steps.find(one => one.object === object)]
+    const [before, conflicts] = [live.get(id), found.conflicts.get(id)]
+    const isRequested = replace.includes(addressOf(object, owner.home))
+    if (isRequested && before !== undefined) {
+      const why = REQUESTED + dependentsText(before)
+      const replacement: Step = { action: 'replace', object, uid: before.metadata.uid, why }
+      parts.push(await planClaims(planning, comparison, replacement, false))
+    } else if (step?.action === 'add' && ttlOf(object) !== undefined)
+      parts.push(planExpiringJob(planning, comparison, step, isRequested))
+    else if (step !== undefined && step.action !== 'change')
+      parts.push(await planClaims(planning, comparison, step, true))
+    else if (conflicts !== undefined)
+      parts.push(await planConflicts(planning, comparison, object, step, conflicts))
+    else if (step !== undefined) parts.push({ steps: [step], notes: [] })
+    else if (comparison.rerunsJobs === true && ttlOf(object) !== undefined) {
+      const warning = 'runs again if its ttlSecondsAfterFinished ends before the upgrade'
+      parts.push({ steps: [], notes: [noteOn('warning', addressOf(object, owner.home), warning)] })
+    }
+  }
+  return joined(...parts)
+}
+
+/** The steps that delete these live objects, with a note for each volume claim that stays. */
+export async function planDeletions(
+  { cluster }: Planning,
+  { home }: Owner,
+  live: readonly KubeObject[],
+  why: string,
+): Promise<PlannedSteps> {
+  const notes: PlanNote[] = []
+  for (const object of live.filter(one => !deletesClaims(one) && !isInNamespaceOf(one, live)))
+    for (const { claim } of (await claimsOf(cluster, object)) ?? [])
+      notes.push(noteOn('forget', addressOf(claim, home), 'stays: a StatefulSet keeps its volume claims'))
+  return { steps: live.map(one => destroying(one, why)), notes }
+}
+
+/** Whether the namespace of the object is one of `others`. */
+export function isInNamespaceOf({ metadata }: KubeObject, others: readonly KubeObject[]): boolean {
+  return others.some(one => one.kind === 'Namespace' && one.metadata.name === metadata.namespace)
+}
+
+export function joined(...parts: readonly PlannedSteps[]): Required<PlannedSteps> {
+  return {
+    steps: parts.flatMap(({ steps }) => steps),
+    notes: parts.flatMap(({ notes }) => notes),
+    contested: parts.flatMap(({ contested = [] }) => contested),
+    expansions: parts.flatMap(({ expansions = [] }) => expansions),
+  }
+}
+
+/** `predicate` continues a sentence whose subject is the address. */
+export function noteOn(kind: PlanNote['kind'], address: string, predicate: string): PlanNote {
+  return { kind, address, text: `${address} ${predicate}` }
+}
+
+function refuseReplacements({ owner, wanted, replace }: Comparison): void {
+  const addresses = wanted.map(one => addressOf(one, owner.home))
+  for (const address of replace) {
+    const kind = wanted[addresses.indexOf(address)]?.kind
+    if (kind === undefined) {
+      const detail = `Its objects are: ${listText(addresses)}`
+      throw failure({ summary: `--replace ${address}: the deployment has no such object`, detail })
+    }
+    if (CONTAINER_KINDS.includes(kind))
+      throw failure({ summary: `--replace ${address}: replacing a ${kind} would delete other objects` })
+  }
+}
+
+/** Kubernetes deletes a finished Job after its `ttlSecondsAfterFinished`. That is not drift. */
+function planExpiringJob(
+  { state }: Planning,
+  { owner, previous, rerunsJobs }: Comparison,
+  step: Step,
+  isRequested: boolean,
+): PlannedSteps {
+  const { object } = step
+  const hasFinished =
+    previous.some(one => JSON.stringify(one) === JSON.stringify(object)) &&
+    !(state.unfinishedJobs ?? []).includes(idOf(object))
+  if (hasFinished && !isRequested && rerunsJobs !== true) return { steps: [], notes: [] }
+  const mayBeMissed = (ttlOf(object) ?? 0) * 1_000 < 2 * LOOK_MS_MAX
+  const warning = 'has a very short ttlSecondsAfterFinished: a failure of this Job may go unnoticed'
+  return {
+    steps: [hasFinished ? { ...step, why: 'this finished Job runs again' } : step],
+    notes: mayBeMissed ? [noteOn('warning', addressOf(object, owner.home), warning)] : [],
+  }
+}
+
+async function planConflicts(
+  { cluster, place }: Planning,
+  { owner, previous, isRepair }: Comparison,
+  object: KubeObject,
+  step: Step | undefined,
+  conflicts: readonly Conflict[],
+): Promise<PlannedSteps> {
+  const fieldsOf = (some: readonly Conflict[]): readonly string[] => some.flatMap(({ fields }) => fields)
+  // Without a step the values differ only in spelling, as 0.5 and 500m do.
+  if (step === undefined)
+    return { steps: [], notes: [], contested: [{ object, forced: fieldsOf(conflicts) }] }
+  const contested = { object, previous: previous.find(one => idOf(one) === idOf(object)), forced: [] }
+  const blocking = await blockingConflicts(cluster, owner, contested, conflicts)
+  if (blocking.length === 0) return { steps: [step], notes: [], contested: [contested] }
+  const isForced = isRepair || place.flags.forceConflicts === true
+  const why = conflictsText(blocking)
+  const warning = isForced
+    ? `has a change by another field manager that the apply overwrites: ${why}`
+    : `has a conflict, so the apply fails unless the order has --force-conflicts: ${why}`
+  return {
+    steps: [{ ...step, why }],
+    notes: [noteOn('warning', addressOf(object, owner.home), warning)],
+    contested: [{ ...contested, forced: isForced ? fieldsOf(blocking) : [] }],
+  }
+}
+
+/** A step that creates an object. If that is a StatefulSet, its existing claims must match the new templates. */
+async function planClaims(
+  planning: Planning,
+  { owner, live }: Comparison,
+  step: Step,
+  mayKeepPods: boolean,
+): Promise<PlannedSteps> {
+  const { cluster } = planning
+  const before = live.get(idOf(step.object))
+  const keepsPods = mayKeepPods && before && (await changesOnlyClaims(planning, owner, step.object, before))
+  const why = 'its volumeClaimTemplates cannot be changed in place; its pods and claims are kept'
+  const steps = [keepsPods === true ? { ...step, why, keepsDependents: true } : step]
+  if (keepsPods !== true && before !== undefined && deletesClaims(before)) return { steps, notes: [] }
+  const claims = await claimsOf(cluster, step.object)
+  if (claims === undefined) {
+    const warning = 'reuses its volume claims unchanged: the runner is not allowed to list claims'
+    return { steps, notes: before ? [noteOn('warning', addressOf(before, owner.home), warning)] : [] }
+  }
+  const expansions: Expansion[] = []
+  const notes: PlanNote[] = []
+  for (const one of claims) {
+    const expansion = await expansionOf(cluster, owner.home, one, before)
+    if (expansion !== undefined) expansions.push(expansion)
+    const warning = `keeps its size of ${requestOf(one.claim)}: a volume cannot shrink`
+    if (bytesOf(requestOf(one.claim)) > bytesOf(requestOf(one.template)))
+      notes.push(noteOn('warning', addressOf(one.claim, owner.home), warning))
+  }
+  return { steps, notes, expansions }
+}
+
+/** Whether the StatefulSet could be changed in place if its claim templates, which keep their names, stayed. */
+async function changesOnlyClaims(
+  { cluster }: Planning,
+  { manager }: Owner,
+  object: KubeObject,
+  before: KubeObject,
+): Promise<boolean> {
+  const namesOf = (set: KubeObject): string => String(templatesOf(set).map(one => one.metadata?.name))
+  if (namesOf(before) === '' || namesOf(before) !== namesOf(object)) return false
+  if (before.metadata.deletionTimestamp !== undefined) return false
+  const spec = { ...object.spec, volumeClaimTemplates: templatesOf(before) }
+  return (await cluster.dryRun([{ ...object, spec }], manager, true)).code === 0
+}
