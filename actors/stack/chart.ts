@@ -1,9 +1,5 @@
-import { addressNamed } from '../vocabulary/address.ts'
-import { jobAddress, turnAddress } from '../vocabulary/addresses.ts'
 import { defineChart, type On } from '../vocabulary/chart.ts'
-import { isOnlyCommitted } from '../vocabulary/delivery.ts'
 import { changesText, diagnosticText } from '../vocabulary/engine-plan.ts'
-import { emit, type Instruction, tell } from '../vocabulary/instruction.ts'
 import {
   type Order,
   type StackContext,
@@ -13,7 +9,11 @@ import {
   totalOf,
   type Trouble,
 } from './context.ts'
+import { inEveryState, replacedState, stateUpdates } from './engine-state.ts'
 import { answered, lookGuards, lookInstructions, lookUpdates, whileIdle } from './looks.ts'
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../vocabulary/canonical/digest.ts'
+import { isAborted, isAbout, stackInstructions } from './instructions.ts'
 
 /** An apply that is killed so often, as for its memory, is not begun again. */
 export const CUTS_MAX = 3
@@ -34,6 +34,12 @@ const WHILE_HARMLESS = {
   ],
   ABORT: { guard: 'isAboutOrder', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
 }
+
+/** A refused push leaves the deployment as it was. */
+const ON_FAILURE = [
+  { guard: 'isPush', target: 'choosing', actions: ['tellPushFailed', 'dropOrder'] },
+  { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
+]
 
 /**
  * One deployment in the world: plan on a runner, gate, apply of exactly that plan. An apply that was cut off is never
@@ -71,7 +77,7 @@ export const stackChart = defineChart<Context>({
   },
   config: {
     initial: 'choosing',
-    on: { MIRRORED: { actions: 'noteState' }, DELIVERED: { actions: 'noteDelivery' } },
+    on: { ...inEveryState, DELIVERED: { actions: 'noteDelivery' } },
     states: {
       choosing: {
         entry: ['tellOvertaken', 'takeNext'],
@@ -101,11 +107,12 @@ export const stackChart = defineChart<Context>({
             { guard: 'needsPerson', target: 'paused', actions: 'notePlan' },
             { target: 'applying', actions: 'notePlan' },
           ],
-          FAILED: { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
+          FAILED: ON_FAILURE,
         },
       },
       paused: {
-        description: 'At the gate: the plan loses something, or its namespace wants approvals.',
+        description:
+          'The plan destroys something, has a note that needs approval, or its Namespace requires approvals.',
         entry: 'announcePaused',
         on: {
           ...WHILE_HARMLESS,
@@ -152,8 +159,14 @@ export const stackChart = defineChart<Context>({
           ],
           FAILED: [
             { guard: 'isAborted', target: 'choosing', actions: ['noteStopped', 'tellTrouble', 'dropOrder'] },
-            { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
+            ...ON_FAILURE,
           ],
+          PUSHED: { target: 'choosing', actions: ['notePushed', 'tellSucceeded', 'dropOrder'] },
+          OUTPUTS_MISSING: {
+            target: 'choosing',
+            actions: 'noteMissing',
+            description: 'Groups keep their outputs until somebody approves the next plan.',
+          },
           CUT_OFF: [
             {
               guard: 'isLastCut',
@@ -191,8 +204,9 @@ export const stackChart = defineChart<Context>({
     isSameAsNext: ({ next }, { order }: Event<'ORDER'>) => isSame(next, order),
     isAboutOrder: ({ order }, { job }: Event<'ABORT'>) => isAbout(order, job),
     ...lookGuards,
-    needsPerson: (_, { plan: { counts, needed } }: Event<'PLANNED'>) =>
-      counts.replace + counts.destroy + needed > 0,
+    needsPerson: (_, { plan: { counts, needed, notes = [] } }: Event<'PLANNED'>) =>
+      counts.replace + counts.destroy + needed > 0 || notes.some(note => note.needsApproval),
+    isPush: ({ order }) => order?.to === 'push',
     areOutputsRefused: (_, { refused }: Event<'DONE'>) => refused !== null,
     isOtherRunner: ({ runner }, { node }: Event<'ASSIGN'>) => runner?.node !== node,
     isNotBegun: ({ task }) => task?.isAssigned === false,
@@ -207,12 +221,16 @@ export const stackChart = defineChart<Context>({
     queue: ({ declared }, { order }: Event<'ORDER'>) => ({
       next: order,
       job: order.jobs[0] ?? '',
-      declared: order.to === 'destroy' ? declared : order,
+      declared: order.to === 'destroy' || order.to === 'push' ? declared : order,
       isDeleting: order.to === 'destroy',
     }),
     joinOrder: ({ order }, event: Event<'ORDER'>) => ({ order: joined(order, event.order) }),
     joinNext: ({ next }, { order }: Event<'ORDER'>) => ({ next: joined(next, order) }),
-    takeNext: ({ next }) => ({ task: null, ...(next !== null && { order: next, next: null, cuts: 0 }) }),
+    takeNext: context => ({
+      task: null,
+      ...(context.next !== null && { order: context.next, next: null, cuts: 0 }),
+      ...(context.next?.to === 'change' && replacedState(context, context.next)),
+    }),
     dropOrder: () => ({ order: null }),
     giveUp: ({ trouble, touched }, { by }: Event<'ABORT'>) => ({
       order: null,
@@ -238,7 +256,8 @@ export const stackChart = defineChart<Context>({
         -SEALED_KEPT_MAX,
       ),
     }),
-    noteState: (_, { state }: Event<'MIRRORED'>) => ({ state }),
+    ...stateUpdates,
+    noteMissing: (_, { keys }: Event<'OUTPUTS_MISSING'>) => ({ missingOutputs: keys }),
     noteDelivery: (_, { delivery }: Event<'DELIVERED'>) => ({ delivery }),
     giveWay: ({ task }, { order }: Event<'ORDER'>) => ({
       task: task && { ...task, abortedBy: task.abortedBy ?? `a newer order of ${order.by}` },
@@ -248,8 +267,11 @@ export const stackChart = defineChart<Context>({
       plan: plan && { ...plan, approvals: [...new Set([...plan.approvals, by])] },
     }),
     ...lookUpdates,
-    noteDone: ({ order, applied, previous, unlooked }, { outputs, at }: Event<'DONE'>) => ({
-      ...answered({ unlooked }),
+    noteDone: ({ order, applied, previous, ...rest }, { outputs, at }: Event<'DONE'>) => ({
+      ...answered(rest),
+      ...(rest.missingOutputs && { missingOutputs: [] }),
+      ...(rest.newerStateOn && { newerStateOn: null }),
+      ...(rest.kept && order?.to === 'destroy' && { kept: null }),
       ...(order?.to === 'destroy'
         ? { applied: null, previous: null, touched: null, state: null }
         : {
@@ -287,55 +309,17 @@ export const stackChart = defineChart<Context>({
     }),
     forgetDoubts: () => ({ doubts: [] }),
   },
-  instructions: {
-    ...lookInstructions,
-    tellOvertaken: ({ path, order, next }) => (next === null ? [] : overtaken(path, order, next)),
-    tellNextOvertaken: ({ path, next }, { order }: Event<'ORDER'>) => overtaken(path, next, order),
-    tellAborted: ({ path, order }, { by }: Event<'ABORT'>) =>
-      ended(path, order, 'cancelled', `aborted by ${by}`),
-    tellNextAborted: ({ path, next }, { by, job }: Event<'ABORT'>) =>
-      isAbout(next, job) ? ended(path, next, 'cancelled', `aborted by ${by}`) : [],
-    tellTrouble: context =>
-      ended(
-        context.path,
-        context.order,
-        isAborted(context) ? 'cancelled' : 'failed',
-        context.trouble?.reason ?? null,
-        { isConflict: context.trouble?.is === 'conflict' },
-      ),
-    tellSucceeded: ({ path, order }, { outputs }: Partial<Event<'DONE'>>) =>
-      ended(path, order, 'succeeded', null, { rollout: outputs?.job ?? null }),
-    deleteDocument: ({ path, order, job }) => [
-      tell(addressNamed('deployment', path), { type: 'DELETE', by: order?.by ?? 'system', job }),
-      { do: 'stop', address: turnAddress(path) },
-    ],
-    announceIdle: context => announce(context, context.trouble?.is ?? restingState(context)),
-    announcePlanning: context => announce(context, 'planning'),
-    announcePaused: context => announce(context, 'paused'),
-    announceApplying: context => announce(context, 'applying'),
-    announceUnknown: context => announce(context, 'unknown'),
-  },
+  instructions: { ...lookInstructions, ...stackInstructions },
 })
 
 export function planText({ changes, counts }: Pick<StackPlan, 'changes' | 'counts'>): string {
   return changesText(changes, totalOf(counts))
 }
 
-/** What a deployment is called when all is as ordered. */
-export function restingState({ applied }: Context): 'ready' | 'committed' {
-  return isOnlyCommitted(applied?.options?.deliver) ? 'committed' : 'ready'
-}
-
-function isAborted({ task }: Context): boolean {
-  return task !== null && task.abortedBy !== null
-}
-
 function isSame(one: Order | null, other: Order): boolean {
-  return one?.digest === other.digest && one.to === other.to
-}
-
-function isAbout(order: Order | null, job: string | undefined): boolean {
-  return order !== null && (job === undefined || order.jobs.includes(job))
+  const optionsOf = ({ flags, state }: Order): string =>
+    digestOf([flags ?? null, state?.digest ?? null] as CborValue)
+  return one?.digest === other.digest && one.to === other.to && optionsOf(one) === optionsOf(other)
 }
 
 function joined(order: Order | null, { jobs }: Order): Order | null {
@@ -356,26 +340,4 @@ function stopped(task: StackTask | null, plan: StackPlan | null): Trouble {
   const left = plan === null ? '' : `; some of this may be done: ${planText(plan)}`
   if ((task?.abortedBy ?? null) === null) return failure(`its apply was killed ${CUTS_MAX} times${left}`)
   return { ...failure(`${task?.abortedBy} aborted it half way${left}`), is: 'stopped' }
-}
-
-function overtaken(path: string, order: Order | null, { jobs: [job] }: Order): readonly Instruction[] {
-  return ended(path, order, 'cancelled', `superseded by job ${job}`)
-}
-
-function ended(
-  path: string,
-  order: Order | null,
-  outcome: 'succeeded' | 'failed' | 'cancelled',
-  reason: string | null,
-  { rollout = null, isConflict = false }: { rollout?: string | null; isConflict?: boolean } = {},
-): readonly Instruction[] {
-  const { jobs = [], isUpgrade = false } = order ?? {}
-  return [
-    ...jobs.map(job => tell(jobAddress(job), { type: 'STACK_ENDED', path, outcome, reason, rollout })),
-    ...(isUpgrade ? [tell(turnAddress(path), { type: 'ENDED', jobs, outcome, reason, isConflict })] : []),
-  ]
-}
-
-function announce({ path, job, trouble }: Context, what: string): Instruction {
-  return emit(`deployment.${what}`, { path, job, ...(trouble?.is === what && { reason: trouble.reason }) })
 }

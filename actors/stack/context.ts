@@ -6,6 +6,8 @@ import type {
   Diagnostic,
   EngineName,
   EngineOptions,
+  OrderFlags,
+  PlanNote,
   ResourceChange,
 } from '../vocabulary/engine-plan.ts'
 
@@ -41,13 +43,23 @@ export interface SealedOutput extends Pick<Need, 'path' | 'output'> {
   readonly text: string
 }
 
+/** A sealed blob, and the value key that sealed it. */
+export interface SealedCopy {
+  readonly digest: Digest
+  readonly keyId: string
+}
+
 /** What somebody wants of a deployment, with all that was looked up when it was accepted. */
 export interface Order {
   /** The jobs that wait for it: the same order again joins the first. */
   readonly jobs: readonly string[]
   readonly by: string
-  /** `repair` puts drift right, which `change` only reports. */
-  readonly to: 'change' | 'repair' | 'destroy'
+  /** `repair` puts drift right, which `change` only reports. `push` only replaces the engine state. */
+  readonly to: 'change' | 'repair' | 'destroy' | 'push'
+  /** Since fold version 13, as are `state` and `push`. */
+  readonly flags?: OrderFlags
+  /** The engine state to push, or the one that a first order starts from. */
+  readonly state?: SealedCopy
   /** Of `destroy`: no engine is asked, and what was made may live on. Since fold version 11. */
   readonly isForgetting?: true
   readonly spec: DeploymentSpec
@@ -105,6 +117,12 @@ export interface StackPlan {
   readonly counts: ChangeCounts
   /** The first few, losses first. */
   readonly changes: readonly ResourceChange[]
+  /** The first few. Those that need approval come first. */
+  readonly notes?: readonly PlanNote[]
+  /** The value key that sealed the unmasked addresses in its blob. */
+  readonly keyId?: string
+  /** Outputs in use that the apply may remove. */
+  readonly withdraws?: readonly string[]
   /** Approvals that its namespace asked for when it was made, and who gave one. */
   readonly needed: number
   readonly approvals: readonly string[]
@@ -151,8 +169,14 @@ export interface StackContext {
   readonly plan: StackPlan | null
   /** Applies of this order that were cut off. */
   readonly cuts: number
-  /** The copy of the engine's state: its blob, and the value key that sealed it. */
-  readonly state: { readonly digest: Digest; readonly keyId: string } | null
+  /** Central's copy of the engine's state. */
+  readonly state: SealedCopy | null
+  /** The node with a newer state, which was too large to copy. */
+  readonly newerStateOn?: string | null
+  /** Central's copy of the files that runs have written beside the module. */
+  readonly kept?: SealedCopy | null
+  /** Outputs in use that the last apply did not return, although its plan did not announce that. */
+  readonly missingOutputs?: readonly string[]
   readonly trouble: Trouble | null
   /** Changes of which nobody knows whether they happened. */
   readonly doubts: readonly ResourceChange[]
@@ -185,7 +209,11 @@ export type StackEvent =
   | { readonly type: 'ORDER'; readonly order: Order }
   | ({ readonly type: 'ASSIGN' } & Assignment)
   | ({ readonly type: 'RESOLVED' } & Resolution)
-  | { readonly type: 'MIRRORED'; readonly state: NonNullable<StackContext['state']> }
+  | { readonly type: 'MIRRORED'; readonly state: SealedCopy }
+  | { readonly type: 'KEPT'; readonly kept: SealedCopy | null }
+  | { readonly type: 'UNMIRRORED' }
+  | { readonly type: 'PUSHED' }
+  | { readonly type: 'OUTPUTS_MISSING'; readonly keys: readonly string[] }
   | { readonly type: 'DELIVERED'; readonly delivery: Delivery }
   | { readonly type: 'PLANNED'; readonly plan: StackPlan }
   /** `refused`: why its outputs are no version of the ConfigSet. */

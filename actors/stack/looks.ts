@@ -43,6 +43,7 @@ export const lookGuards = {
   isDrift: (context: StackContext, { plan, at }: On<StackEvent, 'PLANNED'>) =>
     (isSound(context) || ((at.fold ?? 0) >= SINCE.driftOutlastsFailedPlan && isUntouched(context))) &&
     context.order?.to === 'change' &&
+    context.order.flags === undefined &&
     context.order.inputs === context.applied?.inputs &&
     totalOf(plan.counts) > 0,
   isNoNews: (context: StackContext, { plan, for: purpose }: Looked) =>

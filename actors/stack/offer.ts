@@ -6,6 +6,8 @@ export type EngineChoice = Readonly<Partial<Record<EngineName, string>>> &
   EngineOptions & {
     readonly where?: Readonly<Record<string, string>>
     readonly runners?: string
+    /** More folders or files to pack. */
+    readonly include?: readonly string[]
   }
 
 /** The `spec` of an Offer. */
@@ -19,6 +21,8 @@ export interface OfferSpec {
   readonly lookEvery?: string
   readonly upgrade?: { readonly policy: string }
   readonly files?: Readonly<Record<string, string>>
+  /** The octal mode of each file that does not have the default mode. */
+  readonly modes?: Readonly<Record<string, string>>
 }
 
 export function engineOf(one: EngineChoice): { readonly engine: EngineName; readonly module: string } {
@@ -29,7 +33,7 @@ export function engineOf(one: EngineChoice): { readonly engine: EngineName; read
 /** Undefined where the choice has none. */
 export function optionsOf(one: EngineChoice): EngineOptions | undefined {
   const given = Object.entries(one).filter(([name]) =>
-    ['namespace', 'outputs', 'ready', 'timeout', 'deliver'].includes(name),
+    ['namespace', 'outputs', 'ready', 'timeout', 'deliver', 'values', 'binary'].includes(name),
   )
   return given.length === 0 ? undefined : Object.fromEntries(given)
 }

@@ -1,3 +1,4 @@
+import type { CborValue } from './canonical/cbor-value.ts'
 import type { Deliver } from './delivery.ts'
 
 /** The programs that make infrastructure, by the names that offers and `konor agent --engine` use. */
@@ -12,7 +13,7 @@ export const ENGINES = [
 ] as const
 export type EngineName = (typeof ENGINES)[number]
 
-/** Those that work on a Kubernetes cluster. Only they take options. */
+/** The engines that work on a Kubernetes cluster. */
 export const CLUSTER_ENGINES: readonly EngineName[] = ['helm', 'kubernetes', 'crossplane']
 
 /** What an offer says to its engine beside the folder; docs/guides/kubernetes-engines.md has the forms. */
@@ -22,7 +23,13 @@ export type EngineOptions = {
   readonly ready?: readonly string[]
   readonly timeout?: string
   readonly deliver?: Deliver
+  /** Fixed values. Central merges them over the values of the form. */
+  readonly values?: Readonly<Record<string, CborValue>>
+  readonly binary?: (typeof TERRAFORM_BINARIES)[number]
 }
+
+/** In order of preference. */
+export const TERRAFORM_BINARIES = ['tofu', 'terraform'] as const
 
 /** What the folder of the engine `script` holds. */
 export const SCRIPT_PROGRAMS = ['plan', 'apply', 'destroy', 'outputs'] as const
@@ -91,6 +98,10 @@ export function changesText(changes: readonly ResourceChange[], total = changes.
     .slice(0, 5)
     .map(({ action, address, why }) => `${action} ${address}${why ? ` (${why})` : ''}`)
   return total > named.length ? `${named.join(', ')} and ${total - named.length} more` : named.join(', ')
+}
+
+export function noteText({ kind, text, needsApproval }: PlanNote): string {
+  return `${kind}${needsApproval ? ' (needs approval)' : ''}: ${text}`
 }
 
 /** `main.tf:12: db.main: SUMMARY: DETAIL`, on one line. */

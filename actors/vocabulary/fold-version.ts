@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 12
+export const FOLD_VERSION = 13
 
 /**
  * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
@@ -116,6 +116,10 @@ export const SINCE = {
   limitsPerPerson: 12,
   /** The cluster records its access mode. `hasOwnership` lists the rules that start with it. */
   accessMode: 12,
+
+  // Version 13: plan notes, order flags, pushed states and kept files.
+  /** Only an operator promotes a plan whose outputs reach a group that another Namespace protects. */
+  outputsNeedOperator: 13,
 } as const
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */

@@ -39,7 +39,7 @@ export function rewriteConfigUrl(url: string, others: readonly string[] = []): s
   return isWhole ? `${tree}${path}${query}` : `${tree}${path}/${last}${query}`
 }
 
-const DEPLOYMENT = /^(\/api\/v1\/(?:deployments|engine-plans|quotas)\/)([^?]+?)\/?(\?.*)?$/s
+const DEPLOYMENT = /^(\/api\/v1\/(?:deployments|engine-plans|engine-states|quotas)\/)([^?]+?)\/?(\?.*)?$/s
 const STEERING = /\/(rollout\/[a-z]+|rollback)$/
 
 /** The same for a deployment. Only a `POST` has a verb behind the path, so a deployment may be called `rollback`. */

@@ -79,6 +79,8 @@ function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'
     steerUpgrade: refuse,
     validateOrders: refuse,
     forgetDeployment: refuse,
+    pullState: refuse,
+    pushState: refuse,
     createToken: refuse,
     revokeToken: refuse,
     createApiKey: refuse,

@@ -14,9 +14,11 @@ import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
 import { createPatience } from './patience.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
+import { noteText } from '../../actors/vocabulary/engine-plan.ts'
 
 const POLL_MS = 200
 const BAR_WIDTH = 24
+const NOTED_DEPLOYMENTS_MAX = 20
 
 /**
  * Follows a job to its end, with a bar where a person watches and a line for each change elsewhere, prints it, and
@@ -38,13 +40,23 @@ export async function followJob(
   if (job.state === 'succeeded') {
     // It went through, and still some process may have refused it, or died of it.
     for (const outcome of job.groups) if (outcome.reason !== undefined) io.note(outcomeText(outcome))
-    for (const { path, rollout } of job.deployments ?? [])
+    for (const [index, { path, rollout }] of (job.deployments ?? []).entries()) {
+      if (index < NOTED_DEPLOYMENTS_MAX) await printPlanNotes(session, client, path, job.id)
       if (rollout !== undefined)
         await followOutputs(session, client, { path, rollout }, found => isCausedBy(found, job))
+    }
     return job
   }
   if (fine === 'any-end') return job
   throw failureOf(job)
+}
+
+/** A plan that needed no approval had no reviewer, so its warnings are shown here. */
+async function printPlanNotes({ io }: Session, client: Client, path: string, job: string): Promise<void> {
+  const now = await client.get<DeploymentView>(`/api/v1/deployments${path}`).catch(() => undefined)
+  if (now?.job !== job) return
+  for (const note of now.notes ?? [])
+    if (!note.needsApproval) io.note(visibleText(`${path}: ${noteText(note)}`))
 }
 
 /**

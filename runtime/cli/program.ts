@@ -45,6 +45,7 @@ import { declareVersion } from './verbs/version.ts'
 import { declareWait } from './verbs/wait.ts'
 import { declareWatch } from './verbs/watch.ts'
 import { declareWhoAmI } from './verbs/whoami.ts'
+import { declareState } from './verbs/state.ts'
 
 export type { Command }
 
@@ -64,7 +65,7 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareDelete,
     declareRequest,
   ],
-  'Order infrastructure:': [declareDeploy, declareOffer, declareSource],
+  'Order infrastructure:': [declareDeploy, declareOffer, declareState, declareSource],
   'Look at what runs:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
   'Steer or stop a change:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
   'Use configuration on a node:': [declareRead, declareRun],

@@ -259,6 +259,12 @@ export interface Deployment {
   }>
   /** SHA-256 */
   readonly planDigest?: string
+  readonly notes?: ReadonlyArray<{
+    readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+    readonly text: string
+    readonly address?: string
+    readonly needsApproval?: boolean
+  }>
   readonly diagnostics?: ReadonlyArray<{
     readonly summary: string
     readonly detail?: string
@@ -357,6 +363,12 @@ export interface Diff {
     readonly text: string
     /** SHA-256 */
     readonly digest?: string
+    readonly notes?: ReadonlyArray<{
+      readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+      readonly text: string
+      readonly address?: string
+      readonly needsApproval?: boolean
+    }>
     readonly denied?: ReadonlyArray<string>
   } | {
     readonly path: string
@@ -399,6 +411,12 @@ export interface EnginePlan {
   readonly text: string
   /** SHA-256 */
   readonly digest?: string
+  readonly notes?: ReadonlyArray<{
+    readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+    readonly text: string
+    readonly address?: string
+    readonly needsApproval?: boolean
+  }>
   readonly denied?: ReadonlyArray<string>
 }
 
@@ -804,6 +822,12 @@ export interface Offer {
     readonly pulumi?: string
     /** a folder beside this file, or an absolute one on the runner */
     readonly ansible?: string
+    /** fixed values for the engine; they are not in the form */
+    readonly values?: { readonly [key: string]: unknown }
+    /** more folders or files to pack with the module */
+    readonly include?: ReadonlyArray<string>
+    /** default: tofu if it is installed */
+    readonly binary?: "tofu" | "terraform"
     /** a namespace of Kubernetes, such as shop-staging */
     readonly namespace?: string
     readonly outputs?: { readonly [key: string]: string }
@@ -848,6 +872,8 @@ export interface Offer {
   }
   /** files by their paths, in place of those beside this file */
   readonly files?: { readonly [key: string]: string }
+  /** the modes of files, by their paths */
+  readonly modes?: { readonly [key: string]: string }
   readonly source?: {
     readonly name: string
     readonly file: string
@@ -1192,6 +1218,11 @@ export interface Rule {
         readonly address: string
         readonly action: "add" | "change" | "replace" | "destroy"
         readonly why?: string
+      }>
+      readonly notes?: ReadonlyArray<{
+        readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+        readonly text?: string
+        readonly address?: string
       }>
       readonly deletion?: boolean
     }
@@ -1641,6 +1672,8 @@ export interface ManifestSources {
     readonly text: string
     /** offer → path beside the manifest → base64 */
     readonly offers?: { readonly [key: string]: { readonly [key: string]: string } }
+    /** offer → path beside the manifest → mode */
+    readonly modes?: { readonly [key: string]: { readonly [key: string]: string } }
   }>
 }
 
@@ -2315,6 +2348,54 @@ export interface PostDeployBody {
   readonly prefix?: string
   readonly upgrade?: "first" | "never"
   readonly labels?: { readonly [key: string]: string }
+  readonly replace?: ReadonlyArray<string>
+  /** take over fields that another Kubernetes field manager owns */
+  readonly forceConflicts?: boolean
+  /** the name of an existing Helm release */
+  readonly adopt?: string
+  /** the state file in base64; at most 24 MiB */
+  readonly state?: string
+}
+
+export interface PostDeployPreviewBody {
+  /** of the deployment */
+  readonly path: string
+  /** an offer of the catalog */
+  readonly uses: string
+  /** pins this version of the offer */
+  readonly version?: number
+  /** what is chosen; a value may be { "$output": "PATH#NAME" } */
+  readonly with?: { readonly [key: string]: unknown }
+  readonly for?: ReadonlyArray<string>
+  readonly share?: ReadonlyArray<string>
+  /** stands before the name of each output */
+  readonly prefix?: string
+  readonly upgrade?: "first" | "never"
+  readonly labels?: { readonly [key: string]: string }
+  readonly replace?: ReadonlyArray<string>
+  /** take over fields that another Kubernetes field manager owns */
+  readonly forceConflicts?: boolean
+  /** the name of an existing Helm release */
+  readonly adopt?: string
+  /** the state file in base64; at most 24 MiB */
+  readonly state?: string
+}
+
+export interface PostDeployPreviewAnswer {
+  readonly dryRun: boolean
+  readonly plan: Plan
+  readonly diff: Diff
+}
+
+export interface GetEngineStatesPathAnswer {
+  readonly path: string
+  /** the state file in base64; at most 24 MiB */
+  readonly state: string
+}
+
+export interface PutEngineStatesPathBody {
+  /** the state file in base64; at most 24 MiB */
+  readonly state: string
 }
 
 export interface PostValidateDependenciesBody {
@@ -3864,6 +3945,33 @@ export interface PostDeployParameters {
   readonly body: PostDeployBody
 }
 
+export interface PostDeployPreviewParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  readonly body: PostDeployPreviewBody
+}
+
+export interface GetEngineStatesPathParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  /** with its slashes */
+  readonly path: string
+}
+
+export interface PutEngineStatesPathParameters {
+  /** wait until this replica has folded this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** read behind a fenced barrier: linearizable */
+  readonly fresh?: boolean | undefined
+  /** with its slashes */
+  readonly path: string
+  readonly body: PutEngineStatesPathBody
+}
+
 export interface PostValidateDependenciesParameters {
   /** wait until this replica has folded this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -4593,6 +4701,12 @@ export interface Operations {
   getQuotasPath(parameters: GetQuotasPathParameters, options?: CallOptions): Promise<Quota>
   /** `POST /api/v1/deploy`: Order an offer at a path, or change that order */
   postDeploy(parameters: PostDeployParameters, options?: WriteOptions): Promise<Job>
+  /** `POST /api/v1/deploy/preview`: Show the plan of an order; nothing is changed */
+  postDeployPreview(parameters: PostDeployPreviewParameters, options?: WriteOptions): Promise<PostDeployPreviewAnswer>
+  /** `GET /api/v1/engine-states/{path}`: Read a deployment's engine state; needs the publisher role, and is audited */
+  getEngineStatesPath(parameters: GetEngineStatesPathParameters, options?: CallOptions): Promise<GetEngineStatesPathAnswer>
+  /** `PUT /api/v1/engine-states/{path}`: Replace a deployment's engine state; needs the publisher role, and approvals apply */
+  putEngineStatesPath(parameters: PutEngineStatesPathParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/validate-dependencies`: All that would refuse these orders; nothing is changed */
   postValidateDependencies(parameters: PostValidateDependenciesParameters, options?: WriteOptions): Promise<Validation>
   /** `POST /api/v1/teams/{name}/validate`: All that would refuse these orders of a member of this team; nothing is changed */
@@ -4859,6 +4973,9 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   getTeamsNameQuotas: {"method":"GET","path":"/api/v1/teams/{name}/quotas","takesIndex":true},
   getQuotasPath: {"method":"GET","path":"/api/v1/quotas/{path}","takesIndex":true},
   postDeploy: {"method":"POST","path":"/api/v1/deploy"},
+  postDeployPreview: {"method":"POST","path":"/api/v1/deploy/preview"},
+  getEngineStatesPath: {"method":"GET","path":"/api/v1/engine-states/{path}","takesIndex":true},
+  putEngineStatesPath: {"method":"PUT","path":"/api/v1/engine-states/{path}"},
   postValidateDependencies: {"method":"POST","path":"/api/v1/validate-dependencies"},
   postTeamsNameValidate: {"method":"POST","path":"/api/v1/teams/{name}/validate"},
   getDeployments: {"method":"GET","path":"/api/v1/deployments","takesIndex":true},

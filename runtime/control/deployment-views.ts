@@ -5,6 +5,7 @@ import type {
   ChangeCounts,
   Diagnostic,
   EngineName,
+  PlanNote,
   ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
 import type { StandingView } from './upgrade-views.ts'
@@ -102,6 +103,8 @@ export interface DeploymentView {
   readonly plan: ChangeCounts
   /** A promotion that names it is refused when the plan is another by then. */
   readonly planDigest?: Digest
+  /** The first notes of the newest plan. */
+  readonly notes?: readonly PlanNote[]
   /** Why it failed, in the engine's words. */
   readonly diagnostics?: readonly Diagnostic[]
   /** Changes of which nobody knows whether they happened. */
@@ -182,12 +185,19 @@ export interface EnginePlanView {
   /** Losses first; at most a thousand. */
   readonly changes: readonly ResourceChange[]
   readonly text: string
+  readonly notes?: readonly PlanNote[]
   /** In a diff: what rules have against this plan, a sentence for each. */
   readonly denied?: readonly string[]
 }
 
 /** In a diff: the plan that an engine would carry out, or why there is none to show. */
 export type EnginePreview = EnginePlanView | { readonly path: string; readonly unplanned: string }
+
+/** Imports and moves change the state, although they change no resource. */
+export function mayChange(preview: EnginePreview): boolean {
+  if ('unplanned' in preview || preview.changes.length > 0) return true
+  return preview.notes?.some(({ kind }) => kind !== 'warning' && kind !== 'hook') === true
+}
 
 /** What a job does about one deployment. */
 export interface DeploymentOutcome {

@@ -68,3 +68,5 @@ export function isLoopback(host: string): boolean {
 export function isSafeWay({ protocol, hostname }: URL): boolean {
   return protocol === 'https:' || (protocol === 'http:' && isLoopback(hostname.replaceAll(/^\[|\]$/g, '')))
 }
+/** A state file that a client sends. In base64 it fits a manifest body. */
+export const ENGINE_STATE_BYTES_MAX = 24 * 1024 * 1024

@@ -12,6 +12,7 @@ import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
 import type { JobView, NodeView } from './views.ts'
 import type { UpgradeAction, UpgradeWish } from './upgrade-views.ts'
+import type { OrderFlags } from '../../actors/vocabulary/engine-plan.ts'
 
 /** Manifests and entries. */
 export interface DeclarationWrites {
@@ -65,6 +66,10 @@ export interface DeploymentWrites {
   steerDeployment(path: string, action: DeploymentAction, caller: Caller, seen?: string): Promise<JobView>
   /** Ends a deployment without its engine: what it made may live on. For publishers. */
   forgetDeployment(path: string, ifMatchVersion: number | undefined, caller: Caller): Promise<JobView>
+  /** Returns the engine's state file, with its secrets. For publishers; audited. */
+  pullState(path: string, caller: Caller): Promise<Uint8Array>
+  /** Replaces the engine's state, and changes no resource. For publishers; approvals apply. */
+  pushState(path: string, state: Uint8Array, caller: Caller): Promise<JobView>
   /** All that would refuse these Deployments, for the caller or for a member of `team`. No engine is asked. */
   validateOrders(sources: readonly ManifestSource[], caller: Caller, team?: string): Promise<ValidationView>
 }
@@ -185,7 +190,14 @@ export interface ControlWrites
   barrier(): Promise<string>
 }
 
+export interface OrderOptions extends OrderFlags {
+  /** The engine state that a new deployment starts from. */
+  readonly state?: Uint8Array
+}
+
 export interface ApplyOptions {
+  /** For manifests that hold one Deployment. */
+  readonly order?: OrderOptions
   /** Refuse (`KONOR_ENGINE_PLAN_MOVED`) unless the compiled plan has this digest. */
   readonly planDigest?: Digest
   /** What happens to the sibling groups when one fails. */

@@ -21,6 +21,9 @@ import { BlobsNeeded, type Preparation } from './leader.ts'
 import { groupNamed, groupsLayering, isVersionRunning, pathsOf } from './lookups.ts'
 import { refuseTooFar, refuseTooWide } from './job-limits.ts'
 import { isTakenBack, runningGroups } from './baseline.ts'
+import { ownerField } from '../governance/access.ts'
+import type { DeclareBody } from './routes/declare-body.ts'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 
 /**
  * A job's plan, ready to be an input: what the state keeps of it, and the blobs that must be durable with it.
@@ -275,4 +278,21 @@ function observedGroup({ sets, policy, committed, lastRevision }: GroupContext):
     },
     lastRevision,
   }
+}
+
+export function declaredPolicies(
+  { view }: Preparation,
+  documents: readonly ManifestDocument[],
+): DeclareBody['policies'] {
+  const policies = documents.filter(document => document.kind === 'Policy')
+  return policies.map(({ name, uses, with: options, machine, unverified, bounded, ...rest }) => ({
+    name,
+    ...ownerField(rest),
+    uses,
+    with: options,
+    ...(machine === undefined ? {} : { machine: machine as unknown as CborValue }),
+    ...(unverified === undefined ? {} : { unverified }),
+    ...(bounded === undefined ? {} : { bounded }),
+    digest: policyNamed(view, name, policies)?.digest ?? '',
+  }))
 }

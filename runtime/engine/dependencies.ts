@@ -66,6 +66,7 @@ export function stepsOf(starts: Iterable<string>, next: (path: string) => readon
 
 /** Making waits for what it needs; taking away waits until nothing uses it. */
 export function holdOf(view: StateView, path: string, order: Order): Hold | undefined {
+  if (order.to === 'push') return undefined
   if (order.to === 'destroy')
     return isUsed(view, path) ? { is: 'used', users: usersOf(view, path) } : undefined
   for (const need of order.needs ?? []) {

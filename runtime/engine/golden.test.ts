@@ -14,7 +14,7 @@ import { ADMIN, declare, SYSTEM, TestEngine } from './engine.test.kit.ts'
 import { tellApprovals, tellHistory, tellPeople, tellRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
 import { tellDeliveries } from '../central/deployments/played-deliveries.test.kit.ts'
-import { tellLooks, tellReferences } from '../central/deployments/played-platform.test.kit.ts'
+import { tellAdoption, tellLooks, tellReferences } from '../central/deployments/played-platform.test.kit.ts'
 import { tellUpgrades } from '../central/deployments/played-upgrades.test.kit.ts'
 import { routes } from './routes/routes.ts'
 import { tellStacks } from './stack-story.test.kit.ts'
@@ -342,6 +342,7 @@ async function written(): Promise<string> {
   await tellApprovals(engine)
   await tellReferences(engine)
   await tellLooks(engine)
+  await tellAdoption(engine)
   await tellUpgrades(engine)
   await tellDeliveries(engine)
   // Since then only the leads change anything of that group.

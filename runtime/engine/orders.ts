@@ -20,6 +20,10 @@ import type { Preparation } from './leader.ts'
 import { groupNamed } from './lookups.ts'
 import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
+import type { OrderOptions } from '../control/writes.ts'
+import { pointerOf } from '../manifest/json-pointer.ts'
+import { overriddenChoice } from './fixed-values.ts'
+import { type PreparedOrder, withOrderOptions } from './order-flags.ts'
 
 /** One version of an offer, as its blob holds it. */
 export interface OfferContent {
@@ -40,11 +44,14 @@ export function ordersOf(
   preparation: Preparation,
   { job, by }: { readonly job: string; readonly by: string },
   documents: readonly ManifestDocument[],
-): readonly PlacedOrder[] {
+  options?: OrderOptions,
+): readonly PreparedOrder[] {
   const orders = plainOf(documents, 'deployment').map(one =>
     orderOf(preparation, { job, by }, one, documents),
   )
-  return withReferencesChecked(preparation.view, by, orders)
+  return withReferencesChecked(preparation.view, by, orders).map(one =>
+    withOrderOptions(preparation, one, options),
+  )
 }
 
 /** What one Deployment among `documents` orders. Its references are not checked yet. */
@@ -99,6 +106,12 @@ function madeOf(
     throw invalid(
       `with these labels the state of ${path} would go to other runners: keep its labels`,
       '/metadata/labels',
+    )
+  const fixed = overriddenChoice(spec.with ?? {}, options?.values ?? {})
+  if (fixed !== undefined)
+    throw invalid(
+      `the offer ${spec.uses} has a fixed value for ${fixed.join('.')} at ${path}`,
+      pointerOf(['spec', 'with', ...fixed]),
     )
   const { form = {} } = offer.spec
   const values = withDefaults(form, spec.with ?? {}) as Entries
@@ -270,7 +283,8 @@ export function labelsAbove(view: StateView, path: string, together: readonly Ma
 
 /** No engine reads the state of another, and another offer would take all that exists for its own. */
 function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine: string): void {
-  const made = stack?.touched ?? (stack?.task?.do === 'apply' ? stack.order : null) ?? null
+  const adopting = stack?.state ? stack.declared : null
+  const made = stack?.touched ?? (stack?.task?.do === 'apply' ? stack.order : adopting)
   if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
   const message = `${stack.path} was made as ${made.spec.uses} by ${made.engine}, and cannot become ${uses} by ${engine}: delete it first, or choose another path`
   throw invalid(message, '/spec/uses')

@@ -1,11 +1,9 @@
 import type { JobInput, JobKind } from '../../actors/job/context.ts'
 import { addressNamed } from '../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import type { Caller } from '../control/caller.ts'
 import type { ApplyOptions, EntryChange } from '../control/writes.ts'
-import { ownerField } from '../governance/access.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
 import { refuseMisfits } from '../governance/schemas.ts'
@@ -15,7 +13,7 @@ import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts
 import type { Compiled } from '../planner/planning.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsBehindHead, liveVersions } from './baseline.ts'
-import { type CompiledJob, compileJob, headOf, policyNamed } from './compile-job.ts'
+import { type CompiledJob, compileJob, declaredPolicies, headOf } from './compile-job.ts'
 import {
   changeOf,
   declaredDocument,
@@ -36,11 +34,11 @@ import { groupNamed } from './lookups.ts'
 import { ordersOf, refuseEditedOutputs, withOutputsKept } from './orders.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
+  type AddedReference,
   type DeclareBody,
   DRAFT_ACTION,
   OUTPUTS_ACTION,
   packPlan,
-  type PlacedOrder,
   ROLLBACK_ACTION,
   SEAL_ACTION,
   type SetChange,
@@ -51,6 +49,7 @@ import { pathsToRedeclare } from './redeclare.ts'
 import { refuseDenied } from './rules.ts'
 import { refuseUnfitPolicies } from './upgrade-policy.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
+import type { PreparedOrder } from './order-flags.ts'
 
 /** What becomes of sealed values, by the action of a job. */
 const MODES: Readonly<Record<string, SealEntries['sealed']>> = {
@@ -73,7 +72,7 @@ export interface PreparedApply extends Prepared {
   readonly from?: {
     readonly declared: readonly ManifestDocument[]
     readonly compiled: Compiled
-    readonly orders?: readonly PlacedOrder[]
+    readonly orders?: readonly PreparedOrder[]
   }
 }
 
@@ -91,22 +90,18 @@ export function prepareApply(
   given: readonly ManifestDocument[],
   wishes: readonly PathWish[] = [],
 ): PreparedApply {
-  const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
-  if (hidden !== undefined)
-    return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
-  // Before anything is evaluated: the error of a Rule or Schema would show what it says.
-  const references = addedReferences(preparation.view, given)
-  const { caller, action } = request
-  const isReadOnlyPreview = isPerson(caller.principal) && !caller.scopes.includes('admin')
-  if (action === DRAFT_ACTION || isReadOnlyPreview)
-    refuseHidden(preparation.view, caller.principal, references)
-  else if (gate(preparation.view, prepareDenied(request, { references }).input))
-    return prepareDenied(request, { references })
+  const references = authorizedReferences(preparation, request, given)
+  if ('input' in references) return references
   refuseFailedChecks(preparation.evaluate, given)
   const isOfOutputs = [OUTPUTS_ACTION, WITHDRAW_ACTION].includes(request.action)
   const layered = isOfOutputs ? given : withOutputsKept(preparation, given, wishes)
   const declared = sealedDocuments(preparation, layered, MODES[request.action])
-  const orders = ordersOf(preparation, { job: request.id, by: request.caller.principal }, declared)
+  const orders = ordersOf(
+    preparation,
+    { job: request.id, by: request.caller.principal },
+    declared,
+    request.options.order,
+  )
   refuseDenied(preparation, orders, declared)
   refuseUnfitPolicies(preparation.view, declared)
   if (!isOfOutputs && request.action !== SEAL_ACTION)
@@ -132,6 +127,7 @@ export function prepareApply(
   })
   refuseMovedPlan(compiled, request.options)
   const touched = documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : []))
+  const states = orders.flatMap(({ blob }) => blob ?? [])
   const body: DeclareBody = {
     job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
       touched,
@@ -145,7 +141,7 @@ export function prepareApply(
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),
     ...(plain.length === 0 ? {} : { documents: plain }),
-    ...(orders.length > 0 && { orders }),
+    ...(orders.length > 0 && { orders: orders.map(({ path, order }) => ({ path, order })) }),
     retry: isRepeat ? retry : [],
     idempotency: idempotencyOf(request.caller),
     action: request.action,
@@ -153,9 +149,29 @@ export function prepareApply(
   }
   return {
     input: inputOf(request.caller, 'declare', body),
-    blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs],
+    blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs, ...states],
     from: { declared, compiled: compiled.compiled, orders },
   }
+}
+
+/** Returns the references that the documents add, or the input that records their refusal. */
+function authorizedReferences(
+  preparation: Preparation,
+  request: JobRequest,
+  given: readonly ManifestDocument[],
+): readonly AddedReference[] | Prepared {
+  const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
+  if (hidden !== undefined)
+    return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
+  // Before anything is evaluated: the error of a Rule or Schema would show what it says.
+  const references = addedReferences(preparation.view, given)
+  const { caller, action } = request
+  const isReadOnlyPreview = isPerson(caller.principal) && !caller.scopes.includes('admin')
+  if (action === DRAFT_ACTION || isReadOnlyPreview)
+    refuseHidden(preparation.view, caller.principal, references)
+  else if (gate(preparation.view, prepareDenied(request, { references }).input))
+    return prepareDenied(request, { references })
+  return references
 }
 
 /**
@@ -196,23 +212,6 @@ function newVersions(
     blobs.push(...changed.blobs)
   }
   return { changes, blobs, unchanged, isRepeat }
-}
-
-function declaredPolicies(
-  { view }: Preparation,
-  documents: readonly ManifestDocument[],
-): DeclareBody['policies'] {
-  const policies = documents.filter(document => document.kind === 'Policy')
-  return policies.map(({ name, uses, with: options, machine, unverified, bounded, ...rest }) => ({
-    name,
-    ...ownerField(rest),
-    uses,
-    with: options,
-    ...(machine === undefined ? {} : { machine: machine as unknown as CborValue }),
-    ...(unverified === undefined ? {} : { unverified }),
-    ...(bounded === undefined ? {} : { bounded }),
-    digest: policyNamed(view, name, policies)?.digest ?? '',
-  }))
 }
 
 /** What a job remembers of the keys and versions that the caller named. */

@@ -13,6 +13,10 @@ import type { Preparation } from './leader.ts'
 import { declaredDocument } from './documents-to-changes.ts'
 import { labelsAbove, plainOf } from './orders.ts'
 import type { PlacedOrder } from './routes/declare-body.ts'
+import { withFixedValues } from './fixed-values.ts'
+import type { PlanResult } from '../links/runner-protocol.ts'
+import { openPart } from '../sealing/engine-state.ts'
+import { stateScope } from '../sealing/seals.ts'
 
 // Rules are asked where the leader prepares an input, and only what came of them is recorded: the fold knows no CEL.
 
@@ -67,7 +71,7 @@ export function denialsOf(
     facts: factsOf(view, placed, together),
     references,
     isDeletion: placed.order.to === 'destroy',
-    ...(plan && { plan: { counts: plan.counts, changes: plan.changes } }),
+    ...(plan && { plan: { counts: plan.counts, changes: plan.changes, notes: plan.notes ?? [] } }),
   })
   const denials = rules.flatMap(({ rule, message }, index): Denial[] => {
     const answer = answers[index] ?? false
@@ -117,7 +121,15 @@ function factsOf(
   const offer = documentOf(view, 'offer', uses, together)
   const { identity, teams } = personOf(view, order.by)
   return {
-    deployment: { path, uses, with: order.values, labels, for: groups, share, prefix },
+    deployment: {
+      path,
+      uses,
+      with: withFixedValues(order, order.values),
+      labels,
+      for: groups,
+      share,
+      prefix,
+    },
     offer: {
       name: uses,
       version: order.offer.version,
@@ -127,4 +139,20 @@ function factsOf(
     },
     by: { name: identity, teams: [...teams].sort() },
   }
+}
+
+/** Rules see the real addresses. */
+export function planForRules(
+  { seals }: Pick<Preparation, 'seals'>,
+  path: string,
+  { unmasked, ...plan }: PlanToJudge & Pick<PlanResult, 'unmasked'>,
+): PlanToJudge {
+  if (unmasked === undefined) return plan
+  const opened = openPart(seals.keysOf(stateScope(path)), 'plan', unmasked)
+  if (opened === undefined)
+    throw new KonorError('KONOR_SEAL_KEY_UNKNOWN', `no key of this central opens the plan of ${path}`)
+  const { changes, notes = [] } = JSON.parse(opened.toString()) as PlanToJudge
+  // Central's own notes come before those of the runner.
+  const own = (plan.notes ?? []).slice(0, (plan.notes?.length ?? 0) - notes.length)
+  return { counts: plan.counts, changes, notes: [...own, ...notes] }
 }

@@ -1,4 +1,4 @@
-import { restingState } from '../../actors/stack/chart.ts'
+import { restingState } from '../../actors/stack/instructions.ts'
 import type { OfferSpec } from '../../actors/stack/offer.ts'
 import { isPaused } from '../../actors/upgrade/chart.ts'
 import type { Tally, UpgradeContext, UpgradePlan } from '../../actors/upgrade/context.ts'

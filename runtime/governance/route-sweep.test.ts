@@ -24,7 +24,7 @@ interface Operation {
 }
 
 /** Reads that have no data in this cluster, which has no runner, no simulator and no browser session. */
-const WITHOUT_DATA = /^GET (engine-plans|rehearsals|session$|fleet\/diff)/
+const WITHOUT_DATA = /^GET (engine-plans|engine-states|rehearsals|session$|fleet\/diff)/
 
 /** Writes that any caller may make. They change no team's state, but their answers are searched for markers too. */
 const OPEN_WRITES = /^(POST (session\/codes|policies\/check|validate-dependencies)|DELETE session)$/
@@ -58,6 +58,8 @@ const BODIES: Readonly<Record<string, unknown>> = {
   'POST sign-in': { returnTo: 'http://127.0.0.1/sign-in' },
   'POST nodes/{name}/forget': { process: 'app' },
   'POST deploy': order,
+  'POST deploy/preview': order,
+  'PUT engine-states/{path}': { state: 'e30=' },
   'POST validate-dependencies': { deployments: [order] },
   'POST teams/{name}/validate': { deployments: [order] },
   'POST gitops/sync': { source: BANK.source },
@@ -92,6 +94,7 @@ function pathValues({ ids }: Cluster, seqs: readonly string[]): Readonly<Record<
     keys: ['person/somebody'],
     deployments: [BANK.deployment],
     'engine-plans': [BANK.deployment],
+    'engine-states': [BANK.deployment],
     rehearsals: ['none'],
     jobs: ids.jobs,
     requests: [ids.request],

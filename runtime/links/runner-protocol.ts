@@ -9,8 +9,11 @@ import {
   type EngineName,
   type EngineOptions,
   ENGINES,
+  NOTE_KINDS,
   type OrderFlags,
+  type PlanNote,
   type ResourceChange,
+  TERRAFORM_BINARIES,
 } from '../../actors/vocabulary/engine-plan.ts'
 import type { ValueKey } from '../sealing/value-key.ts'
 import { MessageFields } from './message-fields.ts'
@@ -22,6 +25,8 @@ import { MessageFields } from './message-fields.ts'
 
 /** Changes that a plan names, the losses first; the counts cover all. */
 export const PLAN_CHANGES_MAX = 1_000
+export const PLAN_NOTES_MAX = 1_000
+export const OUTPUT_NAMES_MAX = 10_000
 export const PLAN_TEXT_LENGTH_MAX = 512 * 1024
 export const DIAGNOSTICS_MAX = 10
 export const DIAGNOSTIC_LENGTH_MAX = 2_000
@@ -30,6 +35,8 @@ export const LOG_LINE_LENGTH_MAX = 500
 export const OUTPUTS_BYTES_MAX = 1024 * 1024
 /** An engine's state, compressed and sealed. */
 export const STATE_LENGTH_MAX = 8 * 1024 * 1024
+/** The files that runs have written beside a module, compressed and sealed. */
+export const KEPT_LENGTH_MAX = 3 * 1024 * 1024
 /** How many folders above its manifest the files of an offer may lie. */
 export const OFFER_CLIMBS_MAX = 8
 /** For a plan, and for reading outputs. An apply has no limit: one that is cut off leaves half a database. */
@@ -37,6 +44,10 @@ export const PLAN_TIMEOUT_MS = 30 * 60_000
 const TEXT_LENGTH_MAX = 2_048
 /** The last time that a `Date` holds. */
 const TIME_MS_MAX = 8.64e15
+
+/** `flags`: the runner obeys `Task.flags`. The others are programs that the runner has installed. */
+export const RUNNER_FEATURES = ['flags', ...TERRAFORM_BINARIES] as const
+export type RunnerFeature = (typeof RUNNER_FEATURES)[number]
 
 export interface Task {
   readonly id: string
@@ -55,11 +66,14 @@ export interface Task {
   readonly engine: EngineName
   /** The folder of the module among `files`, or an absolute one on the runner. */
   readonly module: string
+  /** Identifies the offer version. Centrals before fold version 13 send neither this nor `modes` and `kept`. */
+  readonly offerDigest?: string
   readonly options?: EngineOptions
   readonly flags?: OrderFlags
   /** With `options.deliver`; left out where that source is no target any more. */
   readonly target?: Target
   readonly files: Readonly<Record<string, Uint8Array>>
+  readonly modes?: Readonly<Record<string, string>>
   readonly values: Readonly<Record<string, CborValue>>
   /** Those of the values that are sealed outputs of other deployments. Centrals before fold version 9 send none. */
   readonly secrets?: readonly CborValue[]
@@ -67,7 +81,9 @@ export interface Task {
   readonly prefix: string
   /** Central's copy of the engine's state, sealed. */
   readonly state: string | null
-  /** They open that copy; the last one seals. */
+  /** Central's copy of the files that earlier runs wrote beside the module, sealed. */
+  readonly kept?: string
+  /** They open those copies; the last one seals. */
   readonly stateKeys: readonly ValueKey[]
   /** Seals sensitive outputs, as entries of the ConfigSet at `path`. */
   readonly outputKey: ValueKey
@@ -85,14 +101,21 @@ export interface Target {
   readonly isRepair: boolean
 }
 
+export interface PlanResult {
+  readonly is: 'planned'
+  readonly counts: ChangeCounts
+  readonly changes: readonly ResourceChange[]
+  /** As the engine shows it to people. */
+  readonly text: string
+  readonly notes?: readonly PlanNote[]
+  /** Without the prefix. Left out if the engine cannot tell before the apply. */
+  readonly outputNames?: readonly string[]
+  /** `changes` and `notes` before masking, as sealed JSON, for rules. Left out if masking changed nothing. */
+  readonly unmasked?: string
+}
+
 export type TaskResult =
-  | {
-      readonly is: 'planned'
-      readonly counts: ChangeCounts
-      readonly changes: readonly ResourceChange[]
-      /** As the engine shows it to people. */
-      readonly text: string
-    }
+  | PlanResult
   /** It was applied; an empty plan too. `outputs` is a CBOR map, in which the sensitive ones are sealed. */
   | { readonly is: 'done'; readonly outputs: Uint8Array }
   | { readonly is: 'failed'; readonly diagnostics: readonly Diagnostic[] }
@@ -107,6 +130,10 @@ export interface Progress {
   readonly log: readonly string[]
   /** The engine's state, sealed, where central may not have it yet. */
   readonly state?: string
+  /** The runner's state is too large to copy. */
+  readonly isStateTooLarge?: boolean
+  /** The files that runs have written beside the module, sealed. Empty if there are none. */
+  readonly kept?: string
   readonly delivery?: Delivery
   readonly result?: TaskResult
 }
@@ -116,7 +143,13 @@ export type ToRunner =
   | { readonly t: 'stop'; readonly task: string }
 export type FromRunner =
   /** A runner without `delivers` is older than `deliver`, and would apply such an order itself. */
-  { readonly t: 'engines'; readonly engines: readonly EngineName[]; readonly delivers?: boolean } | Progress
+  | {
+      readonly t: 'engines'
+      readonly engines: readonly EngineName[]
+      readonly delivers?: boolean
+      readonly features?: readonly RunnerFeature[]
+    }
+  | Progress
 
 export function encodeRunnerMessage(message: ToRunner | FromRunner): Uint8Array {
   return encodeCanonical(message as unknown as CborValue)
@@ -133,10 +166,12 @@ export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
   const t = fields.text('t', TEXT_LENGTH_MAX)
   if (t === 'engines') {
     const named = fields.list('engines', 64, item => item)
+    const features = fields.has('features') ? fields.list('features', 64, item => item) : []
     return {
       t,
       engines: ENGINES.filter(name => named.includes(name)),
       ...(fields.has('delivers') && { delivers: fields.boolean('delivers') }),
+      ...(features.length > 0 && { features: RUNNER_FEATURES.filter(name => features.includes(name)) }),
     }
   }
   if (t !== 'progress') return undefined
@@ -148,6 +183,8 @@ export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
       new MessageFields({ line }, at).text('line', LOG_LINE_LENGTH_MAX),
     ),
     ...(fields.has('state') && { state: fields.text('state', STATE_LENGTH_MAX) }),
+    ...(fields.has('isStateTooLarge') && { isStateTooLarge: fields.boolean('isStateTooLarge') }),
+    ...(fields.has('kept') && { kept: fields.text('kept', KEPT_LENGTH_MAX) }),
     ...(fields.has('delivery') && { delivery: fields.map('delivery', decodeDelivery) }),
     ...(fields.has('result') && { result: fields.map('result', decodeResult) }),
   }
@@ -167,6 +204,13 @@ function decodeResult(fields: MessageFields): TaskResult {
         })),
         changes: fields.list('changes', PLAN_CHANGES_MAX, decodeChange),
         text: fields.text('text', PLAN_TEXT_LENGTH_MAX),
+        ...(fields.has('notes') && { notes: fields.list('notes', PLAN_NOTES_MAX, decodeNote) }),
+        ...(fields.has('outputNames') && {
+          outputNames: fields.list('outputNames', OUTPUT_NAMES_MAX, (name, at) =>
+            new MessageFields({ name }, at).text('name', TEXT_LENGTH_MAX),
+          ),
+        }),
+        ...(fields.has('unmasked') && { unmasked: fields.text('unmasked', STATE_LENGTH_MAX) }),
       }
     case 'done':
       return { is, outputs: fields.bytes('outputs', OUTPUTS_BYTES_MAX) }
@@ -183,6 +227,17 @@ function decodeChange(item: CborValue, at: string): ResourceChange {
     address: fields.text('address', DIAGNOSTIC_LENGTH_MAX),
     action: fields.oneOf('action', CHANGE_ACTIONS),
     ...textsOf(fields, ['why']),
+  }
+}
+
+function decodeNote(item: CborValue, at: string): PlanNote {
+  const fields = new MessageFields(item, at)
+  const kind = fields.text('kind', TEXT_LENGTH_MAX)
+  return {
+    kind: NOTE_KINDS.find(known => known === kind) ?? 'warning',
+    text: fields.text('text', DIAGNOSTIC_LENGTH_MAX),
+    ...textsOf(fields, ['address']),
+    ...(fields.has('needsApproval') && fields.boolean('needsApproval') && { needsApproval: true as const }),
   }
 }
 

@@ -1,5 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote, ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
 import type { Step } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
 import type { DocumentOrigin, Labels, ManifestDocument } from './manifest-document.ts'
@@ -59,6 +59,10 @@ export interface RuleExample {
   readonly expect: 'allow' | 'deny'
   readonly deployment?: Readonly<Record<string, CborValue>>
   readonly offer?: Readonly<Record<string, CborValue>>
-  readonly plan?: { readonly changes?: readonly ResourceChange[]; readonly deletion?: boolean }
+  readonly plan?: {
+    readonly changes?: readonly ResourceChange[]
+    readonly notes?: readonly (Pick<PlanNote, 'kind'> & Partial<PlanNote>)[]
+    readonly deletion?: boolean
+  }
   readonly by?: Readonly<Record<string, CborValue>>
 }

@@ -110,6 +110,8 @@ export interface ManifestSource {
   readonly text: string
   /** By the name of each offer in it: the files of its modules, from their paths beside the manifest to base64. */
   readonly offers?: Readonly<Record<string, Readonly<Record<string, string>>>>
+  /** In the same way: the octal mode of each file that does not have the default mode. */
+  readonly modes?: Readonly<Record<string, Readonly<Record<string, string>>>>
 }
 
 /** The address of what a document declares. */

@@ -33,7 +33,14 @@ function factsOf({ deployment, offer, plan = {}, by }: RuleExample): RuleFacts {
   return {
     deployment: { path: '', uses, with: {}, labels: {}, for: [], share: [], prefix: '', ...deployment },
     offer: { name: uses, version: 1, engine: '', owner: '', labels: {}, ...offer },
-    plan: planFacts({ counts: countChanges(changes), changes }, plan.deletion ?? false),
+    plan: planFacts(
+      {
+        counts: countChanges(changes),
+        changes,
+        notes: (plan.notes ?? []).map(note => ({ text: '', ...note })),
+      },
+      plan.deletion ?? false,
+    ),
     by: { name: '', teams: [], ...by },
   }
 }

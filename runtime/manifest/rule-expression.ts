@@ -3,6 +3,7 @@ import type * as Cel from '@marcbachmann/cel-js'
 import type { ChangeCounts, ResourceChange } from '../../actors/vocabulary/engine-plan.ts'
 import { hintFor } from './nearest-name.ts'
 import { withinTime } from './value-schema.ts'
+import type { PlanNote } from '../../actors/vocabulary/engine-plan.ts'
 
 /** How long all rules about one order may take. */
 const RULES_MS_MAX = 500
@@ -13,7 +14,7 @@ const FAULT_LENGTH_MAX = 300
 const RULE_VARIABLES = {
   deployment: ['path', 'uses', 'with', 'labels', 'for', 'share', 'prefix'],
   offer: ['name', 'version', 'engine', 'owner', 'labels'],
-  plan: ['add', 'change', 'replace', 'destroy', 'changes', 'deletion'],
+  plan: ['add', 'change', 'replace', 'destroy', 'changes', 'notes', 'deletion'],
   by: ['name', 'teams'],
 } as const
 
@@ -44,11 +45,17 @@ const compiled = new Map<string, Compiled>()
 export interface PlanToJudge {
   readonly counts: ChangeCounts
   readonly changes: readonly ResourceChange[]
+  readonly notes?: readonly PlanNote[]
 }
 
-/** Every change has a `why`, so that a rule need not ask whether it is there. */
-export function planFacts({ counts, changes }: PlanToJudge, deletion: boolean): Fields<'plan'> {
-  return { ...counts, changes: changes.map(change => ({ why: '', ...change })), deletion }
+/** Optional fields get an empty text, so that a rule does not have to test for them. */
+export function planFacts({ counts, changes, notes = [] }: PlanToJudge, deletion: boolean): Fields<'plan'> {
+  return {
+    ...counts,
+    changes: changes.map(change => ({ why: '', ...change })),
+    notes: notes.map(({ kind, text, address = '' }) => ({ kind, text, address })),
+    deletion,
+  }
 }
 
 /** Why this is no expression of a rule, with the place in it; undefined when it is one. */

@@ -1,4 +1,4 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import {
   array,
@@ -19,6 +19,8 @@ import { readerOf } from '../consistency.ts'
 import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
 import { jobAnswers, query, routeSchema } from '../schemas/route-schema.ts'
+import { fileModeSchema } from '../../kinds/offer/offer.ts'
+import type { ApplyOptions } from '../../control/writes.ts'
 
 interface ApplyQuery {
   readonly dryRun?: boolean
@@ -32,18 +34,21 @@ const body = closed({
   sources: array(
     closed(
       { file: text(), text: text() },
-      { offers: { ...mapOf(mapOf(text())), description: 'offer → path beside the manifest → base64' } },
+      {
+        offers: { ...mapOf(mapOf(text())), description: 'offer → path beside the manifest → base64' },
+        modes: { ...mapOf(mapOf(fileModeSchema)), description: 'offer → path beside the manifest → mode' },
+      },
     ),
   ),
 })
 const tag = 'manifests'
+export const dryRunSchema = object({ dryRun: boolean, plan: ref('Plan'), diff: ref('Diff') })
 
 /** `apply`, `plan` and `diff`: manifests in, YAML or JSON. */
 export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   acceptManifestBodies(app)
 
-  const dryRun = object({ dryRun: boolean, plan: ref('Plan'), diff: ref('Diff') })
   const schema = routeSchema({
     access: 'command',
     tag,
@@ -55,7 +60,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       supersede: { ...boolean, description: 'take back what is being rolled out, instead of waiting' },
     }),
     body,
-    answers: { ...jobAnswers, 200: { anyOf: [ref('Job'), dryRun] } },
+    answers: { ...jobAnswers, 200: { anyOf: [ref('Job'), dryRunSchema] } },
   })
   app.post<{ Body: ManifestBody; Querystring: ApplyQuery }>(
     '/api/v1/apply',
@@ -69,15 +74,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
         ...(onFailure === undefined ? {} : { onFailure }),
         ...(supersede === undefined ? {} : { supersede }),
       }
-      if (dryRun === true) {
-        const { plan, diff } = await control.dryRun(sources, options, caller)
-        const reader = readerOf(context, request)
-        return {
-          dryRun: true,
-          plan: shownPlan(control, reader, plan),
-          diff: shownDiff(control, reader, diff),
-        }
-      }
+      if (dryRun === true) return answerDryRun(context, request, sources, options)
       return answerJob(context, request, reply, await control.apply(sources, options, caller))
     },
   )
@@ -85,6 +82,18 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
   fleetDiffRoute(app, context)
   checkRoute(app, context)
   previewRoutes(app, context)
+}
+
+export async function answerDryRun(
+  context: ApiContext,
+  request: FastifyRequest,
+  sources: ManifestBody['sources'],
+  options: ApplyOptions,
+): Promise<object> {
+  const { control } = context
+  const { plan, diff } = await control.dryRun(sources, options, callerOf(request))
+  const reader = readerOf(context, request)
+  return { dryRun: true, plan: shownPlan(control, reader, plan), diff: shownDiff(control, reader, diff) }
 }
 
 function previewRoutes(app: FastifyInstance, context: ApiContext): void {

@@ -1,14 +1,10 @@
 import type { Order, StackContext, StackEvent } from '../../../actors/stack/context.ts'
 import { hasKind } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { diagnosticText, type EngineName } from '../../../actors/vocabulary/engine-plan.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { EnginePreview } from '../../control/deployment-views.ts'
 import { givenNow, holdOf, holdText, usersOf } from '../../engine/dependencies.ts'
 import type { SealingLeader } from '../../engine/leader.ts'
-import { type OfferContent, offerIn } from '../../engine/orders.ts'
-import { appliedValues, openedValues } from '../../engine/resolve-order.ts'
 import { mayRun, offerDeclaration, runnerAccess } from '../../engine/runner-access.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { LongMessages } from '../../links/long-messages.ts'
@@ -16,15 +12,14 @@ import {
   decodeFromRunner,
   encodeRunnerMessage,
   type Progress,
-  type Task,
+  type RunnerFeature,
 } from '../../links/runner-protocol.ts'
 import type { CancelTimer, Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
-import { stateScope } from '../../sealing/seals.ts'
 import { withBlobs } from '../writes/preview.ts'
-import { type AdmitPreview, newId } from '../writes/writes-context.ts'
-import { recordDelivery, targetField } from './deliveries.ts'
+import { type AdmitPreview, newId, type Undeclared } from '../writes/writes-context.ts'
+import { recordDelivery } from './deliveries.ts'
 import { OutputFollower } from './follow-outputs.ts'
 import { noRunnerText, Previews, type Rank } from './previews.ts'
 import { recordForgetting } from './record-forgetting.ts'
@@ -38,6 +33,8 @@ import {
   resolutionOf,
 } from './record-progress.ts'
 import { Upgrader } from './upgrader.ts'
+import { taskOf } from './runner-task.ts'
+import { featuresFor, withoutOrderOptions } from '../../engine/order-flags.ts'
 
 /** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
 export const RUNNER_LEASE_MS = 10 * 60_000
@@ -58,12 +55,17 @@ interface RunnerLink {
   readonly link: LongMessages
   readonly engines: readonly EngineName[]
   readonly delivers: boolean
+  readonly features: readonly RunnerFeature[]
   /** Path → what this link was told last of it: the task, and whether to stop it. */
   readonly told: Map<string, string>
 }
 
-function canDo({ engines, delivers }: RunnerLink, { engine, options }: Order): boolean {
-  return engines.includes(engine) && (delivers || options?.deliver === undefined)
+function canDo({ engines, delivers, features }: RunnerLink, order: Order): boolean {
+  return (
+    engines.includes(order.engine) &&
+    (delivers || order.options?.deliver === undefined) &&
+    featuresFor(order).every(feature => features.includes(feature))
+  )
 }
 
 /**
@@ -121,6 +123,7 @@ export class Dispatcher {
         link,
         engines: message.engines,
         delivers: message.delivers === true,
+        features: message.features ?? [],
         told: new Map(),
       })
       return this.#lookAtAll()
@@ -149,27 +152,17 @@ export class Dispatcher {
   }
 
   /** The plan that an order would have, made on a copy of the state. Drift that it finds is recorded. */
-  async preview(
-    path: string,
-    order: Order,
-    offer: OfferContent | undefined,
-    admit: AdmitPreview,
-  ): Promise<EnginePreview> {
+  async preview(path: string, order: Order, given: Undeclared, admit: AdmitPreview): Promise<EnginePreview> {
     const { leader } = this.#options
-    if (order.needs === undefined) return this.#preview(path, order, offer, admit)
+    if (order.needs === undefined) return this.#preview(path, order, given, admit)
     const hold = holdOf(leader.view, path, order)
     if (hold !== undefined) return { path, unplanned: `it would wait for ${holdText(hold)}` }
-    const event = await withBlobs(leader, preparation => resolutionOf(preparation, path, order, offer))
+    const event = await withBlobs(leader, preparation => resolutionOf(preparation, path, order, given.offer))
     if (event.type === 'FAILED') return { path, unplanned: event.diagnostics.map(diagnosticText).join('; ') }
-    return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, offer, admit)
+    return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, given, admit)
   }
 
-  async #preview(
-    path: string,
-    order: Order,
-    offer: OfferContent | undefined,
-    admit: AdmitPreview,
-  ): Promise<EnginePreview> {
+  async #preview(path: string, order: Order, given: Undeclared, admit: AdmitPreview): Promise<EnginePreview> {
     const { leader, clock, random } = this.#options
     const stack = contextAt(leader.view, stackAddress(path))
     const node = this.#choose(path, order, stack)
@@ -180,7 +173,7 @@ export class Dispatcher {
       return { path, unplanned: `${PREVIEWS_MAX} plans are being made already` }
     const id = newId(clock, random)
     const result = await this.#previews.ask({ id, node, link, rank: 'diff' }, async () => {
-      const task = await this.#taskOf(path, order, stack, { id, do: 'preview' }, offer)
+      const task = await taskOf(leader, { id, do: 'preview', path, order, stack, ...given })
       return (await admit(node, task)) ?? task
     })
     return typeof result === 'string'
@@ -190,7 +183,8 @@ export class Dispatcher {
 
   /** A daily look begins only where nothing else is planned. An apply may take hours, and does not count. */
   roomToLook(stack: StackContext): 'free' | 'busy' | 'no-runner' {
-    const node = stack.applied === null ? undefined : this.#choose(stack.path, stack.applied, stack)
+    const node =
+      stack.applied === null ? undefined : this.#choose(stack.path, withoutOrderOptions(stack.applied), stack)
     const told = this.#runners.get(node ?? '')?.told
     if (told === undefined) return 'no-runner'
     const isPlanned = (path: string) =>
@@ -207,13 +201,12 @@ export class Dispatcher {
     const { leader, clock, random } = this.#options
     const { path, applied } = stack
     if (applied === null) throw new TypeError('only what was applied is looked at')
-    const node = this.#choose(path, applied, stack)
+    const node = this.#choose(path, withoutOrderOptions(applied), stack)
     const link = this.#runners.get(node ?? '')?.link
     if (node === undefined || link === undefined) return noRunnerText(leader.view, path, applied)
     const id = newId(clock, random)
     return this.#previews.ask({ id, node, link, rank }, async () => ({
-      ...(await this.#taskOf(path, applied, stack, { id, do: 'preview' })),
-      ...(await withBlobs(leader, preparation => appliedValues(preparation, applied, stack))),
+      ...(await taskOf(leader, { id, do: 'preview', path, order: applied, stack, isDriftCheck: true })),
       ...(rank === 'daily' && { isLook: true }),
     }))
   }
@@ -273,7 +266,9 @@ export class Dispatcher {
       leader.submit(preparation => ({
         input: factsInput({ path, task: task.id, events: [deniedApply(preparation, path) ?? event] }),
       }))
-    if (!task.isAssigned) {
+    const isFrozen = task.do === 'apply' && contextAt(leader.view, CLUSTER)?.frozen !== null
+    if (order.to === 'push' && task.do === 'apply') return isFrozen ? undefined : record({ type: 'PUSHED' })
+    if (!task.isAssigned && order.to !== 'push') {
       if (holdOf(leader.view, path, order) !== undefined) return undefined
       if (order.isForgetting) return recordForgetting(this.#options, stack)
       const isUnresolved =
@@ -285,7 +280,6 @@ export class Dispatcher {
     const node = isBound ? runner?.node : this.#choose(path, order, stack)
     if (node === undefined) return undefined
     if (!task.isAssigned || node !== runner?.node) {
-      const isFrozen = task.do === 'apply' && contextAt(leader.view, CLUSTER)?.frozen !== null
       if (isFrozen) return undefined
       const offer = offerDeclaration(leader.view, path, order)
       return record({ type: 'ASSIGN', node, groups: this.#groupsOf(node), ...(offer && { offer }) })
@@ -302,7 +296,9 @@ export class Dispatcher {
     if (task === null || order === null) return undefined
     const word = `${task.id} ${task.abortedBy ?? ''}`
     if (told.get(path) === word) return undefined
-    return this.#taskOf(path, order, stack, task).then(made => {
+    // The runner checks a pushed state on a copy, and keeps its own state until the push is approved.
+    const what = order.to === 'push' ? 'preview' : task.do
+    return taskOf(this.#options.leader, { id: task.id, do: what, path, order, stack }).then(made => {
       told.set(path, word)
       this.#previews.makeWayOn(stack.runner?.node ?? '')
       link.send(task.id, () => encodeRunnerMessage({ t: 'task', task: made }))
@@ -342,49 +338,5 @@ export class Dispatcher {
 
   #groupsOf(node: string): readonly string[] {
     return Object.keys(contextAt(this.#options.leader.view, nodeAddress(node))?.groups ?? {}).sort()
-  }
-
-  async #taskOf(
-    path: string,
-    order: Order,
-    stack: StackContext | undefined,
-    { id, do: what }: Pick<Task, 'id' | 'do'>,
-    offer?: OfferContent,
-  ): Promise<Task> {
-    const { seals } = this.#options.leader
-    const keysOf = (scope: string) => seals.keysOf(scope).map(({ id: keyId, key }) => ({ id: keyId, key }))
-    const [outputKey] = keysOf(path).slice(-1)
-    if (outputKey === undefined) throw new TypeError('a key ring holds one key at least')
-    const copy = stack?.state ?? null
-    return {
-      id,
-      path,
-      born: stack?.born ?? id,
-      lease: stack?.lease ?? 0,
-      do: what,
-      planTask: what === 'apply' ? (stack?.plan?.task ?? null) : null,
-      isDestroy: order.to === 'destroy',
-      engine: order.engine,
-      module: order.module,
-      ...(order.options && { options: order.options }),
-      ...targetField(this.#options.leader.view, order, what),
-      files: what === 'apply' ? {} : ((offer ?? offerIn(await this.#blob(order.offer.digest))).files ?? {}),
-      ...(await withBlobs(this.#options.leader, preparation =>
-        openedValues(preparation, order, stack?.sealed),
-      )),
-      prefix: order.spec.prefix ?? '',
-      state: copy === null || what === 'apply' ? null : Buffer.from(await this.#blob(copy.digest)).toString(),
-      stateKeys: keysOf(stateScope(path)),
-      outputKey,
-    }
-  }
-
-  async #blob(digest: Digest): Promise<Uint8Array> {
-    const bytes = await this.#options.leader.getBlob(digest)
-    if (bytes !== undefined) return bytes
-    throw new KonorError(
-      'KONOR_JOURNAL_CORRUPT',
-      `the blob ${digest} that the state names is not in the journal`,
-    )
   }
 }

@@ -142,7 +142,7 @@ test('a look that has begun gives way to an order and to a diff, and records not
   await pass(RETRY_PAUSE_MS + MOMENT_MS)
   const second = looks().filter(({ path }) => path === '/db')[1]
   const order = stack('/other')?.declared
-  t.like(order && (await dispatcher().preview('/other', order, undefined, async () => undefined)), {
+  t.like(order && (await dispatcher().preview('/other', order, {}, async () => undefined)), {
     changes: [],
   })
   t.true(stops.includes(second?.id ?? ''))

@@ -1,9 +1,8 @@
-import { type StackContext, totalOf } from '../../../actors/stack/context.ts'
+import type { StackContext } from '../../../actors/stack/context.ts'
 import { hasKind } from '../../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { givenNow, holdOf, isDue, neededPaths, usersOf } from '../../engine/dependencies.ts'
-import type { Leader } from '../../engine/leader.ts'
 import { lookEveryMs } from '../../engine/looks.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -12,19 +11,17 @@ import type { Logger } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import { declaredAgain, prepareOrder } from '../writes/deployment-writes.ts'
 import { newId } from '../writes/writes-context.ts'
-import { type LookResult, recordLook } from './record-look.ts'
+import { checkDriftFirst, type DriftChecker } from './check-first.ts'
 
 /** Open orders placed here for one runner: thousands would leave no room for those of people. */
 export const FOLLOWING_MAX = 16
 const LOOK_EVERY_MS = 1_000
 const FOLLOW_ACTION = 'deployment.follow'
 
-interface FollowerOptions {
-  readonly leader: Leader
+interface FollowerOptions extends DriftChecker {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  look(stack: StackContext): Promise<LookResult>
 }
 
 /**
@@ -115,20 +112,12 @@ export class OutputFollower {
     }
   }
 
-  /** Without an answer it is asked again. A look that fails holds nothing up: the old output may be void by now. */
   #lookAt(stack: StackContext): void {
-    const { leader, look, logger } = this.#options
+    const { logger } = this.#options
     const { path } = stack
     this.#looks.set(path, 'asked')
     const looking = async (): Promise<void> => {
-      const result = await look(stack).catch((thrown: unknown) => {
-        if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
-      })
-      if (typeof result === 'string' || this.#isStopped) return
-      if (result?.is === 'planned' && totalOf(result.counts) > 0)
-        return void (await recordLook(leader, stack, result))
-      // The plan that follows may undo a change by hand that nobody has seen: that leaves an event.
-      if (result?.is === 'failed') await recordLook(leader, stack, result)
+      if (!(await checkDriftFirst(this.#options, stack)) || this.#isStopped) return
       this.#looks.set(path, 'through')
       this.#note([])
     }

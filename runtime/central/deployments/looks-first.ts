@@ -1,19 +1,15 @@
-import { type StackContext, totalOf } from '../../../actors/stack/context.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Leader } from '../../engine/leader.ts'
+import type { StackContext } from '../../../actors/stack/context.ts'
 import { lookEveryMs, orderToLookAt } from '../../engine/looks.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
-import { type LookResult, recordLook } from './record-look.ts'
+import { checkDriftFirst, type DriftChecker } from './check-first.ts'
 
 /** How long a look that found nothing is good for an order. */
 const FRESH_MS = 60_000
 
-export interface LooksFirstOptions {
-  readonly leader: Leader
+export interface LooksFirstOptions extends DriftChecker {
   readonly clock: Clock
   readonly logger: Logger
-  look(stack: StackContext): Promise<LookResult>
 }
 
 /**
@@ -45,19 +41,14 @@ export class LooksFirst {
     return false
   }
 
-  /** Without an answer it is asked again. A look that fails holds nothing up: the new version may mend that. */
   async #lookAt(stack: StackContext): Promise<void> {
-    const { leader, clock, logger, look } = this.#options
+    const { clock, logger } = this.#options
     const { path } = stack
     this.#asked.add(path)
     try {
-      const result = await look(stack)
-      if (typeof result === 'string') return
-      if (result.is === 'planned' && totalOf(result.counts) > 0) await recordLook(leader, stack, result)
-      else this.#clearAtMs.set(path, clock.monotonicMs())
+      if (await checkDriftFirst(this.#options, stack)) this.#clearAtMs.set(path, clock.monotonicMs())
     } catch (err) {
-      if (isKonorError(err) && !err.spec.retryable) this.#clearAtMs.set(path, clock.monotonicMs())
-      else logger.warn({ err, path }, 'a deployment is looked at later, before its upgrade')
+      logger.warn({ err, path }, 'the drift check before an upgrade will be repeated')
     } finally {
       this.#asked.delete(path)
       this.#onEnded(stack.declared.spec.uses)

@@ -24,6 +24,9 @@ import { createPlatformReads } from '../reads/platform-reads.ts'
 import { prepareDestroy, prepareRepair } from '../writes/deployment-writes.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { recordLook } from './record-look.ts'
+import type { OrderOptions } from '../../control/writes.ts'
+import { sealPart } from '../../sealing/engine-state.ts'
+import { preparePush } from '../writes/state-writes.ts'
 
 export function manifest(kind: string, metadata: object, spec: object): string {
   return `${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n---\n`
@@ -62,6 +65,7 @@ export async function playedPlatform(
   const tasks: Task[] = []
   const stops: string[] = []
   const stalled = new Map<string, Promise<void>>()
+  const runner: { amend?: (task: Task, result: TaskResult) => Partial<Progress> | undefined } = {}
   let dispatcher: Dispatcher
   const link = {
     send(_: string, make: () => Uint8Array) {
@@ -69,13 +73,15 @@ export async function playedPlatform(
       if (message.t !== 'task') return void stops.push(message.task)
       const { task } = message
       if (task.do === 'apply') applied.push(`${task.isDestroy ? 'destroy' : 'apply'} ${task.path}`)
+      const result = carryOut(world, task)
       const progress = {
         t: 'progress',
         task: task.id,
         path: task.path,
         log: [],
-        result: carryOut(world, task),
+        result,
         ...deliveryOf(task),
+        ...runner.amend?.(task, result),
       } as const
       tasks.push(task)
       void Promise.resolve(stalled.get(task.path)).then(() =>
@@ -90,7 +96,11 @@ export async function playedPlatform(
       random: new SeededRandom(`d${leader.position.seq}`),
       logger: silentLogger,
     })
-    dispatcher.heard('r1', link, encodeRunnerMessage({ t: 'engines', engines, delivers }))
+    dispatcher.heard(
+      'r1',
+      link,
+      encodeRunnerMessage({ t: 'engines', engines, delivers, features: ['flags'] }),
+    )
   }
   const settle = async (): Promise<void> => {
     for (let still = 0, seq = -1; still < 3; seq = leader.position.seq) {
@@ -129,6 +139,8 @@ export async function playedPlatform(
     applied,
     tasks,
     stops,
+    /** `amend` replaces parts of each report. */
+    runner,
     dispatcher: () => dispatcher,
     unlink: () => dispatcher.unlinked('r1', link),
     settle,
@@ -146,6 +158,9 @@ export async function playedPlatform(
     },
     jobState: (id: string) => valueOf(leader.view.get(jobAddress(id)) as never),
     apply: (text: string, by = FIRST) => settled(engine.apply(text, {}, by)),
+    order: (text: string, order: OrderOptions, by = FIRST) => settled(engine.apply(text, { order }, by)),
+    push: (path: string, state: string, by = FIRST) =>
+      job((...asked) => preparePush(...asked, Buffer.from(state)), path, by),
     remove: (path: string, by = FIRST) => job(prepareDestroy, path, by),
     forget: (path: string, by = FIRST) =>
       job((...asked) => prepareDestroy(...asked, undefined, true), path, by),
@@ -186,6 +201,28 @@ export async function tellLooks(engine: TestEngine): Promise<void> {
     if (before !== undefined) await recordLook(engine.leader, before, result)
   }
   await retry('/few/looked')
+  for (const end of ends) await end()
+}
+
+/** An adopted state, a replacement, a push, kept files and a removed output, for the golden journal. */
+export async function tellAdoption(engine: TestEngine): Promise<void> {
+  const ends: (() => unknown)[] = []
+  const { apply, order, push, steer, runner } = await playedPlatform(
+    { teardown: end => void ends.push(end) },
+    engine,
+  )
+  const [path, more] = ['/few/adopted', { for: ['runners'] }]
+  await order(thing(path, { host: 'a' }, more), { state: Buffer.from('old') })
+  await steer('promote', path)
+  await push(path, 'new')
+  runner.amend = task =>
+    task.do === 'apply'
+      ? { kept: sealPart(task.stateKeys, 'kept', Buffer.from('x')), isStateTooLarge: true }
+      : {}
+  await apply(thing(path, {}, more))
+  await steer('promote', path)
+  runner.amend = () => ({ result: { is: 'failed', diagnostics: [{ summary: 'not a state' }] } })
+  await push(path, 'broken')
   for (const end of ends) await end()
 }
 

@@ -9,7 +9,8 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { clipText } from '../../links/clip-text.ts'
 import type { TaskResult } from '../../links/runner-protocol.ts'
-import { factsInput, planOf } from './record-progress.ts'
+import { planRecord } from './plan-record.ts'
+import { factsInput } from './record-progress.ts'
 
 /** Of the reason why a look failed, which the state keeps. */
 const WHY_LENGTH_MAX = 500
@@ -27,7 +28,7 @@ export async function recordLook(leader: Leader, before: StackContext, result: L
   const { path } = before
   try {
     await leader.submit(({ view }) => {
-      const { event, blobs } = factOf(view, path, result)
+      const { event, blobs } = factOf(view, before, result)
       const now = contextAt(view, stackAddress(path))
       const isKnown = event.type === 'UNLOOKED' && now?.unlooked?.why === event.why
       if (isKnown || isOvertaken(before, now))
@@ -54,13 +55,13 @@ function isOvertaken(before: StackContext, now: StackContext | undefined): boole
 
 function factOf(
   view: StateView,
-  path: string,
+  stack: StackContext,
   result: LookResult,
 ): { event: StackEvent; blobs: readonly Blob[] } {
   if (typeof result === 'string' || result.is !== 'planned')
     return { event: { type: 'UNLOOKED', why: clipText(whyNot(result), WHY_LENGTH_MAX) }, blobs: [] }
   if (totalOf(result.counts) === 0) return { event: { type: 'LOOKED', plan: null, for: 'watch' }, blobs: [] }
-  const { plan, blob } = planOf(view, path, LOOK, result)
+  const { plan, blob } = planRecord(view, stack, LOOK, result)
   return { event: { type: 'LOOKED', plan, for: 'watch' }, blobs: [blob] }
 }
 

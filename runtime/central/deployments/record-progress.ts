@@ -22,14 +22,19 @@ import type { OfferContent } from '../../engine/orders.ts'
 import { type JobRequest, prepareApply, prepareDeleteSet } from '../../engine/prepare-apply.ts'
 import { resolveOrder } from '../../engine/resolve-order.ts'
 import { type DeclareBody, OUTPUTS_ACTION, WITHDRAW_ACTION } from '../../engine/routes/declare-body.ts'
-import { approvalsAt, type StackFacts } from '../../engine/routes/stacks.ts'
-import { denialsOf, denialText } from '../../engine/rules.ts'
+import type { StackFacts } from '../../engine/routes/stacks.ts'
+import { denialsOf, denialText, planForRules } from '../../engine/rules.ts'
 import { sameBehind } from '../../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { DIAGNOSTICS_MAX, type Progress, type TaskResult } from '../../links/runner-protocol.ts'
+import {
+  DIAGNOSTICS_MAX,
+  type PlanResult,
+  type Progress,
+  type TaskResult,
+} from '../../links/runner-protocol.ts'
 import { checkEntries } from '../../manifest/check-entries.ts'
 import type { Entries, GroupDocument, ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { PlanToJudge } from '../../manifest/rule-expression.ts'
@@ -37,14 +42,12 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import { newId } from '../writes/writes-context.ts'
 import { ownerField } from '../../governance/access.ts'
+import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
+import { sealedCopy } from '../../engine/order-flags.ts'
 
-/** Changes that the state names of a plan, and of what is unknown; the plan's blob has all. */
-const CHANGES_KEPT_MAX = 50
 /** Characters of the digest of an output that the state keeps. */
 const MARK_LENGTH = 16
 const ORIGIN = { file: 'outputs', line: 1 }
-
-type Planned = Extract<TaskResult, { readonly is: 'planned' }>
 
 /** One event of a stack, with what has to be durable beside it. */
 type Fact = { readonly event: StackEvent; readonly blobs?: readonly Blob[] } & Pick<StackFacts, 'declare'>
@@ -61,7 +64,7 @@ export async function recordProgress(
     random,
   }: { readonly leader: SealingLeader; readonly clock: Clock; readonly random: Random },
   node: string,
-  { path, task, log, state, result }: Progress,
+  { path, task, log, state, isStateTooLarge, kept, result }: Progress,
 ): Promise<void> {
   const requestOf = (): JobRequest => ({
     id: newId(clock, random),
@@ -75,8 +78,10 @@ export async function recordProgress(
     if (stack?.task?.id !== task || stack.runner?.node !== node)
       return { input: factsInput({ path, task, events: [] }) }
     const lines = blobOf(encodeCanonical({ lines: log }))
-    const facts = [
+    const facts: readonly Fact[] = [
       ...(state === undefined ? [] : [mirrored(state)]),
+      ...(isStateTooLarge === true ? [{ event: { type: 'UNMIRRORED' } } as const] : []),
+      ...(kept === undefined ? [] : keptFiles(stack, kept)),
       ...(result === undefined ? [] : [factOf(preparation, request, stack, result)]),
     ]
     const declare = facts.at(-1)?.declare
@@ -121,21 +126,21 @@ export async function recordPreview(
   leader: SealingLeader,
   { path, order, id, stack }: { path: string; order: Order; id: string; stack: StackContext | undefined },
   result: TaskResult,
-): Promise<EnginePreview> {
+): Promise<EnginePreview & Pick<PlanResult, 'unmasked'>> {
   if (result.is === 'failed') return { path, unplanned: result.diagnostics.map(diagnosticText).join('; ') }
   if (result.is !== 'planned') return { path, unplanned: 'its runner has answered with no plan' }
-  const { counts, changes, text } = result
-  const isDrifted = totalOf(counts) > 0
+  const isDrifted = totalOf(result.counts) > 0
   const isNews = isDrifted || stack?.trouble?.is === 'drifted' || Boolean(stack?.unlooked)
-  if (isNews && stack?.task === null && order.inputs === stack.applied?.inputs)
+  if (isNews && stack?.task === null && order.flags === undefined && order.inputs === stack.applied?.inputs)
     await leader.submit(({ view }) => {
-      const { plan, blob } = planOf(view, path, id, result)
+      const { plan, blob } = planRecord(view, stack, id, result)
       // An apply since the copy was taken has moved the state.
       const isFresh = contextAt(view, stackAddress(path))?.tasks === stack.tasks
       const events = isFresh ? [{ type: 'LOOKED', plan: isDrifted ? plan : null, for: 'diff' } as const] : []
       return { input: factsInput({ path, task: null, events }), blobs: [blob] }
     })
-  return { path, counts, changes, text }
+  const { counts, changes, text, notes, unmasked } = reviewedPlan(leader.view, { path, order, stack }, result)
+  return { path, counts, changes, text, ...(notes && { notes }), ...(unmasked && { unmasked }) }
 }
 
 /**
@@ -157,19 +162,23 @@ function deniedPlan(
 ): StackEvent | undefined {
   // A rule that protects a deployment from a destroy protects it from being forgotten, too.
   const loss = [{ address: path, action: 'destroy' }] as const
-  const judged = order?.isForgetting ? () => ({ counts: countChanges(loss), changes: loss }) : plan
+  const judged = order?.isForgetting
+    ? () => ({ counts: countChanges(loss), changes: loss })
+    : () => planForRules(preparation, path, plan())
   const denials = order === null ? [] : denialsOf(preparation, { path, order }, judged)
   const diagnostics = denials.slice(0, DIAGNOSTICS_MAX).map(denial => ({ summary: denialText(denial) }))
   return denials.length === 0 ? undefined : { type: 'FAILED', diagnostics }
 }
 
-function mirrored(state: string): Fact {
-  const blob = blobOf(Buffer.from(state))
-  const [, keyId = ''] = state.split('.', 2)
-  return {
-    event: { type: 'MIRRORED', state: { digest: blob.digest, keyId: keyId.slice(0, 16) } },
-    blobs: [blob],
-  }
+function mirrored(text: string): Fact {
+  const { copy, blob } = sealedCopy(text)
+  return { event: { type: 'MIRRORED', state: copy }, blobs: [blob] }
+}
+
+function keptFiles({ kept }: StackContext, text: string): readonly Fact[] {
+  if (text === '') return kept ? [{ event: { type: 'KEPT', kept: null } }] : []
+  const { copy, blob } = sealedCopy(text)
+  return copy.digest === kept?.digest ? [] : [{ event: { type: 'KEPT', kept: copy }, blobs: [blob] }]
 }
 
 function factOf(
@@ -183,27 +192,16 @@ function factOf(
   if (result.is === 'failed') return { event: { type: 'FAILED', diagnostics: result.diagnostics } }
   if (result.is === 'cut-off' && !isPlan)
     return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
-  if (result.is === 'planned' && isPlan) {
-    const denied = deniedPlan(preparation, stack, () => result)
+  if (result.is === 'planned' && isPlan && stack.order !== null) {
+    const { path, order } = stack
+    const made = order.to === 'push' ? pushPlan(preparation, stack, result) : result
+    const reviewed = reviewedPlan(preparation.view, { path, order, stack }, made)
+    const denied = deniedPlan(preparation, stack, () => reviewed)
     if (denied !== undefined) return { event: denied }
-    const { plan, blob } = planOf(preparation.view, stack.path, stack.task.id, result)
+    const { plan, blob } = planRecord(preparation.view, stack, stack.task.id, reviewed)
     return { event: { type: 'PLANNED', plan }, blobs: [blob] }
   }
   return { event: { type: 'FAILED', diagnostics: [{ summary: 'its runner has answered another question' }] } }
-}
-
-export function planOf(view: StateView, path: string, task: string, { counts, changes, text }: Planned) {
-  const blob = blobOf(encodeCanonical({ task, counts, changes, text } as unknown as CborValue))
-  const { order, applied } = contextAt(view, stackAddress(path)) ?? {}
-  // An order that changes no resource may still change what is given out, or to which groups.
-  const isSame =
-    totalOf(counts) === 0 &&
-    order?.to !== 'destroy' &&
-    order?.digest === applied?.digest &&
-    order?.given === applied?.given
-  const needed = isSame ? 0 : approvalsAt(view, path)
-  const first = changes.slice(0, CHANGES_KEPT_MAX)
-  return { blob, plan: { task, digest: blob.digest, counts, changes: first, needed, approvals: [] } }
 }
 
 /** The outputs take the place of those before; entries that people added at the path stay. */
@@ -211,6 +209,9 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
   const { path, order, outputs: before } = stack
   try {
     const outputs = entriesIn(bytes)
+    const missing = order === null ? [] : missingOutputs(preparation.view, stack, order, Object.keys(outputs))
+    if (missing.some(key => !stack.plan?.withdraws?.includes(key)))
+      return { event: { type: 'OUTPUTS_MISSING', keys: missing } }
     const head = declaredSet(preparation, path)
     const kept = Object.entries(head.entries).filter(([key]) => !before.keys.includes(key))
     const isSame = sameBehind(preparation.seals, path)

@@ -64,7 +64,7 @@ test('an offer without runners gives no node the work or the outputs of a Namesp
   const preview = await dispatcher().preview(
     '/bank/db',
     stack('/bank/db')?.declared as never,
-    undefined,
+    {},
     async () => undefined,
   )
   t.regex(JSON.stringify(preview), /names no runners/)

@@ -1,5 +1,6 @@
 import type { JobContext } from '../../../actors/job/context.ts'
-import { planText, restingState } from '../../../actors/stack/chart.ts'
+import { planText } from '../../../actors/stack/chart.ts'
+import { restingState } from '../../../actors/stack/instructions.ts'
 import type { StackContext } from '../../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
@@ -90,8 +91,8 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
     async deploymentPlan(path) {
       const { plan } = contextOf(stackAt(path))
       if (plan === null) throw notFound('plan', `of ${path}`, 'none is made yet')
-      const { counts, changes, text } = (await blobs.get(plan.digest)) as unknown as EnginePlanView
-      return { path, digest: plan.digest, counts, changes, text }
+      const { counts, changes, text, notes } = (await blobs.get(plan.digest)) as unknown as EnginePlanView
+      return { path, digest: plan.digest, counts, changes, text, ...(notes && { notes }) }
     },
     async jobLog(id) {
       const record = standing.view.get(jobAddress(id))
@@ -269,6 +270,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     on: stack.runner?.node ?? null,
     plan: plan?.counts ?? NO_CHANGES,
     ...(plan !== null && { planDigest: plan.digest }),
+    ...(plan?.notes && { notes: plan.notes }),
     ...((state === 'failed' || state === 'conflict') &&
       trouble !== null && { diagnostics: trouble.diagnostics }),
     ...(state === 'unknown' && { unknown: doubts.length > 0 ? doubts : (plan?.changes ?? []) }),
@@ -338,7 +340,10 @@ function gateText(view: StateView, stack: StackContext): string {
   if (stack.order?.isForgetting)
     return `${who}: ${forgettingText(path)}; konor rollout promote ${path} goes on`
   const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
-  return `${who}: the plan would ${what || 'change no resource'}${orderChanges(stack)}${reachText(view, stack)}; konor rollout promote ${path} goes on`
+  const holds = (plan.notes ?? []).filter(note => note.needsApproval).slice(0, 3)
+  const why = holds.map(({ text }) => `. ${text.replace(/\.$/, '')}`).join('')
+  const nothing = stack.order?.to === 'push' ? 'replace the engine state' : 'change no resource'
+  return `${who}: the plan would ${what || nothing}${orderChanges(stack)}${reachText(view, stack)}${why}; konor rollout promote ${path} goes on`
 }
 
 /** Where a plan comes from, and whom a loss would concern. */

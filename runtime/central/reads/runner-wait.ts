@@ -4,6 +4,14 @@ import { mayRun, runnerAccess } from '../../engine/runner-access.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { livenessOf } from './look-up.ts'
+import type { RunnerFeature } from '../../links/runner-protocol.ts'
+import { featuresFor } from '../../engine/order-flags.ts'
+
+const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
+  flags: '. This order needs an agent newer than 0.2.0',
+  tofu: '. The offer needs tofu on the PATH of the agent',
+  terraform: '. The offer needs terraform on the PATH of the agent',
+}
 
 /** What a deployment with an open task waits for. The text completes "waits for". */
 export function runnerWait(
@@ -34,8 +42,14 @@ function runnerText(view: StateView, { order, task, runner, touched }: StackCont
     const doing = task.abortedBy === null ? task.do : 'stop'
     return `${engine} on ${runner?.node} to ${doing}${liveness === 'alive' ? '' : `; that node is ${liveness === 'left' ? 'stopped' : liveness}`}`
   }
+  const needs =
+    order === null
+      ? ''
+      : featuresFor(order)
+          .map(feature => FEATURE_TEXTS[feature])
+          .join('')
   if (touched !== null && liveness !== 'removed')
-    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}`
+    return `${engine} on ${runner?.node}, which has its state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}${needs}`
   const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
-  return `an agent with --engine ${engine}${order?.options?.deliver ? ', of a release that has deliver,' : ''}${groups === undefined ? '' : ` in the group ${groups}`} to take it`
+  return `an agent with --engine ${engine}${order?.options?.deliver ? ', of a release that has deliver,' : ''}${groups === undefined ? '' : ` in the group ${groups}`} to take it${needs}`
 }

@@ -31,9 +31,12 @@ export async function sealedInUse(
     else byKey.set(secret, (byKey.get(secret) ?? 0) + 1)
   }
   for (const address of addressesIn(leader.view)) count(secretOfAddress(seals, address)?.id)
-  for (const { path, state, task } of leader.view.list('stack').map(contextOf)) {
+  for (const { path, state, kept, order, next, task, plan } of leader.view.list('stack').map(contextOf)) {
     const keys = seals.keysOf(stateScope(path))
-    if (state !== null) count(keys.find(({ id }) => id === state.keyId)?.from.id)
+    for (const copy of [state, kept, ...[order, next].map(one => one?.to === 'push' && one.state)])
+      if (copy) count(keys.find(({ id }) => id === copy.keyId)?.from.id)
+    // A plan that waits may hold unmasked addresses, which rules read again before the apply.
+    if (order !== null && plan?.keyId) count(keys.find(({ id }) => id === plan.keyId)?.from.id)
     // A runner seals with the key that was the newest when it got its task.
     if (task?.isAssigned === true) for (const { from } of keys.slice(0, -1)) count(from.id)
   }

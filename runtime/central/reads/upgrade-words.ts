@@ -1,4 +1,4 @@
-import { restingState } from '../../../actors/stack/chart.ts'
+import { restingState } from '../../../actors/stack/instructions.ts'
 import type { StackContext } from '../../../actors/stack/context.ts'
 import { isPaused, isUnproven, policyRunOf, TIMED_OUT } from '../../../actors/upgrade/chart.ts'
 import { upgradeAddress } from '../../../actors/vocabulary/addresses.ts'

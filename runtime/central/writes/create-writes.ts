@@ -10,6 +10,7 @@ import { sealWrites } from './seal-writes.ts'
 import { tokenWrites } from './token-writes.ts'
 import type { WritesContext } from './writes-context.ts'
 import { upgradeWrites } from './upgrade-writes.ts'
+import { stateWrites } from './state-writes.ts'
 
 /** The writing half of `Control`: every method is one input, and resolves when its record is durable. */
 export function createWrites(context: WritesContext): ControlWrites {
@@ -23,6 +24,7 @@ export function createWrites(context: WritesContext): ControlWrites {
     ...nodeWrites(context),
     ...sealWrites(context),
     ...deploymentWrites(context),
+    ...stateWrites(context),
     ...upgradeWrites(context),
   }
 }

@@ -29,10 +29,11 @@ import { undoOrderOf } from '../reads/deployment-reads.ts'
 import { notFound } from '../reads/look-up.ts'
 import { validateOrders } from './validate-orders.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
+import { withoutOrderOptions } from '../../engine/order-flags.ts'
 
 const USED_NAMED_MAX = 3
 
-export function deploymentWrites(context: WritesContext): DeploymentWrites {
+export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites, 'pullState' | 'pushState'> {
   const { leader, reads } = context
   return {
     validateOrders: (sources, caller, team) => validateOrders(context, sources, caller, team),
@@ -99,7 +100,7 @@ export function prepareDestroy(
       },
     )
   refuseUsedDeployment(view, request.caller.principal, path)
-  const { askedBy: _, ...made } = touched ?? declared
+  const { askedBy: _, ...made } = withoutOrderOptions(touched ?? declared)
   return prepareOrder(request, path, {
     ...made,
     by: request.caller.principal,
@@ -124,8 +125,10 @@ export function prepareRepair(preparation: Preparation, request: JobRequest, pat
 
 /** What is declared, for another order of it. Once an upgrade has been applied, that order is its team's again. */
 export function declaredAgain({ declared, applied }: StackContext): Order {
-  const { askedBy: _, ...own } = declared
-  return declared.digest === applied?.digest ? own : declared
+  const { askedBy: _, ...own } = withoutOrderOptions(declared)
+  // The state of a first order is installed already, and may have advanced since.
+  const { state: _state, ...unfinished } = declared
+  return declared.digest === applied?.digest ? own : unfinished
 }
 
 /** Declares anew what was ordered before. Its plan goes through the gate like any other. */
@@ -164,7 +167,11 @@ export function prepareOrder(request: JobRequest, path: string, order: Order): P
   return { input: inputOf(request.caller, 'declare', body) }
 }
 
-function stackNamed(view: StateView, { caller }: JobRequest, path: string): StackContext {
+export function stackNamed(
+  view: StateView,
+  { caller }: Pick<JobRequest, 'caller'>,
+  path: string,
+): StackContext {
   if (hiddenAt(view, caller.principal, path)) throw kept(path)
   const record = view.get(stackAddress(path))
   if (record === undefined) throw notFound('deployment', path)
@@ -226,8 +233,13 @@ export function withOfferFiles(
 ): readonly ManifestDocument[] {
   return documents.map(document => {
     if (document.kind !== 'Plain' || document.of !== 'offer') return document
-    const { files: inline, ...spec } = document.spec as unknown as OfferSpec
-    const beside = sources.find(({ file }) => file === document.origin.file)?.offers?.[document.name] ?? {}
+    const { files: inline, modes: declaredModes, ...rest } = document.spec as unknown as OfferSpec
+    const source = sources.find(({ file }) => file === document.origin.file)
+    const beside = source?.offers?.[document.name] ?? {}
+    const modes = Object.entries({ ...source?.modes?.[document.name], ...declaredModes }).map(
+      ([name, mode]) => [posix.normalize(name), mode] as const,
+    )
+    const spec = { ...rest, ...(modes.length > 0 && { modes: Object.fromEntries(modes) }) }
     const given = [
       ...Object.entries(beside).map(([name, base64]) => [name, Buffer.from(base64, 'base64')] as const),
       ...Object.entries(inline ?? {}).map(([name, text]) => [name, Buffer.from(text)] as const),
@@ -260,6 +272,8 @@ function refuseUnfitFiles(
   const astray = names.find(path => isAstray(path) || /(^|\/)\.{0,2}$/.test(path))
   if (astray !== undefined)
     throw refusal(`has a file ${JSON.stringify(astray)}: expected a path from its manifest`)
+  const stray = Object.keys(spec.modes ?? {}).find(path => !Object.hasOwn(files, path))
+  if (stray !== undefined) throw refusal(`has a mode for ${JSON.stringify(stray)}, but no such file`)
   for (const { engine, module } of spec.engines.map(engineOf).filter(one => !one.module.startsWith('/'))) {
     const folder = posix.join(module, '/').replace(/^\.\/$/, '')
     if (isAstray(folder) || !names.some(path => path.startsWith(folder)))

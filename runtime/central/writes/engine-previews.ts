@@ -4,7 +4,7 @@ import type { Order } from '../../../actors/stack/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import type { Caller } from '../../control/caller.ts'
-import type { EnginePreview } from '../../control/deployment-views.ts'
+import { type EnginePreview, mayChange } from '../../control/deployment-views.ts'
 import type { DiffView } from '../../control/reads.ts'
 import { documentDigest } from '../../engine/documents-to-changes.ts'
 import { inputOf } from '../../engine/input-of.ts'
@@ -13,7 +13,7 @@ import { resolveOrder } from '../../engine/resolve-order.ts'
 import type { PreviewBody } from '../../engine/routes/audit-only.ts'
 import type { PlacedOrder } from '../../engine/routes/declare-body.ts'
 import { gate } from '../../engine/routes/gate.ts'
-import { denialsOf, denialText } from '../../engine/rules.ts'
+import { denialsOf, denialText, planForRules } from '../../engine/rules.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -21,6 +21,7 @@ import type { Task } from '../../links/runner-protocol.ts'
 import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import { withBlobs } from './preview.ts'
 import { type PlanPreviews, submitPlain, type WritesContext } from './writes-context.ts'
+import type { PreparedOrder } from '../../engine/order-flags.ts'
 
 /** Plans that one diff asks for at a time: as many as a runner makes side by side. */
 const PREVIEWS_AT_ONCE = 8
@@ -29,7 +30,7 @@ export async function withEnginePlans(
   { runners, leader }: WritesContext,
   caller: Caller,
   diff: DiffView,
-  orders: readonly PlacedOrder[],
+  orders: readonly PreparedOrder[],
   documents: readonly ManifestDocument[],
 ): Promise<DiffView> {
   if (runners === undefined || orders.length === 0) return diff
@@ -39,7 +40,7 @@ export async function withEnginePlans(
     deployments.push(...(await Promise.all(some.map(one => planOf(leader, runners, caller, one, documents)))))
   }
   // What could not be planned is not known to be the same.
-  const changed = diff.changed || deployments.some(one => 'unplanned' in one || one.changes.length > 0)
+  const changed = diff.changed || deployments.some(one => mayChange(one))
   return { ...diff, changed, deployments }
 }
 
@@ -54,13 +55,13 @@ async function planOf(
   leader: WritesContext['leader'],
   runners: PlanPreviews,
   caller: Caller,
-  { path, order }: PlacedOrder,
+  { path, order, blob }: PreparedOrder,
   documents: readonly ManifestDocument[],
 ): Promise<EnginePreview> {
   const given = plainOf(documents, 'offer').find(one => documentDigest(one) === order.offer.digest)
   const offer = given as OfferContent | undefined
   const declared = given === undefined || isDeclared(leader.view, order)
-  const plan = await runners.preview(path, order, offer, async (node, task) => {
+  const preview = await runners.preview(path, order, { offer, state: blob }, async (node, task) => {
     const obstacle = obstacleTo(leader.view, caller, task, declared)
     if (obstacle !== undefined) return obstacle
     const body: PreviewBody = { path, offer: order.spec.uses, digest: order.offer.digest, declared, node }
@@ -68,12 +69,18 @@ async function planOf(
     await submitPlain({ leader }, caller, 'preview', body)
     return undefined
   })
-  if ('unplanned' in plan) return plan
+  if ('unplanned' in preview) return preview
+  const { unmasked: _, ...plan } = preview
   const denials = await withBlobs(
     leader,
     preparation => {
       const resolved = order.needs && resolveOrder(preparation, path, order, offer)
-      return denialsOf(preparation, { path, order: { ...order, ...resolved } }, () => plan, documents)
+      return denialsOf(
+        preparation,
+        { path, order: { ...order, ...resolved } },
+        () => planForRules(preparation, path, preview),
+        documents,
+      )
     },
     caller.principal,
   )
@@ -89,7 +96,7 @@ function isDeclared(view: StateView, { spec, offer }: Order): boolean {
 function obstacleTo(
   view: StateView,
   caller: Caller,
-  { path, secrets = [], state }: Task,
+  { path, secrets = [], state, kept }: Task,
   declared: boolean,
 ): string | undefined {
   if (!isGoverned(view)) return undefined
@@ -99,7 +106,10 @@ function obstacleTo(
   if (secrets.length > 0)
     return 'it has sealed inputs, which only a declared version of its offer receives. Apply the offer first'
   // The engine state holds the deployment's secrets.
-  if (state !== null && gate(view, inputOf(caller, 'reveal', { path, keys: [] })) !== undefined)
+  if (
+    (state !== null || kept !== undefined) &&
+    gate(view, inputOf(caller, 'reveal', { path, keys: [] })) !== undefined
+  )
     return `an undeclared version of its offer would receive its engine state, which needs the right to reveal secrets at ${path}. Apply the offer first`
   return undefined
 }

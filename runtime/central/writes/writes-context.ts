@@ -5,7 +5,6 @@ import type { EnginePreview } from '../../control/deployment-views.ts'
 import type { JobView } from '../../control/views.ts'
 import { idempotencyOf, inputOf } from '../../engine/input-of.ts'
 import type { Preparation, Prepared, Recorded, SealingLeader } from '../../engine/leader.ts'
-import type { OfferContent } from '../../engine/orders.ts'
 import type { JobRequest } from '../../engine/prepare-apply.ts'
 import { type Idempotency, receiptOf } from '../../engine/routes/idempotency.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
@@ -17,6 +16,8 @@ import type { CommandName } from '../../engine/routes/commands.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import type { TokenMint } from './token-mint.ts'
+import type { OfferContent } from '../../engine/orders.ts'
+import type { Blob } from '../../journal/journal.ts'
 
 /** What stops or takes back: it is let in however much waits already. */
 const CONTROLS: ReadonlySet<string> = new Set([
@@ -35,9 +36,9 @@ export interface PlanPreviews {
   preview(
     path: string,
     order: Order,
-    offer: OfferContent | undefined,
+    given: Undeclared,
     admit: AdmitPreview,
-  ): Promise<EnginePreview>
+  ): Promise<EnginePreview & { readonly unmasked?: string }>
 }
 
 export interface WritesContext {
@@ -151,4 +152,10 @@ export function newId(clock: Clock, random: Random): string {
   }
   for (const byte of random.bytes(16)) id += CROCKFORD[byte % 32] ?? '0'
   return id
+}
+
+/** What a preview brings along that the journal does not have. */
+export interface Undeclared {
+  readonly offer?: OfferContent | undefined
+  readonly state?: Blob | undefined
 }

@@ -2,6 +2,7 @@ import {
   CHANGE_ACTIONS,
   type Diagnostic,
   isLoss,
+  noteText,
   type ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
 import {
@@ -9,6 +10,7 @@ import {
   type DeploymentView,
   type EnginePlanView,
   type EnginePreview,
+  mayChange,
   overriddenText,
 } from '../../control/deployment-views.ts'
 import { visibleText } from '../../ports/printable-text.ts'
@@ -19,12 +21,9 @@ export function previewText(preview: EnginePreview): string {
   if ('unplanned' in preview)
     return block(`${name}: not planned, so what would change is not known`, [preview.unplanned])
   const denied = block(`${name}: the order would fail at this plan`, preview.denied ?? [])
-  if (preview.changes.length === 0) return `${name}: its engine would change no resource\n${denied}`
+  if (!mayChange(preview))
+    return `${name}: its engine would change no resource\n${notesText(preview)}${denied}`
   return planText(`${name}: its engine would`, preview) + denied
-}
-
-export function mayChange(preview: EnginePreview): boolean {
-  return 'unplanned' in preview || preview.changes.length > 0
 }
 
 /** Whether a plan waits for a publisher. An apply that was aborted half way is `paused` too. */
@@ -37,7 +36,7 @@ export function troubleText(view: DeploymentView, plan: EnginePlanView | undefin
   const { waitsFor, held, diagnostics = [], unknown = [] } = view
   return [
     block('Delivery', view.delivery === undefined ? [] : deliveryLines(view.delivery)),
-    plan === undefined ? '' : newestPlanText(view, plan),
+    plan === undefined ? notesText(view) : newestPlanText(view, plan),
     block('Errors of its engine', diagnostics.flatMap(diagnosticLines)),
     block('Not known whether this happened', unknown.map(changeLine)),
     block('Waits for', waitsFor === undefined ? [] : [waitsFor]),
@@ -64,7 +63,7 @@ function deliveryLines({ source, url, branch, folder, commit, argocd, unwatched 
 function newestPlanText(view: DeploymentView, plan: EnginePlanView): string {
   if (isAtGate(view)) return planText(`The plan at the gate, ${shortDigest(plan)}, would`, plan)
   if (view.state === 'drifted') return planText('To put it right, its engine would', plan)
-  return block(`Newest plan: ${countsText(plan)}`, plan.changes.map(changeLine))
+  return block(`Newest plan: ${countsText(plan)}`, plan.changes.map(changeLine)) + notesText(plan)
 }
 
 /** Enough of its digest for `konor rollout promote --plan`. */
@@ -80,8 +79,13 @@ function planText(title: string, plan: EnginePlanView): string {
   const said = text.trim() === '' ? changes.map(changeLine) : [text.replace(/^\n+/, '').trimEnd()]
   return (
     block(`${title} ${countsText(plan)}`, said) +
+    notesText(plan) +
     block('Would be lost', [...losses, ...(more > 0 ? [`and ${more} more`] : [])])
   )
+}
+
+function notesText({ notes = [] }: Pick<EnginePlanView, 'notes'>): string {
+  return block('Notes', notes.map(noteText))
 }
 
 function countsText({ counts }: EnginePlanView): string {

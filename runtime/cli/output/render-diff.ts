@@ -7,7 +7,8 @@ import type { EntryDiff } from '../../control/views.ts'
 import { visibleText } from '../../ports/printable-text.ts'
 import type { CliIo } from '../cli-io.ts'
 import { type Paint, textDiffLines } from './change-text.ts'
-import { mayChange, previewText } from './deployment-text.ts'
+import { mayChange } from '../../control/deployment-views.ts'
+import { previewText } from './deployment-text.ts'
 
 type Io = Pick<CliIo, 'paint' | 'covered'>
 

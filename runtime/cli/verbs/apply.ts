@@ -50,7 +50,7 @@ export function declareApply(program: Command): void {
         supersede: options.supersede,
       }
       if (options.dryRun === true) {
-        await dryRun(session, body, query)
+        await dryRun(session, body, { ...query, dryRun: true })
         return session.io.note('nothing was changed; apply exactly this with: konor apply -f … --plan DIGEST')
       }
       const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
@@ -72,11 +72,15 @@ export function declareApply(program: Command): void {
 }
 
 /** Prints what an apply of `body` would change; throws what would refuse it. */
-export async function dryRun(session: Session, body: Body, query: Query): Promise<void> {
-  const dry = await session.client(body).write<{ plan: PlanView; diff: DiffView }>('POST', '/api/v1/apply', {
-    body,
-    query: { ...query, dryRun: true },
-  })
+export async function dryRun(
+  session: Session,
+  body: Body,
+  query: Query,
+  route = '/api/v1/apply',
+): Promise<void> {
+  const dry = await session
+    .client(body)
+    .write<{ plan: PlanView; diff: DiffView }>('POST', route, { body, query })
   await session.print({
     data: dry,
     names: [`plan/${dry.plan.digest}`],

@@ -14,6 +14,7 @@ import { catalog, deployments } from '../things/deployments.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
 import { teach } from '../verb.ts'
 import { dryRun } from './apply.ts'
+import { readState } from './state.ts'
 
 interface DeployOptions {
   readonly for?: readonly string[]
@@ -23,6 +24,10 @@ interface DeployOptions {
   readonly prefix?: string
   readonly upgrade?: string
   readonly offerVersion?: string
+  readonly state?: string
+  readonly adopt?: string
+  readonly replace?: readonly string[]
+  readonly forceConflicts?: boolean
   readonly dryRun?: boolean
   readonly wait?: boolean
 }
@@ -50,6 +55,14 @@ export function declareDeploy(program: Command): void {
       '--upgrade <when>',
       'first: upgrades of the offer come here before all others; never: they leave it out',
     )
+    .option('--state <file>', 'start from this existing state; - reads standard input')
+    .option('--adopt <name>', 'start from this existing Helm release')
+    .option(
+      '--replace <address>',
+      'destroy this resource and create it again, after approval; repeatable',
+      repeated,
+    )
+    .option('--force-conflicts', 'take over Kubernetes fields that another manager owns, after approval')
     .option('--dry-run', "only show the engine's plan, or what would refuse the order")
     .option('--wait', 'follow it, and then the rollout of its outputs; exit 8 when either does not succeed')
     .action(deploy)
@@ -58,6 +71,7 @@ export function declareDeploy(program: Command): void {
       ['konor deploy postgres /shop/orders-db size=small --for shop --wait', 'a database for a group'],
       ['konor deploy postgres /shop/orders-db --from network=/platform/network#id', 'with a reference'],
       ['konor deploy postgres /shop/orders-db size=large --dry-run', 'what that would do'],
+      ['konor deploy postgres /shop/orders-db --state terraform.tfstate', 'adopt a database that exists'],
       ['konor deploy postgres /shop/orders-db size=small -o yaml', 'as a document for Git'],
     ],
     next: 'konor describe deployment PATH.',
@@ -81,7 +95,7 @@ async function deploy(
   // `--for shop size=small`: the flag takes all words behind it, and no name has a `=`.
   const strays = [...(options.for ?? []), ...(options.share ?? [])].filter(word => word.includes('='))
   const chosen = chosenIn(offer.form, [...entries, ...strays], options.from)
-  const document = deploymentDocument({
+  const order = {
     path,
     labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },
     uses,
@@ -91,21 +105,45 @@ async function deploy(
     share: namesIn(options.share) ?? before?.share,
     prefix: options.prefix ?? before?.prefix,
     upgrade: options.upgrade ?? before?.upgrade,
-  })
+  }
+  const document = deploymentDocument(order)
+  const once = await oneTimeOptions(options)
   for (const entry of droppedEntries(before?.with ?? {}, chosen))
     io.note(`warning: ${entry} was chosen before, and is not in this order`)
   if (session.format === 'yaml') {
+    if (once !== undefined)
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        'a document cannot hold --state, --adopt, --replace or --force-conflicts',
+      )
     await session.print({ data: document, names: [], text: () => '' })
     return io.note('nothing was ordered; order this with: konor apply -f FILE')
   }
-  const body = jsonBody(document)
+  // A plain order goes as a manifest, which every release of central accepts.
+  const body = jsonBody(
+    once === undefined
+      ? document
+      : { ...order, ...once, upgrade: order.upgrade || undefined, prefix: order.prefix || undefined },
+  )
   if (options.dryRun === true) {
-    await dryRun(session, body, {})
+    await (once
+      ? dryRun(session, body, {}, '/api/v1/deploy/preview')
+      : dryRun(session, body, { dryRun: true }))
     return io.note('nothing was ordered')
   }
-  const job = await client.write<JobView>('POST', '/api/v1/apply', { body })
+  const job = await client.write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body })
   tellWarnings(io, job)
   await finishWrite(session, client, job, options)
+}
+
+async function oneTimeOptions({ state, adopt, replace, forceConflicts }: DeployOptions) {
+  const given = {
+    adopt,
+    replace,
+    forceConflicts,
+    state: state === undefined ? state : await readState(state),
+  }
+  return Object.values(given).some(value => value !== undefined) ? given : undefined
 }
 
 function repeated(one: string, before: readonly string[] = []): readonly string[] {

@@ -129,7 +129,7 @@ export function checkDeletionApproved(view: StateView, person: Person, group: st
 }
 
 /** A deployment's outputs are values of the groups that layer them, so the same people have to approve its plans. */
-function checkOutputs(view: StateView, { path, order }: PlacedOrder): Refused {
+export function checkOutputs(view: StateView, { path, order }: PlacedOrder): Refused {
   const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
   const wanted = order.to === 'change' ? (order.spec.for ?? []) : []
   const groups = [...before, ...wanted, ...groupsLayering(view, path).map(({ name }) => name)]

@@ -1,7 +1,7 @@
 import { CLUSTER, nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isDone } from '../../kernel/actor-record.ts'
 import type { Route } from '../../kernel/input.ts'
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { notFound } from './refusals.ts'
 
 /**
@@ -31,6 +31,14 @@ export interface RevealBody {
 export const revealRoute: Route = (_, input) => {
   const { path, keys } = input.body as unknown as RevealBody
   const audit = { action: 'config.reveal', resource: configSetAddress(path), detail: { keys: [...keys] } }
+  return { audit, instructions: [], reply: null }
+}
+
+/** Somebody reads a deployment's engine state. No actor changes: the record exists for the audit. */
+export const pullStateRoute: Route = (view, input) => {
+  const { path } = input.body as { readonly path: string }
+  const audit = { action: 'deployment.pull-state', resource: addressNamed('deployment', path), detail: {} }
+  if (view.get(stackAddress(path)) === undefined) return notFound('deployment', path, audit)
   return { audit, instructions: [], reply: null }
 }
 

@@ -21,7 +21,7 @@ import {
 import { absenceRoute } from './absence.ts'
 import { adoptRoute } from './adopt.ts'
 import { alertRoute, receiverRoute, testAlertsRoute } from './alerts.ts'
-import { previewRoute, revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
+import { previewRoute, pullStateRoute, revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
 import {
   announceRoute,
   barrierRoute,
@@ -79,6 +79,7 @@ export const COMMANDS = {
   preview: { scope: 'admin', authorize: checkPreview, apply: previewRoute },
   // `whyNotStep` decides. Its refusal is audited under the request.
   propose: { scope: 'admin', authorize: checkedByRoute, apply: requestRoute },
+  'pull-state': { scope: 'admin', authorize: checkReveal, apply: pullStateRoute },
   'remove-node': { scope: 'admin', authorize: checkNode, apply: removeNodeRoute },
   reveal: { scope: 'admin', authorize: checkReveal, apply: revealRoute },
   'revoke-key': { scope: 'admin', authorize: operatorsOnly, apply: revokeKeyRoute },

@@ -148,14 +148,18 @@ export function checkOrder(
   person: Person,
   { path, order }: PlacedOrder,
 ): InputRefusal | undefined {
-  const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
+  const declared = contextAt(view, stackAddress(path))?.declared
+  const before = declared?.spec.for ?? []
+  // A state or a release name decides which existing resources the runner's credentials act on.
+  const isAdoption =
+    order.state !== undefined || (order.flags?.adopt ?? declared?.flags?.adopt) !== declared?.flags?.adopt
   const mayAddKeys = (set: string): boolean => {
     const namespaces = namespacesOf(view, set)
     return approvalsIn(namespaces) === 0 && checkEditor(view, person, set) === undefined
   }
   const added = order.to === 'change' ? (order.spec.for ?? []).filter(group => !before.includes(group)) : []
   return (
-    (order.isForgetting ? checkPaths(view, person, [path]) : checkEditor(view, person, path)) ??
+    (order.isForgetting || isAdoption ? checkPaths(view, person, [path]) : checkEditor(view, person, path)) ??
     checkPlace(view, person, path) ??
     firstOf(added, group =>
       setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),

@@ -67,7 +67,14 @@ export const declareRoute: Route = (view, input, at, position) => {
       groups: body.groups.map(({ name }) => name),
       policies: body.policies.map(({ name }) => name),
       ...(documents.length === 0 ? {} : { documents: documents.map(auditedDocument) }),
-      ...(body.orders && { orders: body.orders.map(({ path, order: { to } }) => ({ path, to })) }),
+      ...(body.orders && {
+        orders: body.orders.map(({ path, order: { to, flags, state } }) => ({
+          path,
+          to,
+          ...flags,
+          ...(state && { state: state.digest }),
+        })),
+      }),
       ...(body.request === undefined ? {} : { request: body.request }),
     },
   }

@@ -14,6 +14,9 @@ import { checkEditor, checkPaths, firstOf, operatorsOnly } from './role-checks.t
 import { checkDeletionApproved } from './approvals.ts'
 import { checkOffer } from './owner-rights.ts'
 import { isStrict, ownerOf } from '../../governance/access.ts'
+import { checkOutputs } from './approvals.ts'
+import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 
 type Refused = InputRefusal | undefined
 
@@ -49,8 +52,12 @@ export function checkSteerDeployment(
   view: StateView,
   person: Person,
   { path, action }: { readonly path: string; readonly action: string },
+  foldVersion: number,
 ): Refused {
-  return action === 'abort' ? checkEditor(view, person, path) : checkPaths(view, person, [path])
+  if (action === 'abort') return checkEditor(view, person, path)
+  const order = contextAt(view, stackAddress(path))?.order ?? null
+  const isExempt = order === null || person.isOperator || foldVersion < SINCE.outputsNeedOperator
+  return checkPaths(view, person, [path]) ?? (isExempt ? undefined : checkOutputs(view, { path, order }))
 }
 
 export function checkUpgrade(

@@ -11,7 +11,7 @@ import { Action } from './action.tsx'
 import { Value } from './covered.tsx'
 import { ProblemNotice } from './panel.tsx'
 import { deploymentHref, plural } from './words.ts'
-import { countsText, Losses, Resources } from '../pages/deployments/engine-plan.tsx'
+import { countsText, Losses, Notes, Resources } from '../pages/deployments/engine-plan.tsx'
 
 export type SteerVerb = 'promote' | 'resume' | 'retry' | 'abort' | 'keep'
 
@@ -153,6 +153,7 @@ async function readDeployment(verb: SteerVerb, path: string, signal: AbortSignal
   const effect = (
     <>
       <Losses plan={plan} />
+      <Notes plan={plan} />
       <p>{countsText(plan)} Exactly this plan is applied, once it has all the approvals that it needs.</p>
     </>
   )

@@ -1,4 +1,4 @@
-import { CHANGE_ACTIONS, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { CHANGE_ACTIONS, ENGINES, NOTE_KINDS } from '../../../actors/vocabulary/engine-plan.ts'
 import { DEPLOYMENT_ACTIONS, DEPLOYMENT_STATES } from '../../control/deployment-views.ts'
 import { ORDER_CHECKS } from '../../control/platform-views.ts'
 import { UPGRADE_ACTIONS, UPGRADE_STANDINGS, UPGRADE_STATES } from '../../control/upgrade-views.ts'
@@ -25,9 +25,12 @@ const diagnostic = object(
   { summary: text() },
   { detail: text(), address: text(), file: text(), line: integer, isConflict: boolean },
 )
+const notes = array(
+  object({ kind: oneOf(...NOTE_KINDS), text: text() }, { address: text(), needsApproval: boolean }),
+)
 const enginePlan = object(
   { path: text(), counts, changes, text: text('as the engine shows it') },
-  { digest, denied: array(text('in a diff: what a rule has against this plan')) },
+  { digest, notes, denied: array(text('in a diff: what a rule has against this plan')) },
 )
 
 const delivery = object(
@@ -137,6 +140,7 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
         object({ group: text(), by: text('a later ConfigSet with these keys'), keys: texts }),
       ),
       planDigest: digest,
+      notes,
       diagnostics: array(diagnostic),
       unknown: changes,
       delivery,

@@ -1,18 +1,22 @@
-import { engineOf, type OfferSpec, optionsOf } from '../../../actors/stack/offer.ts'
+import { type EngineChoice, engineOf, type OfferSpec } from '../../../actors/stack/offer.ts'
 import { DURATION_PATTERN, parseDuration } from '../../../actors/vocabulary/duration.ts'
-import { CLUSTER_ENGINES, ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { CLUSTER_ENGINES, ENGINES, TERRAFORM_BINARIES } from '../../../actors/vocabulary/engine-plan.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
-import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
+import { array, closed, mapOf, oneOf, text } from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { plainKind } from '../plain-kind.ts'
 import { deliverProblems, deliverSchema } from './deliver.ts'
+import { referencesIn } from '../../manifest/output-references.ts'
 
 const ENGINES_MAX = 16
 const TEAMS_MAX = 100
 const OUTPUTS_MAX = 64
 const READY_MAX = 32
+const INCLUDED_MAX = 64
+/** A stack keeps up to six orders in the state, each with these values. */
+const FIXED_LENGTH_MAX = 32 * 1024
 const LOOK_EVERY_MIN_S = 10
 /** Of all modules of one offer. */
 export const OFFER_FILES_MAX = 2_000
@@ -27,6 +31,8 @@ const folder = {
 /** `Service/{name}-db`: a name may hold the deployment's, and nothing that people choose. */
 const OBJECT_NAME = '([a-zA-Z0-9.:-]|\\{name\\})+'
 const shaped = (pattern: string, description: string) => ({ ...text(description), pattern, maxLength: 512 })
+
+export const fileModeSchema = shaped('^0?[4-7][0-7]{2}$', 'an octal mode in quotes, such as "755"')
 
 const clusterOptions = {
   namespace: shaped(
@@ -58,6 +64,13 @@ const choice = closed(
     where: { ...mapOf(text()), description: 'labels that the deployment or its namespaces must have' },
     runners: { ...nameSchema, description: 'the group whose agents may run it' },
     ...Object.fromEntries(ENGINES.map(name => [name, folder])),
+    values: { type: 'object', description: 'fixed values for the engine; they are not in the form' },
+    include: {
+      ...array(shaped('^[^/]', 'a folder or file, relative to this manifest')),
+      maxItems: INCLUDED_MAX,
+      description: 'more folders or files to pack with the module',
+    },
+    binary: { ...oneOf(...TERRAFORM_BINARIES), description: 'default: tofu if it is installed' },
     ...clusterOptions,
   },
 )
@@ -87,6 +100,11 @@ export const offer = plainKind<OfferSpec>({
         },
       }),
       files: { ...mapOf(text()), description: 'files by their paths, in place of those beside this file' },
+      modes: {
+        ...mapOf(fileModeSchema),
+        maxProperties: OFFER_FILES_MAX,
+        description: 'the modes of files, by their paths',
+      },
     },
   ),
   check: ({ engines, form = {}, lookEvery }, checks) => [
@@ -96,12 +114,7 @@ export const offer = plainKind<OfferSpec>({
         ? []
         : [{ pointer: `/spec/engines/${index}`, message: `expected exactly one of ${ENGINES.join(', ')}` }],
     ),
-    ...engines.flatMap((one, index): Problem[] =>
-      Object.keys(CLUSTER_ENGINES.some(name => name in one) ? {} : (optionsOf(one) ?? {})).map(name => ({
-        pointer: `/spec/engines/${index}/${name}`,
-        message: `is only for ${CLUSTER_ENGINES.join(', ')}`,
-      })),
-    ),
+    ...engines.flatMap((one, index) => optionProblems(one, `/spec/engines/${index}`)),
     ...engines.flatMap((one, index) => deliverProblems(one, `/spec/engines/${index}`)),
     ...checks.schema(form, ['spec', 'form']),
     ...secretFields(form, ['spec', 'form']),
@@ -118,6 +131,26 @@ export const offer = plainKind<OfferSpec>({
     { title: 'FOR', cell: ({ for: teams = ['everyone'] }) => teams.join(',') },
   ],
 })
+
+function optionProblems(one: EngineChoice, at: string): readonly Problem[] {
+  const isForCluster = CLUSTER_ENGINES.some(name => name in one)
+  const problems = Object.keys(isForCluster ? {} : clusterOptions)
+    .filter(name => name in one)
+    .map(name => ({ pointer: `${at}/${name}`, message: `is only for ${CLUSTER_ENGINES.join(', ')}` }))
+  if (one.binary !== undefined && one.terraform === undefined)
+    problems.push({ pointer: `${at}/binary`, message: 'is only for terraform' })
+  if (JSON.stringify(one.values ?? {}).length > FIXED_LENGTH_MAX)
+    problems.push({
+      pointer: `${at}/values`,
+      message: `expected at most ${FIXED_LENGTH_MAX} characters as JSON`,
+    })
+  if (referencesIn(one.values ?? {}).needs.length > 0)
+    problems.push({
+      pointer: `${at}/values`,
+      message: 'cannot refer to an output. Use a default in the form',
+    })
+  return problems
+}
 
 function unfitPeriod(every: string | undefined): readonly Problem[] {
   if (every === undefined || every === 'never' || (parseDuration(every) ?? 0) >= LOOK_EVERY_MIN_S * 1_000)

@@ -1,4 +1,4 @@
-import { CHANGE_ACTIONS } from '../../../actors/vocabulary/engine-plan.ts'
+import { CHANGE_ACTIONS, NOTE_KINDS } from '../../../actors/vocabulary/engine-plan.ts'
 import type { RuleSpec } from '../../manifest/document-kind.ts'
 import { array, boolean, closed, integer, mapOf, oneOf, text } from '../../manifest/json-schema.ts'
 import { plainKind } from '../plain-kind.ts'
@@ -10,6 +10,7 @@ const EXAMPLES_MAX = 100
 const texts = array(text())
 const labels = mapOf(text())
 const change = closed({ address: text(), action: oneOf(...CHANGE_ACTIONS) }, { why: text() })
+const note = closed({ kind: oneOf(...NOTE_KINDS) }, { text: text(), address: text() })
 
 const example = closed(
   { name: { ...text(), minLength: 1, maxLength: MESSAGE_LENGTH_MAX }, expect: oneOf('allow', 'deny') },
@@ -27,7 +28,7 @@ const example = closed(
       },
     ),
     offer: closed({}, { name: text(), version: integer, engine: text(), owner: text(), labels }),
-    plan: closed({}, { changes: array(change), deletion: boolean }),
+    plan: closed({}, { changes: array(change), notes: array(note), deletion: boolean }),
     by: closed({}, { name: text(), teams: texts }),
   },
 )

@@ -340,6 +340,33 @@ func (e DeploymentEngine) Valid() bool {
 	}
 }
 
+// Defines values for DeploymentNotesKind.
+const (
+	DeploymentNotesKindForget  DeploymentNotesKind = "forget"
+	DeploymentNotesKindHook    DeploymentNotesKind = "hook"
+	DeploymentNotesKindImport  DeploymentNotesKind = "import"
+	DeploymentNotesKindMove    DeploymentNotesKind = "move"
+	DeploymentNotesKindWarning DeploymentNotesKind = "warning"
+)
+
+// Valid indicates whether the value is a known member of the DeploymentNotesKind enum.
+func (e DeploymentNotesKind) Valid() bool {
+	switch e {
+	case DeploymentNotesKindForget:
+		return true
+	case DeploymentNotesKindHook:
+		return true
+	case DeploymentNotesKindImport:
+		return true
+	case DeploymentNotesKindMove:
+		return true
+	case DeploymentNotesKindWarning:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for DeploymentState.
 const (
 	DeploymentStateChanging  DeploymentState = "changing"
@@ -445,6 +472,33 @@ func (e DiffDeployments0ChangesAction) Valid() bool {
 	}
 }
 
+// Defines values for DiffDeployments0NotesKind.
+const (
+	DiffDeployments0NotesKindForget  DiffDeployments0NotesKind = "forget"
+	DiffDeployments0NotesKindHook    DiffDeployments0NotesKind = "hook"
+	DiffDeployments0NotesKindImport  DiffDeployments0NotesKind = "import"
+	DiffDeployments0NotesKindMove    DiffDeployments0NotesKind = "move"
+	DiffDeployments0NotesKindWarning DiffDeployments0NotesKind = "warning"
+)
+
+// Valid indicates whether the value is a known member of the DiffDeployments0NotesKind enum.
+func (e DiffDeployments0NotesKind) Valid() bool {
+	switch e {
+	case DiffDeployments0NotesKindForget:
+		return true
+	case DiffDeployments0NotesKindHook:
+		return true
+	case DiffDeployments0NotesKindImport:
+		return true
+	case DiffDeployments0NotesKindMove:
+		return true
+	case DiffDeployments0NotesKindWarning:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for EnginePlanChangesAction.
 const (
 	EnginePlanChangesActionAdd     EnginePlanChangesAction = "add"
@@ -463,6 +517,33 @@ func (e EnginePlanChangesAction) Valid() bool {
 	case EnginePlanChangesActionDestroy:
 		return true
 	case EnginePlanChangesActionReplace:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for EnginePlanNotesKind.
+const (
+	EnginePlanNotesKindForget  EnginePlanNotesKind = "forget"
+	EnginePlanNotesKindHook    EnginePlanNotesKind = "hook"
+	EnginePlanNotesKindImport  EnginePlanNotesKind = "import"
+	EnginePlanNotesKindMove    EnginePlanNotesKind = "move"
+	EnginePlanNotesKindWarning EnginePlanNotesKind = "warning"
+)
+
+// Valid indicates whether the value is a known member of the EnginePlanNotesKind enum.
+func (e EnginePlanNotesKind) Valid() bool {
+	switch e {
+	case EnginePlanNotesKindForget:
+		return true
+	case EnginePlanNotesKindHook:
+		return true
+	case EnginePlanNotesKindImport:
+		return true
+	case EnginePlanNotesKindMove:
+		return true
+	case EnginePlanNotesKindWarning:
 		return true
 	default:
 		return false
@@ -1507,6 +1588,24 @@ func (e NodeHealthState) Valid() bool {
 	}
 }
 
+// Defines values for OfferEnginesBinary.
+const (
+	OfferEnginesBinaryTerraform OfferEnginesBinary = "terraform"
+	OfferEnginesBinaryTofu      OfferEnginesBinary = "tofu"
+)
+
+// Valid indicates whether the value is a known member of the OfferEnginesBinary enum.
+func (e OfferEnginesBinary) Valid() bool {
+	switch e {
+	case OfferEnginesBinaryTerraform:
+		return true
+	case OfferEnginesBinaryTofu:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for PolicyVerdictPoliciesPromisesScenesNodesIs.
 const (
 	PolicyVerdictPoliciesPromisesScenesNodesIsApplied  PolicyVerdictPoliciesPromisesScenesNodesIs = "applied"
@@ -1750,6 +1849,24 @@ func (e PostDeployBodyUpgrade) Valid() bool {
 	case PostDeployBodyUpgradeFirst:
 		return true
 	case PostDeployBodyUpgradeNever:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PostDeployPreviewBodyUpgrade.
+const (
+	PostDeployPreviewBodyUpgradeFirst PostDeployPreviewBodyUpgrade = "first"
+	PostDeployPreviewBodyUpgradeNever PostDeployPreviewBodyUpgrade = "never"
+)
+
+// Valid indicates whether the value is a known member of the PostDeployPreviewBodyUpgrade enum.
+func (e PostDeployPreviewBodyUpgrade) Valid() bool {
+	switch e {
+	case PostDeployPreviewBodyUpgradeFirst:
+		return true
+	case PostDeployPreviewBodyUpgradeNever:
 		return true
 	default:
 		return false
@@ -2032,6 +2149,33 @@ func (e RuleExamplesPlanChangesAction) Valid() bool {
 	case RuleExamplesPlanChangesActionDestroy:
 		return true
 	case RuleExamplesPlanChangesActionReplace:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for RuleExamplesPlanNotesKind.
+const (
+	RuleExamplesPlanNotesKindForget  RuleExamplesPlanNotesKind = "forget"
+	RuleExamplesPlanNotesKindHook    RuleExamplesPlanNotesKind = "hook"
+	RuleExamplesPlanNotesKindImport  RuleExamplesPlanNotesKind = "import"
+	RuleExamplesPlanNotesKindMove    RuleExamplesPlanNotesKind = "move"
+	RuleExamplesPlanNotesKindWarning RuleExamplesPlanNotesKind = "warning"
+)
+
+// Valid indicates whether the value is a known member of the RuleExamplesPlanNotesKind enum.
+func (e RuleExamplesPlanNotesKind) Valid() bool {
+	switch e {
+	case RuleExamplesPlanNotesKindForget:
+		return true
+	case RuleExamplesPlanNotesKindHook:
+		return true
+	case RuleExamplesPlanNotesKindImport:
+		return true
+	case RuleExamplesPlanNotesKindMove:
+		return true
+	case RuleExamplesPlanNotesKindWarning:
 		return true
 	default:
 		return false
@@ -2964,6 +3108,12 @@ type Deployment struct {
 
 	// NextLookAt when the next look for drift is due; left out where none is planned
 	NextLookAt *time.Time `json:"nextLookAt,omitempty"`
+	Notes      []struct {
+		Address       *string             `json:"address,omitempty"`
+		Kind          DeploymentNotesKind `json:"kind"`
+		NeedsApproval *bool               `json:"needsApproval,omitempty"`
+		Text          string              `json:"text"`
+	} `json:"notes,omitempty"`
 
 	// On the node that runs its engine
 	On         *string                    `json:"on"`
@@ -3036,6 +3186,9 @@ type DeploymentBehindIs string
 
 // DeploymentEngine defines model for Deployment.Engine.
 type DeploymentEngine string
+
+// DeploymentNotesKind defines model for Deployment.Notes.Kind.
+type DeploymentNotesKind string
 
 // DeploymentState defines model for Deployment.State.
 type DeploymentState string
@@ -3113,7 +3266,13 @@ type DiffDeployments0 struct {
 
 	// Digest SHA-256
 	Digest *string `json:"digest,omitempty"`
-	Path   string  `json:"path"`
+	Notes  []struct {
+		Address       *string                   `json:"address,omitempty"`
+		Kind          DiffDeployments0NotesKind `json:"kind"`
+		NeedsApproval *bool                     `json:"needsApproval,omitempty"`
+		Text          string                    `json:"text"`
+	} `json:"notes,omitempty"`
+	Path string `json:"path"`
 
 	// Text as the engine shows it
 	Text string `json:"text"`
@@ -3121,6 +3280,9 @@ type DiffDeployments0 struct {
 
 // DiffDeployments0ChangesAction defines model for Diff.Deployments.0.Changes.Action.
 type DiffDeployments0ChangesAction string
+
+// DiffDeployments0NotesKind defines model for Diff.Deployments.0.Notes.Kind.
+type DiffDeployments0NotesKind string
 
 // DiffDeployments1 defines model for Diff.Deployments.1.
 type DiffDeployments1 struct {
@@ -3162,7 +3324,13 @@ type EnginePlan struct {
 
 	// Digest SHA-256
 	Digest *string `json:"digest,omitempty"`
-	Path   string  `json:"path"`
+	Notes  []struct {
+		Address       *string             `json:"address,omitempty"`
+		Kind          EnginePlanNotesKind `json:"kind"`
+		NeedsApproval *bool               `json:"needsApproval,omitempty"`
+		Text          string              `json:"text"`
+	} `json:"notes,omitempty"`
+	Path string `json:"path"`
 
 	// Text as the engine shows it
 	Text string `json:"text"`
@@ -3170,6 +3338,9 @@ type EnginePlan struct {
 
 // EnginePlanChangesAction defines model for EnginePlan.Changes.Action.
 type EnginePlanChangesAction string
+
+// EnginePlanNotesKind defines model for EnginePlan.Notes.Kind.
+type EnginePlanNotesKind string
 
 // EntryDiff defines model for EntryDiff.
 type EntryDiff struct {
@@ -3278,6 +3449,14 @@ type GetAdminStatusAnswerStatus string
 // GetCentralsAnswer defines model for GetCentralsAnswer.
 type GetCentralsAnswer struct {
 	Items []Central `json:"items"`
+}
+
+// GetEngineStatesPathAnswer defines model for GetEngineStatesPathAnswer.
+type GetEngineStatesPathAnswer struct {
+	Path string `json:"path"`
+
+	// State the state file in base64; at most 24 MiB
+	State string `json:"state"`
 }
 
 // GetFleetDiffAnswer defines model for GetFleetDiffAnswer.
@@ -4094,6 +4273,9 @@ type ManifestSources struct {
 	Sources []struct {
 		File string `json:"file"`
 
+		// Modes offer → path beside the manifest → mode
+		Modes map[string]map[string]string `json:"modes,omitempty"`
+
 		// Offers offer → path beside the manifest → base64
 		Offers map[string]map[string]string `json:"offers,omitempty"`
 		Text   string                       `json:"text"`
@@ -4367,6 +4549,9 @@ type Offer struct {
 		// Ansible a folder beside this file, or an absolute one on the runner
 		Ansible *string `json:"ansible,omitempty"`
 
+		// Binary default: tofu if it is installed
+		Binary *OfferEnginesBinary `json:"binary,omitempty"`
+
 		// Crossplane a folder beside this file, or an absolute one on the runner
 		Crossplane *string `json:"crossplane,omitempty"`
 		Deliver    *struct {
@@ -4382,6 +4567,9 @@ type Offer struct {
 
 		// Helm a folder beside this file, or an absolute one on the runner
 		Helm *string `json:"helm,omitempty"`
+
+		// Include more folders or files to pack with the module
+		Include []string `json:"include,omitempty"`
 
 		// Kubernetes a folder beside this file, or an absolute one on the runner
 		Kubernetes *string `json:"kubernetes,omitempty"`
@@ -4406,6 +4594,9 @@ type Offer struct {
 		// Timeout a time that an apply may wait, such as 10m
 		Timeout *string `json:"timeout,omitempty"`
 
+		// Values fixed values for the engine; they are not in the form
+		Values map[string]any `json:"values,omitempty"`
+
 		// Where labels that the deployment or its namespaces must have
 		Where map[string]string `json:"where,omitempty"`
 	} `json:"engines"`
@@ -4423,7 +4614,10 @@ type Offer struct {
 
 	// LookEvery how often its deployments are looked at for drift, such as 6h, or never; default: 1d
 	LookEvery *string `json:"lookEvery,omitempty"`
-	Name      string  `json:"name"`
+
+	// Modes the modes of files, by their paths
+	Modes map[string]string `json:"modes,omitempty"`
+	Name  string            `json:"name"`
 
 	// Namespace the Namespace that owns it
 	Namespace *string `json:"namespace,omitempty"`
@@ -4445,6 +4639,9 @@ type Offer struct {
 	} `json:"upgrade,omitempty"`
 	Version int64 `json:"version"`
 }
+
+// OfferEnginesBinary default: tofu if it is installed
+type OfferEnginesBinary string
 
 // OfferEnginesDeliverArgocd0 defines model for Offer.Engines.Deliver.Argocd.0.
 type OfferEnginesDeliverArgocd0 = bool
@@ -4831,15 +5028,24 @@ type PostCentralsHandOverBody struct {
 
 // PostDeployBody defines model for PostDeployBody.
 type PostDeployBody struct {
-	For    []string          `json:"for,omitempty"`
-	Labels map[string]string `json:"labels,omitempty"`
+	// Adopt the name of an existing Helm release
+	Adopt *string  `json:"adopt,omitempty"`
+	For   []string `json:"for,omitempty"`
+
+	// ForceConflicts take over fields that another Kubernetes field manager owns
+	ForceConflicts *bool             `json:"forceConflicts,omitempty"`
+	Labels         map[string]string `json:"labels,omitempty"`
 
 	// Path of the deployment
 	Path string `json:"path"`
 
 	// Prefix stands before the name of each output
-	Prefix  *string                `json:"prefix,omitempty"`
-	Share   []string               `json:"share,omitempty"`
+	Prefix  *string  `json:"prefix,omitempty"`
+	Replace []string `json:"replace,omitempty"`
+	Share   []string `json:"share,omitempty"`
+
+	// State the state file in base64; at most 24 MiB
+	State   *string                `json:"state,omitempty"`
 	Upgrade *PostDeployBodyUpgrade `json:"upgrade,omitempty"`
 
 	// Uses an offer of the catalog
@@ -4854,6 +5060,48 @@ type PostDeployBody struct {
 
 // PostDeployBodyUpgrade defines model for PostDeployBody.Upgrade.
 type PostDeployBodyUpgrade string
+
+// PostDeployPreviewAnswer defines model for PostDeployPreviewAnswer.
+type PostDeployPreviewAnswer struct {
+	Diff   Diff `json:"diff"`
+	DryRun bool `json:"dryRun"`
+	Plan   Plan `json:"plan"`
+}
+
+// PostDeployPreviewBody defines model for PostDeployPreviewBody.
+type PostDeployPreviewBody struct {
+	// Adopt the name of an existing Helm release
+	Adopt *string  `json:"adopt,omitempty"`
+	For   []string `json:"for,omitempty"`
+
+	// ForceConflicts take over fields that another Kubernetes field manager owns
+	ForceConflicts *bool             `json:"forceConflicts,omitempty"`
+	Labels         map[string]string `json:"labels,omitempty"`
+
+	// Path of the deployment
+	Path string `json:"path"`
+
+	// Prefix stands before the name of each output
+	Prefix  *string  `json:"prefix,omitempty"`
+	Replace []string `json:"replace,omitempty"`
+	Share   []string `json:"share,omitempty"`
+
+	// State the state file in base64; at most 24 MiB
+	State   *string                       `json:"state,omitempty"`
+	Upgrade *PostDeployPreviewBodyUpgrade `json:"upgrade,omitempty"`
+
+	// Uses an offer of the catalog
+	Uses string `json:"uses"`
+
+	// Version pins this version of the offer
+	Version *int64 `json:"version,omitempty"`
+
+	// With what is chosen; a value may be { "$output": "PATH#NAME" }
+	With map[string]json.RawMessage `json:"with,omitempty"`
+}
+
+// PostDeployPreviewBodyUpgrade defines model for PostDeployPreviewBody.Upgrade.
+type PostDeployPreviewBodyUpgrade string
 
 // PostDeploymentsPathRollbackBody defines model for PostDeploymentsPathRollbackBody.
 type PostDeploymentsPathRollbackBody = map[string]any
@@ -5333,6 +5581,12 @@ type PutConfigPathKeyBody struct {
 	Value json.RawMessage `json:"value"`
 }
 
+// PutEngineStatesPathBody defines model for PutEngineStatesPathBody.
+type PutEngineStatesPathBody struct {
+	// State the state file in base64; at most 24 MiB
+	State string `json:"state"`
+}
+
 // PutRequestsIDBody defines model for PutRequestsIdBody.
 type PutRequestsIDBody struct {
 	Changes []struct {
@@ -5612,6 +5866,11 @@ type Rule struct {
 				Why     *string                       `json:"why,omitempty"`
 			} `json:"changes,omitempty"`
 			Deletion *bool `json:"deletion,omitempty"`
+			Notes    []struct {
+				Address *string                   `json:"address,omitempty"`
+				Kind    RuleExamplesPlanNotesKind `json:"kind"`
+				Text    *string                   `json:"text,omitempty"`
+			} `json:"notes,omitempty"`
 		} `json:"plan,omitempty"`
 	} `json:"examples,omitempty"`
 
@@ -5640,6 +5899,9 @@ type RuleExamplesExpect string
 
 // RuleExamplesPlanChangesAction defines model for Rule.Examples.Plan.Changes.Action.
 type RuleExamplesPlanChangesAction string
+
+// RuleExamplesPlanNotesKind defines model for Rule.Examples.Plan.Notes.Kind.
+type RuleExamplesPlanNotesKind string
 
 // RulePage defines model for RulePage.
 type RulePage struct {
@@ -6845,6 +7107,21 @@ type PostDeployParams struct {
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
+// PostDeployPreviewParams defines parameters for PostDeployPreview.
+type PostDeployPreviewParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
 // GetDeploymentsParams defines parameters for GetDeployments.
 type GetDeploymentsParams struct {
 	// Index wait until this replica has folded this TIMELINE-SEQ
@@ -7032,6 +7309,33 @@ type GetEnginePlansPathParams struct {
 
 	// At as central knew it after the record of this sequence: a replay
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
+}
+
+// GetEngineStatesPathParams defines parameters for GetEngineStatesPath.
+type GetEngineStatesPathParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+}
+
+// PutEngineStatesPathParams defines parameters for PutEngineStatesPath.
+type PutEngineStatesPathParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	Prefer *string `json:"Prefer,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetEventsParams defines parameters for GetEvents.
@@ -8864,6 +9168,9 @@ type PutConfigPathKeyJSONRequestBody = PutConfigPathKeyBody
 // PostDeployJSONRequestBody defines body for PostDeploy for application/json ContentType.
 type PostDeployJSONRequestBody = PostDeployBody
 
+// PostDeployPreviewJSONRequestBody defines body for PostDeployPreview for application/json ContentType.
+type PostDeployPreviewJSONRequestBody = PostDeployPreviewBody
+
 // PostDeploymentsPathRollbackJSONRequestBody defines body for PostDeploymentsPathRollback for application/json ContentType.
 type PostDeploymentsPathRollbackJSONRequestBody = PostDeploymentsPathRollbackBody
 
@@ -8889,6 +9196,9 @@ func (t *PostDiffJSONRequestBody) UnmarshalJSON(b []byte) error {
 
 // PostDiffApplicationVndKonorSourcesPlusJSONRequestBody defines body for PostDiff for application/vnd.konor.sources+json ContentType.
 type PostDiffApplicationVndKonorSourcesPlusJSONRequestBody = ManifestSources
+
+// PutEngineStatesPathJSONRequestBody defines body for PutEngineStatesPath for application/json ContentType.
+type PutEngineStatesPathJSONRequestBody = PutEngineStatesPathBody
 
 // PostGitopsSyncJSONRequestBody defines body for PostGitopsSync for application/json ContentType.
 type PostGitopsSyncJSONRequestBody = PostGitopsSyncBody
@@ -10426,6 +10736,20 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/deploy (the `PostDeploy` operationId).
 	PostDeploy(ctx context.Context, params *PostDeployParams, body PostDeployJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PostDeployPreviewWithBody Show the plan of an order; nothing is changed
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+	PostDeployPreviewWithBody(ctx context.Context, params *PostDeployPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostDeployPreview Show the plan of an order; nothing is changed
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+	PostDeployPreview(ctx context.Context, params *PostDeployPreviewParams, body PostDeployPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetDeployments Deployments, and how many there are in each state
 	//
 	// Corresponds with GET /api/v1/deployments (the `GetDeployments` operationId).
@@ -10522,6 +10846,25 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
 	GetEnginePlansPath(ctx context.Context, path string, params *GetEnginePlansPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetEngineStatesPath Read a deployment's engine state; needs the publisher role, and is audited
+	//
+	// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
+	GetEngineStatesPath(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutEngineStatesPathWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+	PutEngineStatesPathWithBody(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutEngineStatesPath Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+	PutEngineStatesPath(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetEvents Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
 	//
@@ -12323,6 +12666,40 @@ func (c *Client) PostDeploy(ctx context.Context, params *PostDeployParams, body 
 	return c.Client.Do(req)
 }
 
+// PostDeployPreviewWithBody Show the plan of an order; nothing is changed
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+func (c *Client) PostDeployPreviewWithBody(ctx context.Context, params *PostDeployPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostDeployPreviewRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostDeployPreview Show the plan of an order; nothing is changed
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+func (c *Client) PostDeployPreview(ctx context.Context, params *PostDeployPreviewParams, body PostDeployPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostDeployPreviewRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetDeployments Deployments, and how many there are in each state
 //
 // Corresponds with GET /api/v1/deployments (the `GetDeployments` operationId).
@@ -12560,6 +12937,55 @@ func (c *Client) PostDiffWithApplicationVndKonorSourcesPlusJSONBody(ctx context.
 // Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
 func (c *Client) GetEnginePlansPath(ctx context.Context, path string, params *GetEnginePlansPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetEnginePlansPathRequest(c.Server, path, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetEngineStatesPath Read a deployment's engine state; needs the publisher role, and is audited
+//
+// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
+func (c *Client) GetEngineStatesPath(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetEngineStatesPathRequest(c.Server, path, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutEngineStatesPathWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+func (c *Client) PutEngineStatesPathWithBody(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutEngineStatesPathRequestWithBody(c.Server, path, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutEngineStatesPath Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+func (c *Client) PutEngineStatesPath(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutEngineStatesPathRequest(c.Server, path, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -19953,6 +20379,111 @@ func NewPostDeployRequestWithBody(server string, params *PostDeployParams, conte
 	return req, nil
 }
 
+// NewPostDeployPreviewRequest calls the generic PostDeployPreview builder with application/json body
+func NewPostDeployPreviewRequest(server string, params *PostDeployPreviewParams, body PostDeployPreviewJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostDeployPreviewRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPostDeployPreviewRequestWithBody constructs an http.Request for the PostDeployPreview method, with any body, and a specified content type
+func NewPostDeployPreviewRequestWithBody(server string, params *PostDeployPreviewParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/deploy/preview"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewGetDeploymentsRequest constructs an http.Request for the GetDeployments method
 func NewGetDeploymentsRequest(server string, params *GetDeploymentsParams) (*http.Request, error) {
 	var err error
@@ -21068,6 +21599,202 @@ func NewGetEnginePlansPathRequest(server string, path string, params *GetEngineP
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetEngineStatesPathRequest constructs an http.Request for the GetEngineStatesPath method
+func NewGetEngineStatesPathRequest(server string, path string, params *GetEngineStatesPathParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "path", path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/engine-states/" + pathParam0
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPutEngineStatesPathRequest calls the generic PutEngineStatesPath builder with application/json body
+func NewPutEngineStatesPathRequest(server string, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPutEngineStatesPathRequestWithBody(server, path, params, "application/json", bodyReader)
+}
+
+// NewPutEngineStatesPathRequestWithBody constructs an http.Request for the PutEngineStatesPath method, with any body, and a specified content type
+func NewPutEngineStatesPathRequestWithBody(server string, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "path", path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/engine-states/" + pathParam0
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.Prefer != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Prefer", headerParam0)
+		}
+
+		if params.IdempotencyKey != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam1)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -33157,6 +33884,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/deploy (the `PostDeploy` operationId).
 	PostDeployWithResponse(ctx context.Context, params *PostDeployParams, body PostDeployJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeployResponse, error)
 
+	// PostDeployPreviewWithBodyWithResponse Show the plan of an order; nothing is changed
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+	PostDeployPreviewWithBodyWithResponse(ctx context.Context, params *PostDeployPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeployPreviewResponse, error)
+
+	// PostDeployPreviewWithResponse Show the plan of an order; nothing is changed
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+	PostDeployPreviewWithResponse(ctx context.Context, params *PostDeployPreviewParams, body PostDeployPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeployPreviewResponse, error)
+
 	// GetDeploymentsWithResponse Deployments, and how many there are in each state
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -33261,6 +34002,27 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
 	GetEnginePlansPathWithResponse(ctx context.Context, path string, params *GetEnginePlansPathParams, reqEditors ...RequestEditorFn) (*GetEnginePlansPathResponse, error)
+
+	// GetEngineStatesPathWithResponse Read a deployment's engine state; needs the publisher role, and is audited
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
+	GetEngineStatesPathWithResponse(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*GetEngineStatesPathResponse, error)
+
+	// PutEngineStatesPathWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+	PutEngineStatesPathWithBodyWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error)
+
+	// PutEngineStatesPathWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+	PutEngineStatesPathWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error)
 
 	// GetEventsWithResponse Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
 	//
@@ -36318,6 +37080,46 @@ func (r PostDeployResponse) StatusCode() int {
 	return 0
 }
 
+// PostDeployPreviewResponse200Headers the declared response headers of an HTTP 200 response for PostDeployPreview
+type PostDeployPreviewResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostDeployPreviewResponseDefaultHeaders the declared response headers of an HTTP default response for PostDeployPreview
+type PostDeployPreviewResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostDeployPreviewResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *PostDeployPreviewAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostDeployPreviewResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostDeployPreviewResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostDeployPreviewResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostDeployPreviewResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
 // GetDeploymentsResponse200Headers the declared response headers of an HTTP 200 response for GetDeployments
 type GetDeploymentsResponse200Headers struct {
 	KonorIndex *string
@@ -36792,6 +37594,110 @@ func (r GetEnginePlansPathResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r GetEnginePlansPathResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// GetEngineStatesPathResponse200Headers the declared response headers of an HTTP 200 response for GetEngineStatesPath
+type GetEngineStatesPathResponse200Headers struct {
+	KonorIndex *string
+}
+
+// GetEngineStatesPathResponseDefaultHeaders the declared response headers of an HTTP default response for GetEngineStatesPath
+type GetEngineStatesPathResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type GetEngineStatesPathResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GetEngineStatesPathAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetEngineStatesPathResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetEngineStatesPathResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetEngineStatesPathResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetEngineStatesPathResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PutEngineStatesPathResponse200Headers the declared response headers of an HTTP 200 response for PutEngineStatesPath
+type PutEngineStatesPathResponse200Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PutEngineStatesPathResponse202Headers the declared response headers of an HTTP 202 response for PutEngineStatesPath
+type PutEngineStatesPathResponse202Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PutEngineStatesPathResponse422Headers the declared response headers of an HTTP 422 response for PutEngineStatesPath
+type PutEngineStatesPathResponse422Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PutEngineStatesPathResponseDefaultHeaders the declared response headers of an HTTP default response for PutEngineStatesPath
+type PutEngineStatesPathResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PutEngineStatesPathResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Job
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Problem
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PutEngineStatesPathResponse200Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *PutEngineStatesPathResponse202Headers
+	// Headers422 the parsed response headers for an HTTP 422 response
+	Headers422 *PutEngineStatesPathResponse422Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PutEngineStatesPathResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PutEngineStatesPathResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutEngineStatesPathResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -42785,6 +43691,32 @@ func (c *ClientWithResponses) PostDeployWithResponse(ctx context.Context, params
 	return ParsePostDeployResponse(rsp)
 }
 
+// PostDeployPreviewWithBodyWithResponse Show the plan of an order; nothing is changed
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+func (c *ClientWithResponses) PostDeployPreviewWithBodyWithResponse(ctx context.Context, params *PostDeployPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeployPreviewResponse, error) {
+	rsp, err := c.PostDeployPreviewWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostDeployPreviewResponse(rsp)
+}
+
+// PostDeployPreviewWithResponse Show the plan of an order; nothing is changed
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/deploy/preview (the `PostDeployPreview` operationId).
+func (c *ClientWithResponses) PostDeployPreviewWithResponse(ctx context.Context, params *PostDeployPreviewParams, body PostDeployPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeployPreviewResponse, error) {
+	rsp, err := c.PostDeployPreview(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostDeployPreviewResponse(rsp)
+}
+
 // GetDeploymentsWithResponse Deployments, and how many there are in each state
 //
 // Returns a wrapper object for the known response body format(s).
@@ -42978,6 +43910,45 @@ func (c *ClientWithResponses) GetEnginePlansPathWithResponse(ctx context.Context
 		return nil, err
 	}
 	return ParseGetEnginePlansPathResponse(rsp)
+}
+
+// GetEngineStatesPathWithResponse Read a deployment's engine state; needs the publisher role, and is audited
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
+func (c *ClientWithResponses) GetEngineStatesPathWithResponse(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*GetEngineStatesPathResponse, error) {
+	rsp, err := c.GetEngineStatesPath(ctx, path, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetEngineStatesPathResponse(rsp)
+}
+
+// PutEngineStatesPathWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+func (c *ClientWithResponses) PutEngineStatesPathWithBodyWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error) {
+	rsp, err := c.PutEngineStatesPathWithBody(ctx, path, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutEngineStatesPathResponse(rsp)
+}
+
+// PutEngineStatesPathWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
+func (c *ClientWithResponses) PutEngineStatesPathWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error) {
+	rsp, err := c.PutEngineStatesPath(ctx, path, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutEngineStatesPathResponse(rsp)
 }
 
 // GetEventsWithResponse Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
@@ -48430,6 +49401,69 @@ func ParsePostDeployResponse(rsp *http.Response) (*PostDeployResponse, error) {
 	return response, nil
 }
 
+// ParsePostDeployPreviewResponse parses an HTTP response from a PostDeployPreviewWithResponse call
+func ParsePostDeployPreviewResponse(rsp *http.Response) (*PostDeployPreviewResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostDeployPreviewResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest PostDeployPreviewAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostDeployPreviewResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostDeployPreviewResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
 // ParseGetDeploymentsResponse parses an HTTP response from a GetDeploymentsWithResponse call
 func ParseGetDeploymentsResponse(rsp *http.Response) (*GetDeploymentsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -49357,6 +50391,208 @@ func ParseGetEnginePlansPathResponse(rsp *http.Response) (*GetEnginePlansPathRes
 		response.Headers200 = &headers
 	case true:
 		var headers GetEnginePlansPathResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetEngineStatesPathResponse parses an HTTP response from a GetEngineStatesPathWithResponse call
+func ParseGetEngineStatesPathResponse(rsp *http.Response) (*GetEngineStatesPathResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetEngineStatesPathResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GetEngineStatesPathAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetEngineStatesPathResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers GetEngineStatesPathResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePutEngineStatesPathResponse parses an HTTP response from a PutEngineStatesPathWithResponse call
+func ParsePutEngineStatesPathResponse(rsp *http.Response) (*PutEngineStatesPathResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutEngineStatesPathResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PutEngineStatesPathResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 202:
+		var headers PutEngineStatesPathResponse202Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers202 = &headers
+	case rsp.StatusCode == 422:
+		var headers PutEngineStatesPathResponse422Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers422 = &headers
+	case true:
+		var headers PutEngineStatesPathResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

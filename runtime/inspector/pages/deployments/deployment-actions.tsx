@@ -3,7 +3,7 @@ import { go } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
 import { deploymentHref } from '../../parts/words.ts'
-import { countsText, Losses, Resources } from './engine-plan.tsx'
+import { countsText, Losses, Notes, Resources } from './engine-plan.tsx'
 
 const STEERING = {
   abort: {
@@ -87,6 +87,7 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
           plan && (
             <>
               <Losses plan={plan} />
+              <Notes plan={plan} />
               <p>
                 {countsText(plan)} Exactly this plan is applied, once it has all the approvals that it needs.
               </p>

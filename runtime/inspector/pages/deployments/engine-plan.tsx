@@ -1,4 +1,9 @@
-import { CHANGE_ACTIONS, isLoss, type ResourceChange } from '../../../../actors/vocabulary/engine-plan.ts'
+import {
+  CHANGE_ACTIONS,
+  isLoss,
+  noteText,
+  type ResourceChange,
+} from '../../../../actors/vocabulary/engine-plan.ts'
 import type { EnginePlanView } from '../../../control/deployment-views.ts'
 import { plural } from '../../parts/words.ts'
 
@@ -9,6 +14,7 @@ export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
     <>
       <p>{countsText(plan)}</p>
       <Losses plan={plan} />
+      <Notes plan={plan} />
       <Resources changes={others} count={plan.counts.add + plan.counts.change} />
       {plan.text !== '' && (
         <details class="own-words">
@@ -40,6 +46,19 @@ export function Losses({ plan: { changes, counts } }: { readonly plan: EnginePla
         </strong>
       </p>
       <Resources changes={changes.filter(isLoss)} count={count} />
+    </div>
+  )
+}
+
+export function Notes({ plan: { notes = [] } }: { readonly plan: EnginePlanView }) {
+  if (notes.length === 0) return null
+  return (
+    <div class="note waits">
+      <ul class="resources" aria-label="Notes of the plan">
+        {notes.map((note, index) => (
+          <li key={index}>{noteText(note)}</li>
+        ))}
+      </ul>
     </div>
   )
 }

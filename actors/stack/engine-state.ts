@@ -1,0 +1,27 @@
+// The part of the stack's chart that tracks central's copy of the engine state.
+
+import type { On } from '../vocabulary/chart.ts'
+import type { Order, StackContext, StackEvent } from './context.ts'
+
+type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
+
+export const inEveryState = {
+  MIRRORED: { actions: 'noteState' },
+  KEPT: { actions: 'noteKept' },
+  UNMIRRORED: { actions: 'noteUnmirrored' },
+}
+
+export const stateUpdates = {
+  noteState: ({ newerStateOn, runner }: StackContext, { state }: Event<'MIRRORED'>) => ({
+    state,
+    ...(newerStateOn === runner?.node && newerStateOn !== undefined && { newerStateOn: null }),
+  }),
+  noteKept: (_: StackContext, { kept }: Event<'KEPT'>) => ({ kept }),
+  noteUnmirrored: ({ runner }: StackContext) => ({ newerStateOn: runner?.node ?? null }),
+  notePushed: (context: StackContext) => ({ ...replacedState(context, context.order), plan: null }),
+}
+
+/** Installs the state of an order. The new lease makes the runner set its own state file aside. */
+export function replacedState({ lease }: StackContext, order: Order | null): Partial<StackContext> {
+  return order?.state === undefined ? {} : { state: order.state, lease: lease + 1, newerStateOn: null }
+}

@@ -1,0 +1,65 @@
+import type { FastifyInstance } from 'fastify'
+import { ENGINE_STATE_BYTES_MAX, MANIFEST_BODY_BYTES_MAX } from '../../control/rest-terms.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { closed, object, text } from '../../manifest/json-schema.ts'
+import { answerJob } from '../answer-job.ts'
+import type { ApiContext } from '../api-context.ts'
+import { callerOf } from '../authenticate.ts'
+import { assertConfigPath } from '../parse-request.ts'
+import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
+
+interface ByPath {
+  readonly Params: { readonly path: string }
+}
+
+export const stateField = text(`the state file in base64; at most ${ENGINE_STATE_BYTES_MAX / 2 ** 20} MiB`)
+
+export function decodeState(base64: string): Uint8Array {
+  const bytes = Buffer.from(base64, 'base64')
+  const message =
+    bytes.toString('base64') !== base64.replaceAll(/\s/g, '')
+      ? 'state: expected base64'
+      : bytes.length > ENGINE_STATE_BYTES_MAX && `state: expected at most ${ENGINE_STATE_BYTES_MAX} bytes`
+  if (message === false) return bytes
+  throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+}
+
+export function engineStateRoutes(app: FastifyInstance, context: ApiContext): void {
+  const url = '/api/v1/engine-states/:path'
+  const common = {
+    access: 'command',
+    tag: 'deployments',
+    params: { path: text('with its slashes') },
+  } as const
+  const pull = routeSchema({
+    ...common,
+    summary: "Read a deployment's engine state; needs the publisher role, and is audited",
+    answers: { 200: object({ path: text(), state: stateField }) },
+  })
+  app.get<ByPath>(url, { config: { answeredBy: 'leader' }, schema: pull }, async (request, reply) => {
+    const path = assertConfigPath(request.params.path)
+    const state = await context.control.pullState(path, callerOf(request))
+    return reply
+      .header('cache-control', 'no-store')
+      .send({ path, state: Buffer.from(state).toString('base64') })
+  })
+  const push = routeSchema({
+    ...common,
+    summary: "Replace a deployment's engine state; needs the publisher role, and approvals apply",
+    body: closed({ state: stateField }),
+    answers: jobAnswers,
+  })
+  app.put<ByPath & { Body: { readonly state: string } }>(
+    url,
+    { config: { holdsValues: true }, schema: push, bodyLimit: MANIFEST_BODY_BYTES_MAX },
+    async (request, reply) => {
+      const [path, state] = [assertConfigPath(request.params.path), decodeState(request.body.state)]
+      return answerJob(
+        context,
+        request,
+        reply,
+        await context.control.pushState(path, state, callerOf(request)),
+      )
+    },
+  )
+}
