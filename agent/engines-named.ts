@@ -10,7 +10,7 @@ import { helmEngine } from './engines/kubernetes/helm.ts'
 import { crossplaneEngine, kubernetesEngine } from './engines/kubernetes/kubernetes.ts'
 import { pulumiOn } from './engines/pulumi/pulumi.ts'
 import { scriptEngine } from './engines/script.ts'
-import { findTerraform, terraformEngine } from './engines/terraform.ts'
+import { findTerraform, terraformEngine } from './engines/terraform/terraform.ts'
 
 const MAKERS: Readonly<Record<EngineName, EngineMaker>> = {
   terraform: ({ refuse }) =>

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import type { ExecutionContext } from 'ava'
@@ -66,6 +66,15 @@ export function engineConformance(
     t.is(result?.is, 'done', JSON.stringify(result))
     move()
     t.like(await plan({}, { state, lease: 2 }), { result: { changes: [] } })
+    t.deepEqual(world.effects(), ['made'])
+  })
+
+  test(`${name}: the data directory can be moved while a plan waits`, async t => {
+    const { world, plan, apply, moveData } = await start(t)
+    await plan()
+    moveData()
+    t.like(await apply(), { result: { is: 'done' } })
+    t.like(await plan(), { result: { changes: [] } })
     t.deepEqual(world.effects(), ['made'])
   })
 
@@ -151,6 +160,11 @@ export function runnerOf(
     /** The folder of the deployment on this runner. */
     site: (): string => join(folder, Site.nameOf(first)),
     move: () => void (folder = tempDir(t)),
+    moveData(): void {
+      const moved = join(tempDir(t), 'moved')
+      renameSync(folder, moved)
+      folder = moved
+    },
     plan(values: Task['values'] = {}, more: Partial<Task> = {}): Promise<Report> {
       planned = {
         ...first,

@@ -40,6 +40,10 @@ export interface Engine {
   secrets(place: Workplace): Promise<readonly unknown[]>
   /** False for a state file that was read, or left, in the middle of a write. */
   isWhole(state: Uint8Array): boolean
+  /** Whether a file that a run wrote beside the module stays for the next run. Without this, no file stays. */
+  keeps?(name: string): boolean
+  /** Matches the parts of an address that can come from a value. Without this, the whole address is masked. */
+  readonly valuesInAddress?: RegExp
   /** Of an engine that commits to Git: what its plan or its apply saw last. It asks nobody. */
   delivery?(place: Workplace): Promise<Delivery | undefined>
 }
@@ -59,11 +63,17 @@ export interface Workplace {
   readonly path: string
   /** A copy of the module, made for this plan. */
   readonly module: string
+  /** Identifies the offer version and module. It is set during a plan. */
+  readonly version: string
+  /** For an engine with `keeps`: files here stay, and central gets a copy after each apply. */
+  readonly kept: string
+  /** Shared by all deployments of this runner. It may be lost. */
+  readonly shared: string
   /** Emptied before each plan. */
   readonly scratch: string
   /** Stays between plans, and may be lost: downloads go here. */
   readonly cache: string
-  /** The one file that outlives this runner: it is mirrored to central. */
+  /** Central gets a copy of each change of this file. */
   readonly stateFile: string
   /** Holds what was ordered, as JSON. */
   readonly valuesFile: string

@@ -3,7 +3,7 @@ import { testWithout } from '../../simulations/kit/test-with.ts'
 import { engineConformance } from './conformance.ts'
 import { scriptEngine } from './script.ts'
 import { Secrets } from './secrets.ts'
-import { findTerraform, terraformEngine } from './terraform.ts'
+import { findTerraform, terraformEngine } from './terraform/terraform.ts'
 
 const terraform = findTerraform()
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { EngineName } from '../../actors/vocabulary/engine-plan.ts'
+import { type EngineName, TERRAFORM_BINARIES } from '../../actors/vocabulary/engine-plan.ts'
 import type { LongMessages } from '../../runtime/links/long-messages.ts'
 import {
   decodeToRunner,
@@ -12,8 +12,10 @@ import {
 import type { Logger } from '../../runtime/ports/logger.ts'
 import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
 import type { Engine } from './engine.ts'
-import { endPlansIn, Site } from './site.ts'
+import { endPlansIn, SHARED_FOLDER, Site } from './site.ts'
 import { type Report, TaskWork } from './task-work.ts'
+import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { findOnPath } from './engine-process.ts'
 
 /** Tasks at one time: each may be a Terraform with providers of some hundred megabytes. */
 export const TASKS_AT_ONCE_MAX = 8
@@ -63,8 +65,14 @@ export class Runner {
       // Central has given up on the previews of the link before, and may be another one that knows nothing of them.
       if (working.task.do === 'preview') working.stop.abort()
     }
+    const features = ['flags', ...TERRAFORM_BINARIES.filter(name => findOnPath(name) !== undefined)] as const
     link.send('engines', () =>
-      encodeRunnerMessage({ t: 'engines', engines: [...this.#options.engines.keys()], delivers: true }),
+      encodeRunnerMessage({
+        t: 'engines',
+        engines: [...this.#options.engines.keys()],
+        delivers: true,
+        features,
+      }),
     )
   }
 
@@ -90,7 +98,7 @@ export class Runner {
   }
 
   #take(task: Task): void {
-    const name = task.do === 'preview' ? `${PREVIEW}${task.id}` : Site.nameOf(task)
+    const name = task.do === 'preview' ? `${PREVIEW}${digestOf(task.id).slice(0, 26)}` : Site.nameOf(task)
     const before = this.#sites.get(name)
     if (before?.task.id === task.id) return this.#send(before)
     if (before?.task.do === 'plan') before.stop.abort()
@@ -167,7 +175,7 @@ export class Runner {
         endPlansIn(site)
           .then(remove)
           .catch((err: unknown) => logger.warn({ err, site }, 'an old folder stays'))
-      else if (isGone && isOld) await remove()
+      else if (isGone && isOld && name !== SHARED_FOLDER) await remove()
     }
   }
 }

@@ -42,6 +42,7 @@ export const scriptEngine: Engine = {
   unknownAfter: async (_place, _lines, { changes }) => changes,
   outputs: async place => outputsIn(await run(place, 'outputs')),
   secrets: async () => [],
+  keeps: () => true,
   isWhole: () => true,
 }
 

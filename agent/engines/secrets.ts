@@ -10,6 +10,9 @@ const VARIABLE_LENGTH_MIN = 8
 /** `password is X`, `api_token=X` and `//user:X@host`; X is not a plain word such as `required`. */
 const LOOKS_SECRET =
   /(?:password|passwd|secret|token|(?:access|api|private)[_ -]?key)["']?(?: is | ?[=:] ?)["']?(?![a-z]{1,12}\b(?![\w-]))([^\s"'\\,;()]{8,})|:\/\/[^\s:/@]*:([^\s@/]+)@/gi
+/** A user name, an engine or a port. Such a value is often one field of a sensitive object. */
+const COMMON_VALUE = /^([a-z]{1,12}|\d{1,5})$/
+const SECRET_FIELD = /pass|pwd|secret|token|key|pin|code|credential/i
 const COVER = '(sensitive)'
 
 /** The secrets that a runner knows of a deployment, and text without them. */
@@ -32,6 +35,14 @@ export class Secrets {
       if (part.length >= SECRET_LENGTH_MIN) for (const one of spellingsOf(part)) this.#known.add(one)
   }
 
+  /** As `add`, but skips an object's fields that have a common value and a name such as `user` or `port`. */
+  addDistinctive(value: unknown): void {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) return this.add(value)
+    for (const [name, inner] of Object.entries(value))
+      if (SECRET_FIELD.test(name)) this.add(inner)
+      else if (typeof inner === 'object' || !COMMON_VALUE.test(String(inner))) this.addDistinctive(inner)
+  }
+
   /** An apply has ended before it had outputs: from here on, what is called a password is taken for one. */
   guessIn(lines: readonly string[]): void {
     for (const line of lines)
@@ -43,9 +54,23 @@ export class Secrets {
   }
 
   cover(text: string): string {
-    const longestFirst = [...this.#known].sort((one, other) => other.length - one.length)
-    return longestFirst.reduce((covered, secret) => covered.replaceAll(secret, COVER), text).toWellFormed()
+    return covered(text, [...this.#known])
   }
+
+  /** For the name of a resource. A reviewer has to read it, and `postgres` in it reveals nothing. */
+  coverName(text: string): string {
+    return covered(
+      text,
+      [...this.#known].filter(secret => !COMMON_VALUE.test(secret)),
+    )
+  }
+}
+
+function covered(text: string, secrets: readonly string[]): string {
+  const longestFirst = secrets
+    .filter(secret => text.includes(secret))
+    .sort((one, other) => other.length - one.length)
+  return longestFirst.reduce((rest, secret) => rest.replaceAll(secret, COVER), text).toWellFormed()
 }
 
 /** A text as it is, and as JSON (also Python's and Go's), Python's `repr`, a shell, a URL and base64 write it. */

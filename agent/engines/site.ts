@@ -1,20 +1,17 @@
 import { existsSync } from 'node:fs'
-import { chmod, cp, mkdir, rename, rm, writeFile } from 'node:fs/promises'
-import { basename, dirname, isAbsolute, join } from 'node:path'
-import { gunzipSync, gzipSync } from 'node:zlib'
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Delivery } from '../../actors/vocabulary/delivery.ts'
-import { SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
-import { OFFER_CLIMBS_MAX, type Task, type TaskResult } from '../../runtime/links/runner-protocol.ts'
+import type { Task, TaskResult } from '../../runtime/links/runner-protocol.ts'
 import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
-import { SEALED_KEY } from '../../runtime/sealing/sealed-value.ts'
-import { openValue, sealValue } from '../../runtime/sealing/value-key.ts'
 import { EngineRun, type Program, readIfThere } from './engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
+import { openPart, sealPart } from '../../runtime/sealing/engine-state.ts'
+import { ModuleTree } from './module-tree.ts'
 
-/** The name under which a state is sealed. */
-const STATE = 'state'
-const TEXT_PROGRAM = /^\uFEFF?#!/
+/** Beside the sites: what all deployments of a runner share. */
+export const SHARED_FOLDER = 'shared'
 
 /** What a runner remembers of a deployment. */
 export interface SiteRecord {
@@ -42,6 +39,7 @@ export class Site {
   readonly stateFile: string
   /** The apply, which may be under way since before this agent started. */
   readonly apply: EngineRun
+  readonly tree: ModuleTree
   readonly #task: Task
   readonly #engine: Engine
   #runs = 0
@@ -50,6 +48,7 @@ export class Site {
     this.folder = folder
     this.stateFile = join(folder, engine.stateName?.(task.path) ?? 'state')
     this.apply = new EngineRun(join(folder, 'apply'))
+    this.tree = new ModuleTree(folder, task, engine)
     this.#task = task
     this.#engine = engine
   }
@@ -71,7 +70,7 @@ export class Site {
       .find(file => existsSync(file))
     if (found === undefined) return
     const summary = `this runner has a state of an earlier ${this.#task.path}, which central does not know`
-    const detail = `If that still exists, move ${found} to ${this.stateFile}; otherwise remove it`
+    const detail = `If those resources still exist, order again with --state ${found}. Otherwise remove that file`
     throw new EngineFailure([{ summary, detail }])
   }
 
@@ -113,16 +112,14 @@ export class Site {
   }
 
   sealed(state: Uint8Array): string {
-    const key = this.#task.stateKeys.at(-1)
-    if (key === undefined) throw new TypeError('a task has a key for its state')
-    return sealValue(key, STATE, gzipSync(state))[SEALED_KEY]
+    return sealPart(this.#task.stateKeys, 'state', state)
   }
 
   centralsState(): Uint8Array | undefined {
     const { state, stateKeys } = this.#task
     if (state === null) return undefined
-    const opened = stateKeys.map(key => openValue(key, STATE, { [SEALED_KEY]: state })).find(Boolean)
-    if (opened instanceof Uint8Array) return gunzipSync(opened)
+    const opened = openPart(stateKeys, 'state', state)
+    if (opened !== undefined) return opened
     throw new EngineFailure([
       { summary: 'the state that central keeps was sealed with a key that it has no more' },
     ])
@@ -130,25 +127,16 @@ export class Site {
 
   /** Writes module and values anew, for a plan. */
   async layOut(): Promise<void> {
-    const { module, files, values, engine } = this.#task
-    const place = this.workplace(AbortSignal.abort())
-    for (const name of ['files', 'scratch', 'runs'])
-      await rm(join(this.folder, name), { recursive: true, force: true })
-    for (const folder of [place.module, place.scratch, place.cache])
-      await mkdir(folder, { recursive: true, mode: 0o700 })
-    await writeFile(place.valuesFile, JSON.stringify(values))
-    if (isAbsolute(module)) {
-      if (!existsSync(module)) throw new EngineFailure([{ summary: `this runner has no folder ${module}` }])
-      const filter = (source: string): boolean => !/^\.(git|terraform)$/.test(basename(source))
-      await cp(module, place.module, { recursive: true, dereference: true, filter })
-    }
-    for (const [name, bytes] of Object.entries(files)) await writeOwn(join(this.#root(), name), bytes)
-    const programs = engine === 'script' ? SCRIPT_PROGRAMS.map(name => join(place.module, name)) : []
-    for (const file of programs.filter(one => existsSync(one))) await chmod(file, 0o700)
+    const { scratch, cache, valuesFile, values } = this.workplace(AbortSignal.abort())
+    for (const folder of [scratch, join(this.folder, 'runs')])
+      await rm(folder, { recursive: true, force: true })
+    for (const folder of [scratch, cache]) await mkdir(folder, { recursive: true, mode: 0o700 })
+    await writeFile(valuesFile, JSON.stringify(values))
+    await this.tree.layOut()
   }
 
   workplace(stop: AbortSignal): Workplace {
-    const { path, module, values, options = {}, flags = {} } = this.#task
+    const { path, values, options = {}, flags = {} } = this.#task
     const scratch = join(this.folder, 'scratch')
     return {
       path,
@@ -157,7 +145,10 @@ export class Site {
       flags,
       target: this.#task.target,
       stop,
-      module: isAbsolute(module) ? this.#root() : join(this.#root(), module),
+      module: this.tree.module,
+      version: this.tree.version,
+      kept: this.tree.kept,
+      shared: join(dirname(this.folder), SHARED_FOLDER),
       scratch,
       cache: join(this.folder, 'cache'),
       stateFile: this.stateFile,
@@ -190,11 +181,6 @@ export class Site {
     return { code: end.is === 'exited' ? end.code : 137, stdout, stderr }
   }
 
-  /** Where the manifest's own folder is: so deep that every `..` of a file stays within the site. */
-  #root(): string {
-    return join(this.folder, 'files', '_/'.repeat(OFFER_CLIMBS_MAX))
-  }
-
   async #write(name: string, bytes: Uint8Array): Promise<void> {
     await nodeDisk.ensureDir(this.folder, 0o700)
     await nodeDisk.writeFileAtomic(join(this.folder, name), bytes, 0o600)
@@ -205,15 +191,6 @@ export async function endPlansIn(site: string): Promise<void> {
   const runs = join(site, 'runs')
   const names = existsSync(runs) ? await nodeDisk.list(runs) : []
   await Promise.all(names.map(name => new EngineRun(join(runs, name)).ended(AbortSignal.abort())))
-}
-
-/** A script that was saved on Windows would not start, for its mark and the ends of its lines. */
-async function writeOwn(file: string, bytes: Uint8Array): Promise<void> {
-  await mkdir(dirname(file), { recursive: true })
-  const text = Buffer.from(bytes).toString()
-  if (TEXT_PROGRAM.test(text))
-    return writeFile(file, text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n'), { mode: 0o700 })
-  return writeFile(file, bytes, { mode: text.startsWith('\u007FELF') ? 0o700 : 0o600 })
 }
 
 /** How the folders of all deployments at a path begin. */

@@ -4,7 +4,7 @@ import { testWithout } from '../../simulations/kit/test-with.ts'
 import { runnerOf } from './conformance.ts'
 import { PASSWORD } from './modules.test.kit.ts'
 import { scriptEngine } from './script.ts'
-import { findTerraform, terraformEngine } from './terraform.ts'
+import { findTerraform, terraformEngine } from './terraform/terraform.ts'
 
 const terraform = findTerraform()
 const withTerraform = terraform === undefined ? testWithout('this test needs tofu or terraform') : test

@@ -5,16 +5,13 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { Delivery } from '../../actors/vocabulary/delivery.ts'
-import { countChanges, type Diagnostic, diagnosticText, isLoss } from '../../actors/vocabulary/engine-plan.ts'
+import { type Diagnostic, diagnosticText, noteText } from '../../actors/vocabulary/engine-plan.ts'
 import { clipText } from '../../runtime/links/clip-text.ts'
 import {
-  DIAGNOSTIC_LENGTH_MAX,
   DIAGNOSTICS_MAX,
   LOG_LINE_LENGTH_MAX,
   LOG_LINES_MAX,
   OUTPUTS_BYTES_MAX,
-  PLAN_CHANGES_MAX,
-  PLAN_TEXT_LENGTH_MAX,
   PLAN_TIMEOUT_MS,
   type Progress,
   STATE_LENGTH_MAX,
@@ -26,6 +23,7 @@ import type { RunEnd } from './engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
 import { Secrets } from './secrets.ts'
 import type { Site, StoredResult } from './site.ts'
+import { masked, planReport } from './plan-report.ts'
 
 /** How often the state and the log of an apply are looked at. */
 const WATCH_MS = 250
@@ -35,7 +33,7 @@ const WATCHED_BYTES_MAX = 4 * 1024 * 1024
 const READ_BYTES_MAX = 64 * 1024 * 1024
 const HELD = 'what its programs print follows at the end, when the secrets in it are known'
 
-export type Report = Pick<Progress, 'log' | 'state' | 'delivery' | 'result'>
+export type Report = Pick<Progress, 'log' | 'state' | 'isStateTooLarge' | 'kept' | 'delivery' | 'result'>
 
 export interface TaskSetting {
   readonly task: Task
@@ -59,6 +57,8 @@ export class TaskWork {
   #state: string | undefined
   #stateDigest: string | undefined
   #delivery: Delivery | undefined
+  #isStateTooLarge = false
+  #kept: string | undefined
 
   constructor(setting: TaskSetting) {
     this.#setting = setting
@@ -71,7 +71,13 @@ export class TaskWork {
       ? this.#apply().catch((thrown: Error) => this.#unknown(thrown.message))
       : this.#plan().catch((thrown: unknown) => this.#failed(thrown)))
     await this.#seeDelivery()
-    report({ ...this.#soFar(), result })
+    const [isStateTooLarge, kept] = [this.#isStateTooLarge && task.do !== 'preview', this.#kept]
+    report({
+      ...this.#soFar(),
+      ...(isStateTooLarge && { isStateTooLarge }),
+      ...(kept !== undefined && { kept }),
+      result,
+    })
   }
 
   #soFar(): Report {
@@ -106,12 +112,9 @@ export class TaskWork {
     const plan = { ...made, secrets: [...made.secrets, ...known.secrets] }
     this.#secrets.add(plan.secrets)
     const text = this.#secrets.cover(plan.text)
-    this.#say(text === '' ? ['nothing to do'] : text.split('\n'))
+    this.#say([...(text === '' ? ['nothing to do'] : text.split('\n')), ...(plan.notes ?? []).map(noteText)])
     await site.note({ lease: task.lease, planned: { task: task.id, plan } })
-    const { changes } = plan
-    const lossesFirst = [...changes.filter(isLoss), ...changes.filter(one => !isLoss(one))]
-    const shown = { changes: this.#covered(lossesFirst), text: clipText(text, PLAN_TEXT_LENGTH_MAX) }
-    return { is: 'planned', counts: countChanges(changes), ...shown }
+    return planReport(plan, engine, this.#secrets, task.stateKeys)
   }
 
   async #apply(): Promise<TaskResult> {
@@ -122,6 +125,7 @@ export class TaskWork {
       this.#log = applied.log ?? []
       this.#delivery = applied.delivery
       await this.#mirrorOrWarn()
+      this.#kept = (await site.tree.sealKept()).sealed
       return fromStored(applied.result)
     }
     if (lease !== task.lease || planned?.task !== task.planTask)
@@ -132,6 +136,8 @@ export class TaskWork {
       throw thrown
     })
     await this.#seeDelivery()
+    if (!task.isDestroy)
+      await this.#copyKept().catch((thrown: Error) => this.#say([`warning: ${thrown.message}`]))
     const ended = { log: this.#log, delivery: this.#delivery, result: toStored(result) }
     await site.note({ lease, applied: { task: task.id, ...ended } })
     await (task.isDestroy && result.is === 'done' ? site.clear() : site.apply.forget())
@@ -222,12 +228,22 @@ export class TaskWork {
     const state = await site.wholeState()
     if (state === undefined || digestOfBytes(state) === this.#stateDigest) return
     const sealed = site.sealed(state)
-    if (sealed.length > STATE_LENGTH_MAX)
+    this.#isStateTooLarge = sealed.length > STATE_LENGTH_MAX
+    if (this.#isStateTooLarge)
       throw new EngineFailure([
         { summary: `its state is too large for central, and is in ${site.stateFile} alone` },
       ])
     this.#state = sealed
     this.#stateDigest = digestOfBytes(state)
+  }
+
+  async #copyKept(): Promise<void> {
+    const { sealed, leftOut } = await this.#setting.site.tree.sealKept()
+    this.#kept = sealed
+    if (leftOut.length > 0)
+      this.#say([
+        `warning: central has no copy of these files, so only this runner keeps them: ${leftOut.join(', ')}`,
+      ])
   }
 
   async #mirrorOrWarn(): Promise<void> {
@@ -249,7 +265,7 @@ export class TaskWork {
     const found = task.isDestroy ? {} : await engine.outputs(place)
     // An engine does not know that a value was sealed when it came, and may pass it on as a plain output.
     const given = new Secrets({})
-    given.add(task.secrets)
+    for (const secret of task.secrets ?? []) given.addDistinctive(secret)
     const entries = Object.entries(found).map(([output, { value, isSensitive }]) => {
       const name = `${task.prefix}${output}`
       refuseUnfit(name, value)
@@ -285,15 +301,7 @@ export class TaskWork {
   }
 
   #covered<Item extends object>(items: readonly Item[]): readonly Item[] {
-    const cover = ([name, value]: [string, unknown]) => [
-      name,
-      typeof value === 'string' && name !== 'action'
-        ? clipText(this.#secrets.cover(value), DIAGNOSTIC_LENGTH_MAX)
-        : value,
-    ]
-    return items
-      .slice(0, PLAN_CHANGES_MAX)
-      .map(item => Object.fromEntries(Object.entries(item).map(cover)) as Item)
+    return masked(items, this.#setting.engine, this.#secrets)
   }
 }
 

@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.ts'
@@ -70,4 +70,46 @@ test('manifests that need no folder are sent as they were', async t => {
     const file = join(folderWith(t, { 'db.yaml': text }), 'db.yaml')
     t.deepEqual(await sent(file), [{ file, text }])
   }
+})
+
+test('an offer brings what its module reads or includes, a linked Terraform file, and unusual modes', async t => {
+  const folder = folderWith(t, {
+    'db.yaml': offerText().replace('rds/ }', 'rds/, include: [extra/a.txt] }'),
+    'modules/rds/main.tf': `locals {
+  a = fileset("\${path.module}/../guardrails", "*.json")
+  b = file("../init.sql")
+  c = templatefile("\${path.module}/../templates/\${var.name}.tpl", {})
+  d = "\${path.module}/../.secrets/key"
+  e = "\${path.module}/../.."
+  output_path = "\${path.module}/../build/code.zip"
+}`,
+    'modules/rds/bootstrap': 'exec app',
+    ...Object.fromEntries(
+      [
+        'guardrails/tls.json',
+        'init.sql',
+        'templates/a.tpl',
+        '.secrets/key',
+        'build/code.zip',
+        'versions.tf',
+      ].map(name => [`modules/${name}`, '']),
+    ),
+    'extra/a.txt': '',
+    'extra/b.txt': '',
+  })
+  symlinkSync('../versions.tf', join(folder, 'modules/rds/versions.tf'))
+  chmodSync(join(folder, 'modules/rds/bootstrap'), 0o775)
+  const [source] = await sent(join(folder, 'db.yaml'))
+  t.deepEqual(Object.keys(source?.offers?.['db'] ?? {}).sort(), [
+    'extra/a.txt',
+    ...[
+      'guardrails/tls.json',
+      'init.sql',
+      'rds/bootstrap',
+      'rds/main.tf',
+      'rds/versions.tf',
+      'templates/a.tpl',
+    ].map(name => `modules/${name}`),
+  ])
+  t.is(source?.modes?.['db']?.['modules/rds/bootstrap'], '755')
 })

@@ -6,12 +6,16 @@ import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.t
 import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../kinds/offer/offer.ts'
 import type { ManifestSource } from '../manifest/manifest-document.ts'
 import { readDocuments } from '../manifest/read-documents.ts'
+import { packedMode } from '../module-files/file-modes.ts'
+import {
+  modulesCalledBy,
+  pathsReadBy,
+  TERRAFORM_FILE,
+  terraformFilesIn,
+} from '../module-files/terraform-text.ts'
 
 /** History, downloaded providers, and states, which hold secrets. */
 const LEFT_OUT = /^\.git$|^\.terraform$|\.tfstate/
-const TEXT_OR_COMMENT = /("(?:[^"\\\n]|\\.)*")|#.*|\/\/.*|\/\*[^]*?\*\//g
-const BLOCK_BEGINS = /^(?=[ \t]*(?:module|resource|data)[ \t]+["\w])/m
-const LOCAL_SOURCE = /\bsource"?\s*[=:]\s*"(\.\.?\/[^"]*)"/g
 
 /** An Offer as far as packing needs it. Paths are from `base`, the folder of its manifest. */
 interface Offer {
@@ -21,6 +25,8 @@ interface Offer {
   /** No folder of it may lie outside of this one. */
   readonly root?: string | undefined
   readonly modules: readonly { readonly engine: string; readonly folder: string }[]
+  /** The folders and files that `include` names. */
+  readonly included: readonly string[]
   /** The paths of `spec.files`. */
   readonly inline: readonly string[]
 }
@@ -36,7 +42,7 @@ export function withModules(
   const packed = offersIn(source).map(offer => {
     try {
       const folders = foldersOf({ ...offer, root })
-      return { offer, folders, files: pack(offer, folders) }
+      return { offer, folders, ...pack({ ...offer, root }, folders) }
     } catch (cause) {
       if (cause instanceof KonorError) throw cause
       throw unreadableFile(`${offer.at}: cannot read the modules of offer ${offer.name}`, cause)
@@ -45,8 +51,15 @@ export function withModules(
   const offers = packed.flatMap(({ offer, files }) =>
     files.size === 0 ? [] : [[offer.name, Object.fromEntries(files)] as const],
   )
+  const modes = packed.flatMap(one =>
+    one.modes.size === 0 ? [] : [[one.offer.name, Object.fromEntries(one.modes)] as const],
+  )
   return {
-    source: offers.length === 0 ? source : { ...source, offers: Object.fromEntries(offers) },
+    source: {
+      ...source,
+      ...(offers.length > 0 && { offers: Object.fromEntries(offers) }),
+      ...(modes.length > 0 && { modes: Object.fromEntries(modes) }),
+    },
     folders: packed.flatMap(({ offer, folders }) => folders.map(folder => resolve(offer.base, folder))),
   }
 }
@@ -69,8 +82,13 @@ function offersIn(source: ManifestSource): readonly Offer[] {
         return typeof folder === 'string' && /^[^/]/.test(folder) ? [{ engine, folder }] : []
       }),
     )
+    const included = engines
+      .flatMap(choice => [fieldsOf(choice)['include']].flat())
+      .filter((path): path is string => typeof path === 'string' && /^[^/]/.test(path))
     const inline = Object.keys(fieldsOf(files))
-    return [{ name, base: dirname(source.file), at: `${source.file}:${lineOf('')}`, modules, inline }]
+    return [
+      { name, base: dirname(source.file), at: `${source.file}:${lineOf('')}`, modules, included, inline },
+    ]
   })
 }
 
@@ -78,61 +96,83 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
 }
 
-/** The folders that its engines name, and those that Terraform modules among them call. */
+/** What its engines name and include, and what the Terraform modules among them call or read. */
 function foldersOf(offer: Offer): readonly string[] {
-  const found = new Map<string, string>()
-  const visit = (named: string, engine: string, caller?: string): void => {
-    const folder = posix.join(named, '.')
-    const place = join(offer.base, folder)
-    if (found.has(`${engine} ${folder}`)) return
+  const found = new Set<string>()
+  const scanned = new Set<string>()
+  const add = (path: string, by: string, isFolder = true): boolean => {
+    const place = join(offer.base, path)
     if (offer.root !== undefined && !isWithin(offer.root, existsSync(place) ? realpathSync(place) : place))
       throw refusal(
         offer,
-        `needs the folder ${folder}, which is outside of the path of its source`,
+        `needs the folder ${path}, which is outside of the path of its source`,
         MISSING_HELP,
       )
-    if (statSync(place, { throwIfNoEntry: false })?.isDirectory() !== true) {
-      if (offer.inline.some(path => isWithin(folder, path))) return
-      const by = caller === undefined ? 'names' : `calls in ${caller}`
-      throw refusal(offer, `${by} the folder ${place}, and there is none`, MISSING_HELP)
-    }
-    found.set(`${engine} ${folder}`, folder)
-    if (engine !== 'terraform') return
-    for (const name of readdirSync(place).filter(one => /\.(tf|tofu)(\.json)?$/.test(one)))
-      for (const called of modulesCalledBy(join(place, name)))
-        visit(posix.join(folder, called), engine, join(place, name))
+    const stats = statSync(place, { throwIfNoEntry: false })
+    if (stats?.isDirectory() === true || (stats !== undefined && !isFolder)) return Boolean(found.add(path))
+    if (offer.inline.some(one => isWithin(path, one))) return false
+    throw refusal(offer, `${by} the folder ${place}, and there is none`, MISSING_HELP)
   }
-  for (const { folder, engine } of offer.modules) visit(folder, engine)
-  return [...new Set(found.values())]
+  const visit = (folder: string, root: string, by: string): void => {
+    if (scanned.has(`${root}\0${folder}`) || !add(folder, by)) return
+    scanned.add(`${root}\0${folder}`)
+    for (const source of terraformFilesIn(join(offer.base, folder))) {
+      for (const called of modulesCalledBy(source))
+        visit(posix.join(folder, called, '.'), root, `calls in ${source.file}`)
+      for (const { path, from } of pathsReadBy(source)) {
+        const read = posix.join(from === 'module' ? folder : root, path, '.')
+        if (isPackedUnasked(offer, read, folder)) add(read, `reads in ${source.file}`, false)
+      }
+    }
+  }
+  for (const { engine, folder: named } of offer.modules) {
+    const folder = posix.join(named, '.')
+    if (engine === 'terraform') visit(folder, folder, 'names')
+    else add(folder, 'names')
+  }
+  for (const path of offer.included) add(posix.join(path, '.'), 'includes', false)
+  return [...found]
+}
+
+/** A parent of the module may be a whole repository, and a hidden folder may hold credentials. Those need `include`. */
+function isPackedUnasked({ base }: Offer, path: string, module: string): boolean {
+  const isHidden = path.split('/').some(name => isLeftOut(name) || /^\.[^.]/.test(name))
+  return !isHidden && !isWithin(join(base, path), join(base, module)) && existsSync(join(base, path))
 }
 
 const MISSING_HELP =
   'A folder is looked for from the folder of the manifest, for standard input from the current one. Or give its files as spec.files.'
 
-function modulesCalledBy(file: string): readonly string[] {
-  const found = statSync(file, { throwIfNoEntry: false })
-  // Packing refuses such a file, by its name.
-  if (found?.isFile() !== true || found.size > OFFER_BYTES_MAX) return []
-  const text = readFileSync(file, 'utf8').replaceAll(TEXT_OR_COMMENT, '$1')
-  const calls = file.endsWith('.json')
-    ? [text].filter(() => text.includes('"module"'))
-    : text.split(BLOCK_BEGINS).filter(block => /^\s*module\b/.test(block))
-  return calls.flatMap(call => [...call.matchAll(LOCAL_SOURCE)].map(([, path = '']) => path))
-}
-
-/** Path → base64. A link is packed as what it points to, which has to be packed as well. */
-function pack(offer: Offer, folders: readonly string[]): ReadonlyMap<string, string> {
+/**
+ * Returns path → base64, and path → mode. A link is packed as its target. That target has to be packed as well, or be a
+ * Terraform file such as a shared `versions.tf`.
+ */
+function pack(
+  offer: Offer,
+  folders: readonly string[],
+): Record<'files' | 'modes', ReadonlyMap<string, string>> {
   const roots = folders.map(folder => realpathSync(join(offer.base, folder)))
+  const isSharedCode = (path: string, real: string): boolean =>
+    [path, real].every(name => TERRAFORM_FILE.test(name)) && isWithin(offer.root ?? real, real)
   const isPacked = (real: string): boolean =>
     roots.some(root => isWithin(root, real) && !relative(root, real).split(sep).some(isLeftOut))
   const files = new Map<string, string>()
+  const modes = new Map<string, string>()
   let sizeBytes = 0
   const add = (path: string, folder: string, within: readonly string[]): void => {
     const place = join(offer.base, path)
     const found = statSync(place, { throwIfNoEntry: false })
     const real = found && realpathSync(place)
-    if (found === undefined || real === undefined || !isPacked(real))
-      throw refusal(offer, `has a link that leaves its folders: ${place}`, 'Put a copy in place of the link.')
+    if (
+      found === undefined ||
+      real === undefined ||
+      !(isPacked(real) || (found.isFile() && isSharedCode(path, real)))
+    )
+      throw refusal(
+        offer,
+        `has a link that leaves its folders: ${place}`,
+        'Add its target to include, or replace the link with a copy.',
+      )
     if (found.isDirectory() && !within.includes(real))
       for (const name of readdirSync(place).sort())
         if (!isLeftOut(name)) add(posix.join(path, name), folder, [...within, real])
@@ -148,10 +188,13 @@ function pack(offer: Offer, folders: readonly string[]): ReadonlyMap<string, str
         help,
       )
     }
-    files.set(path, readFileSync(place).toString('base64'))
+    const bytes = readFileSync(place)
+    const mode = packedMode(bytes, found.mode, offer.root !== undefined)
+    files.set(path, bytes.toString('base64'))
+    if (mode !== undefined) modes.set(path, mode)
   }
   for (const folder of folders) add(folder, folder, [])
-  return files
+  return { files, modes }
 }
 
 function isLeftOut(name: string): boolean {

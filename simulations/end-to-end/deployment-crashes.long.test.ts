@@ -1,7 +1,7 @@
 import process from 'node:process'
 import { setTimeout } from 'node:timers/promises'
 import test from 'ava'
-import { findTerraform } from '../../agent/engines/terraform.ts'
+import { findTerraform } from '../../agent/engines/terraform/terraform.ts'
 import { SeededRandom } from '../../runtime/ports/seeded-random.ts'
 import { testWithout } from '../kit/test-with.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { findTerraform } from '../../agent/engines/terraform.ts'
+import { findTerraform } from '../../agent/engines/terraform/terraform.ts'
 import type { DeploymentView } from '../../runtime/control/deployment-views.ts'
 import type { DependenciesView, QuotaView } from '../../runtime/control/platform-views.ts'
 import type { JobView } from '../../runtime/control/views.ts'

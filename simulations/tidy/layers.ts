@@ -79,10 +79,11 @@ export const LAYERS: readonly Layer[] = [
       'runtime/git',
       'runtime/gossip',
       'runtime/links',
+      'runtime/module-files',
       'runtime/ports',
       'runtime/sealing',
     ],
-    why: 'An agent needs links, gossip, sealing, ports and, to deliver, git; it must work with central away.',
+    why: 'An agent needs links, gossip, sealing, ports and, as a runner, git and module-files; it must work with central away.',
   },
   {
     folder: 'simulations',

@@ -72,6 +72,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/links/swarm': 'the network of hyperswarm',
   'runtime/links/tcp-link.ts': 'TCP sockets',
   'runtime/ports/node': 'the ports as Node gives them',
+  'runtime/module-files': 'reads the Terraform files of a module, for the packer and for runners',
   'runtime/sources': 'reads manifests and the modules beside them from a disk',
   'simulations/verbs': 'programs that people start',
   'simulations/world/drain-microtasks.ts': 'lets the event loop turn between two events of a simulation',

@@ -1,0 +1,196 @@
+import { isUtf8 } from 'node:buffer'
+import { existsSync } from 'node:fs'
+import { chmod, cp, lstat, mkdir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises'
+import { basename, dirname, isAbsolute, join, relative } from 'node:path'
+import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
+import { OFFER_CLIMBS_MAX, type Task } from '../../runtime/links/runner-protocol.ts'
+import { nodeDisk } from '../../runtime/ports/node/node-disk.ts'
+import { openPart, sealPart } from '../../runtime/sealing/engine-state.ts'
+import { defaultMode } from '../../runtime/module-files/file-modes.ts'
+import { readIfThere } from './engine-process.ts'
+import { type Engine, EngineFailure } from './engine.ts'
+
+/** Of the kept files that central gets a copy of. Sealed, they fit `KEPT_LENGTH_MAX`. */
+const KEPT_BYTES_MAX = 2 * 1024 * 1024
+const KEPT_OVERHEAD_BYTES = 32
+/** Downloads and caches. They stay on the runner, and central gets no copy. */
+const CACHE_FOLDER = /^(\.terraform|\.git|\.?venv|node_modules|__pycache__)$/
+const WINDOWS_SCRIPT = /^(\uFEFF#!|#![^\n]*\r\n)/
+
+interface Layout {
+  readonly lease: number
+  /** The files that came with the offer. */
+  readonly files: readonly string[]
+}
+
+type KeptFile = readonly [path: string, mode: number, bytes: Uint8Array]
+
+/**
+ * A deployment's working copy of its module. Like a Git checkout, a new layout replaces the offer's files and leaves
+ * the files that earlier runs wrote.
+ */
+export class ModuleTree {
+  readonly module: string
+  /** For files of the engine that are kept like those beside the module. */
+  readonly kept: string
+  /** Identifies the code that `layOut` wrote. */
+  version = ''
+  readonly #top: string
+  /** The manifest's folder. It is so deep that every `..` of a file stays below `#top`. */
+  readonly #root: string
+  readonly #layoutFile: string
+  readonly #task: Task
+  readonly #engine: Engine
+
+  constructor(site: string, task: Task, engine: Engine) {
+    this.#top = join(site, 'files')
+    this.#root = join(this.#top, '_/'.repeat(OFFER_CLIMBS_MAX))
+    this.#layoutFile = join(site, 'layout.json')
+    this.module = isAbsolute(task.module) ? this.#root : join(this.#root, task.module)
+    this.kept = join(this.#top, 'konor-kept')
+    this.#task = task
+    this.#engine = engine
+  }
+
+  async layOut(): Promise<void> {
+    const { lease, module, files, modes = {}, engine, offerDigest } = this.#task
+    if (isAbsolute(module) && !existsSync(module))
+      throw new EngineFailure([{ summary: `this runner has no folder ${module}` }])
+    const before = await this.#layout()
+    if (before === undefined || this.#engine.keeps === undefined) await remove(this.#top)
+    else await this.#removeUnkept(before)
+    if (before?.lease !== lease) await this.#restoreKept()
+    const local = isAbsolute(module) ? await stampsBelow(module) : []
+    const names = [...local.map(([name]) => name), ...Object.keys(files)].map(name => join(this.#root, name))
+    // The list is durable first. After a crash, no file of the offer is mistaken for a kept one.
+    const layout: Layout = { lease, files: names.map(file => relative(this.#top, file)) }
+    await nodeDisk.writeFileAtomic(this.#layoutFile, Buffer.from(JSON.stringify(layout)), 0o600)
+    for (const folder of [this.module, this.kept]) await mkdir(folder, { recursive: true })
+    if (isAbsolute(module))
+      await cp(module, this.module, { recursive: true, dereference: true, filter: isCopied })
+    for (const [name, bytes] of Object.entries(files)) {
+      const mode = Object.hasOwn(modes, name) ? Number.parseInt(modes[name] ?? '', 8) : defaultMode(bytes)
+      await this.#write(join(this.#root, name), runnable(bytes), mode)
+    }
+    const programs = engine === 'script' ? SCRIPT_PROGRAMS.map(name => join(this.module, name)) : []
+    for (const file of programs.filter(one => existsSync(one))) await chmod(file, 0o755)
+    this.version = digestOf([offerDigest ?? digestOfBytes(encodeCanonical(files)), module, local])
+  }
+
+  /** The kept files for central, the smallest first, and the names of those that did not fit. */
+  async sealKept(): Promise<{ readonly sealed: string; readonly leftOut: readonly string[] }> {
+    const layout = await this.#layout()
+    const paths = layout === undefined ? [] : await this.#written(layout, true)
+    const sized = await Promise.all(
+      paths.map(async path => ({ path, found: await lstat(join(this.#top, path)) })),
+    )
+    const copied: KeptFile[] = []
+    const leftOut: string[] = []
+    let room = KEPT_BYTES_MAX
+    for (const { path, found } of sized.toSorted((one, other) => one.found.size - other.found.size)) {
+      room -= found.size + Buffer.byteLength(path) + KEPT_OVERHEAD_BYTES
+      if (room < 0 || !found.isFile()) leftOut.push(relative(this.module, join(this.#top, path)))
+      else copied.push([path, found.mode & 0o777, Uint8Array.from(await readFile(join(this.#top, path)))])
+    }
+    return {
+      sealed: copied.length === 0 ? '' : sealPart(this.#task.stateKeys, 'kept', encodeCanonical(copied)),
+      leftOut,
+    }
+  }
+
+  async #layout(): Promise<Layout | undefined> {
+    const bytes = await readIfThere(this.#layoutFile)
+    return bytes && (JSON.parse(bytes.toString()) as Layout)
+  }
+
+  /** The files that runs have written, and that the engine keeps or does not keep. */
+  async #written({ files }: Layout, isKept: boolean): Promise<readonly string[]> {
+    const offered = new Set(files)
+    const all = await filesBelow(this.#top)
+    return all.filter(
+      path => !offered.has(path) && (this.#engine.keeps?.(basename(path)) ?? false) === isKept,
+    )
+  }
+
+  async #removeUnkept(layout: Layout): Promise<void> {
+    for (const path of [...layout.files, ...(await this.#written(layout, false))]) {
+      await remove(join(this.#top, path))
+      let folder = dirname(path)
+      while (folder !== '.' && (await isRemovedIfEmpty(join(this.#top, folder)))) folder = dirname(folder)
+    }
+  }
+
+  async #restoreKept(): Promise<void> {
+    const { kept, stateKeys } = this.#task
+    if (kept === undefined) return
+    const opened = openPart(stateKeys, 'kept', kept)
+    if (opened === undefined)
+      throw new EngineFailure([{ summary: 'central no longer has the key that sealed the kept files' }])
+    for (const [path, mode, bytes] of decodeCanonical(opened) as unknown as readonly KeptFile[])
+      await this.#write(join(this.#top, join('/', path)), bytes, mode)
+  }
+
+  /** Modes do not depend on the agent's umask. The site's own folder keeps other users out. */
+  async #write(file: string, bytes: Uint8Array, mode: number): Promise<void> {
+    const first = await mkdir(dirname(file), { recursive: true })
+    for (let folder = dirname(file); first && folder.length >= first.length; folder = dirname(folder))
+      await chmod(folder, 0o755)
+    await remove(file)
+    await writeFile(file, bytes)
+    await chmod(file, mode)
+  }
+}
+
+/** A script that was saved on Windows does not start. Every other file stays byte for byte. */
+function runnable(bytes: Uint8Array): Uint8Array {
+  const all = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (!WINDOWS_SCRIPT.test(all.toString('utf8', 0, 512)) || !isUtf8(all) || all.includes(0)) return bytes
+  return Buffer.from(
+    all
+      .toString()
+      .replace(/^\uFEFF/, '')
+      .replaceAll('\r\n', '\n'),
+  )
+}
+
+async function filesBelow(top: string, folder = ''): Promise<readonly string[]> {
+  const entries = existsSync(top) ? await readdir(join(top, folder), { withFileTypes: true }) : []
+  const lists = entries.map(async entry => {
+    const path = join(folder, entry.name)
+    if (!entry.isDirectory()) return [path]
+    return CACHE_FOLDER.test(entry.name) ? [] : filesBelow(top, path)
+  })
+  return (await Promise.all(lists)).flat().sort()
+}
+
+/** The name, size and modification time of each file of a module on the runner. */
+async function stampsBelow(
+  top: string,
+  folder = '',
+): Promise<readonly (readonly [string, number, number])[]> {
+  const names = (await readdir(join(top, folder))).filter(isCopied).sort()
+  const lists = names.map(async name => {
+    const found = await stat(join(top, folder, name))
+    if (found.isDirectory()) return stampsBelow(top, join(folder, name))
+    return [[join(folder, name), found.size, Math.floor(found.mtimeMs)] as const]
+  })
+  return (await Promise.all(lists)).flat()
+}
+
+function isCopied(path: string): boolean {
+  return !/^\.(git|terraform)$/.test(basename(path))
+}
+
+function isRemovedIfEmpty(folder: string): Promise<boolean> {
+  return rmdir(folder).then(
+    () => true,
+    () => false,
+  )
+}
+
+function remove(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true })
+}

@@ -1,0 +1,127 @@
+import { existsSync } from 'node:fs'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { basename, join, relative } from 'node:path'
+import process from 'node:process'
+import { findOnPath, type Program, readIfThere } from '../engine-process.ts'
+import { EngineFailure, jsonIn, type Workplace } from '../engine.ts'
+import { detachFromCache, withPinnedProviders } from './providers.ts'
+import { errorsIn } from './ui-lines.ts'
+
+export const OVERRIDE_FILE = 'zz_konor_override.tf.json'
+const PINNED_HELP =
+  'Providers are pinned for each version of the offer. Declare a new version, with a .terraform.lock.hcl if it has one'
+
+/** Runs the commands of Terraform or OpenTofu in a workplace. */
+export class TerraformCli {
+  readonly #defaultBinary: string
+  /** A plugin cache is not safe for concurrent use, so one `init` runs at a time. */
+  #initializing: Promise<unknown> = Promise.resolve()
+  /** The `init` of each task, so that a failed one is not repeated. */
+  readonly #inits = new WeakMap<Workplace, Promise<void>>()
+
+  constructor(defaultBinary: string) {
+    this.#defaultBinary = defaultBinary
+  }
+
+  program(place: Workplace, ...args: readonly string[]): Program {
+    const { module, cache, path, shared, scratch } = place
+    // Release 0.2.0 kept its data directory in the cache. A plan that it made may still wait for approval.
+    const isOldPlan = existsSync(join(scratch, 'plan')) && !existsSync(join(scratch, 'initialized'))
+    const env = {
+      ...steadyVariables(),
+      TF_DATA_DIR: isOldPlan ? cache : undefined,
+      TF_PLUGIN_CACHE_DIR: process.env['TF_PLUGIN_CACHE_DIR'] || join(shared, 'plugin-cache'),
+      TF_VAR_konor_path: path,
+    }
+    return { file: this.#binary(place), args, cwd: module, env }
+  }
+
+  /** Returns the standard output. Throws `EngineFailure`. */
+  async run(place: Workplace, ...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await place.run(this.program(place, ...args))
+    if (code === 0) return stdout
+    const errors = errorsIn(`${stdout}\n${stderr}`.split('\n'), args[0] ?? '', code)
+    const isPinned = errors.some(({ detail }) => /init -upgrade|dependency lock file/.test(detail ?? ''))
+    throw new EngineFailure(isPinned ? [...errors, { summary: PINNED_HELP }] : errors)
+  }
+
+  /** Runs a command that only reads. OpenTofu evaluates variables for encryption and module sources in those, too. */
+  async print(place: Workplace, ...args: readonly string[]): Promise<string> {
+    await this.init(place)
+    const values = (await this.isTofuSince(place, 8)) ? [`-var-file=${place.valuesFile}`] : []
+    return this.run(place, ...args.slice(0, 2), ...values, ...args.slice(2))
+  }
+
+  /** Warnings about the CLI configuration may come before the JSON. */
+  async read<Result>(place: Workplace, ...args: readonly string[]): Promise<Result> {
+    const printed = await this.print(place, ...args)
+    const parsed = jsonIn(printed.slice(printed.search(/^\{/m)))
+    if (parsed !== undefined) return parsed as Result
+    throw new EngineFailure([{ summary: `terraform ${args[0]} printed no JSON` }])
+  }
+
+  async isTofuSince(place: Workplace, minor: number): Promise<boolean> {
+    const marker = (await readIfThere(join(place.scratch, 'initialized')))?.toString() ?? ''
+    const [, foundMajor = 0, foundMinor = 0] = (/^OpenTofu v(\d+)\.(\d+)/m.exec(marker) ?? []).map(Number)
+    return foundMajor > 1 || (foundMajor === 1 && foundMinor >= minor)
+  }
+
+  /** Runs once for each plan. The apply uses the same initialization. */
+  async init(place: Workplace): Promise<void> {
+    if (['initialized', 'plan'].some(name => existsSync(join(place.scratch, name)))) return
+    const started = this.#inits.get(place) ?? this.#initializing.then(() => this.#init(place))
+    this.#inits.set(place, started)
+    this.#initializing = Promise.allSettled([this.#initializing, started]).then(() => undefined)
+    return started
+  }
+
+  async #init(place: Workplace): Promise<void> {
+    const { module, stateFile, valuesFile, scratch, shared, version, cache } = place
+    // All paths are relative, so `path.module` is the same in every folder and the data directory can be moved.
+    const [data, path] = [join(module, '.terraform'), relative(module, stateFile)]
+    await writeFile(
+      join(module, OVERRIDE_FILE),
+      JSON.stringify({ terraform: { backend: { local: { path } } } }),
+    )
+    // Downloaded modules stay until the offer version changes.
+    const isSameVersion = (await readIfThere(join(data, 'konor-version')))?.toString() === version
+    for (const stale of [cache, isSameVersion ? join(data, 'providers') : data])
+      await rm(stale, { recursive: true, force: true })
+    for (const folder of [data, join(shared, 'plugin-cache')]) await mkdir(folder, { recursive: true })
+    await writeFile(join(data, 'konor-version'), version)
+    const printedVersion = basename(this.#binary(place)).includes('tofu')
+      ? await this.run(place, 'version')
+      : ''
+    await withPinnedProviders(place, () =>
+      this.run(place, 'init', '-reconfigure', '-no-color', `-var-file=${valuesFile}`),
+    )
+    await detachFromCache(join(data, 'providers'), shared)
+    await refuseOtherBackend(data, path)
+    await writeFile(join(scratch, 'initialized'), printedVersion)
+  }
+
+  #binary({ options: { binary } }: Workplace): string {
+    const file = binary === undefined ? this.#defaultBinary : findOnPath(binary)
+    if (file !== undefined) return file
+    throw new EngineFailure([
+      { summary: `the offer needs ${binary}, which is not on the PATH of this runner` },
+    ])
+  }
+}
+
+/** The last override file wins, and the module may have a later one than ours. No command prints the backend. */
+async function refuseOtherBackend(data: string, path: string): Promise<void> {
+  const chosen = jsonIn((await readIfThere(join(data, 'terraform.tfstate')))?.toString() ?? '')
+  if ((chosen as { backend?: { config?: { path?: string } } } | undefined)?.backend?.config?.path === path)
+    return
+  throw new EngineFailure([
+    { summary: 'an override file of the module names a backend of its own: take that out' },
+  ])
+}
+
+/** The same run whatever the shell of the agent has: these would add flags, move the state, or write logs. */
+function steadyVariables(): Readonly<Record<string, string | undefined>> {
+  const steering = Object.keys(process.env).filter(name => /^TF_(CLI_ARGS|WORKSPACE$|LOG)/.test(name))
+  const removed = Object.fromEntries(steering.map(name => [name, undefined]))
+  return { ...removed, TF_IN_AUTOMATION: '1', TF_INPUT: '0', CHECKPOINT_DISABLE: '1' }
+}

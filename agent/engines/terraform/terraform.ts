@@ -1,0 +1,148 @@
+import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { diagnosticText, type PlanNote, TERRAFORM_BINARIES } from '../../../actors/vocabulary/engine-plan.ts'
+import { backendIn, pathsReadBy, terraformFilesIn } from '../../../runtime/module-files/terraform-text.ts'
+import { findOnPath, readIfThere } from '../engine-process.ts'
+import { type Engine, EngineFailure, type EnginePlan, jsonIn, type Workplace } from '../engine.ts'
+import { LOCK_FILE } from './providers.ts'
+import { addressesIn, secretsIn, type State } from './pulled-state.ts'
+import { planOf, type ShownPlan } from './shown-plan.ts'
+import { OVERRIDE_FILE, TerraformCli } from './terraform-cli.ts'
+import { diagnosticsOf, errorsIn, readLine, unknownAfter } from './ui-lines.ts'
+
+type ShownOutputs = Readonly<Record<string, { readonly value: CborValue; readonly sensitive?: boolean }>>
+
+/** Terraform names only the first two such values. `unusedValues` names all of them. */
+const UNDECLARED_VALUE = /^Values? for undeclared variable/
+
+/** OpenTofu if it is installed, otherwise Terraform. */
+export function findTerraform(): string | undefined {
+  return TERRAFORM_BINARIES.map(findOnPath).find(Boolean)
+}
+
+/**
+ * Runs any root module on a local state file. A remote backend is written every 20 s at most, so a killed run would
+ * lose what it created since. A local file has every finished resource.
+ */
+export function terraformEngine(defaultBinary: string): Engine {
+  const cli = new TerraformCli(defaultBinary)
+  const stateOf = async (place: Workplace): Promise<State> => {
+    if (!existsSync(place.stateFile)) return {}
+    // Secrets have to be masked also in the error of a failed `init`.
+    const unreadable = async () =>
+      jsonIn((await readIfThere(place.stateFile))?.toString() ?? '') as State | undefined
+    return (await cli.read<State>(place, 'state', 'pull').catch(unreadable)) ?? {}
+  }
+  return {
+    plan: (place, isDestroy) => plan(cli, place, isDestroy),
+    applying(place) {
+      const values = existsSync(applyValuesFile(place)) ? [`-var-file=${applyValuesFile(place)}`] : []
+      return cli.program(place, 'apply', '-json', ...values, planFile(place))
+    },
+    readLine,
+    isOrderlyEnd: code => code === 0 || code === 1,
+    diagnostics: (_, lines, code) => errorsIn(lines, 'apply', code),
+    unknownAfter: async (place, lines) => unknownAfter(lines, addressesIn(await stateOf(place))),
+    async outputs(place) {
+      const outputs = existsSync(place.stateFile)
+        ? await cli.read<ShownOutputs>(place, 'output', '-json')
+        : {}
+      return Object.fromEntries(
+        Object.entries(outputs).map(([name, { value, sensitive }]) => [
+          name,
+          { value, isSensitive: sensitive === true },
+        ]),
+      )
+    },
+    secrets: async place => secretsIn(await stateOf(place)),
+    isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+    keeps: name => name !== LOCK_FILE && name !== OVERRIDE_FILE,
+    valuesInAddress: /\["(?:[^"\\]|\\.)*"\]/g,
+  }
+}
+
+async function plan(cli: TerraformCli, place: Workplace, isDestroy: boolean): Promise<EnginePlan> {
+  const { flags, valuesFile } = place
+  await cli.init(place)
+  const mode = isDestroy ? ['-destroy'] : (flags.replace ?? []).map(address => `-replace=${address}`)
+  const lines = await cli.run(
+    place,
+    'plan',
+    '-json',
+    `-var-file=${valuesFile}`,
+    `-out=${planFile(place)}`,
+    ...mode,
+  )
+  const [shown, text] = await Promise.all([
+    cli.read<ShownPlan>(place, 'show', '-json', planFile(place)),
+    cli.print(place, 'show', '-no-color', planFile(place)),
+  ])
+  const made = planOf(shown)
+  refuseUnknownAddresses(isDestroy ? [] : (flags.replace ?? []), shown)
+  await saveValuesForApply(cli, place, shown)
+  const warnings = diagnosticsOf(lines.split('\n'), 'warning').filter(
+    one => !UNDECLARED_VALUE.test(one.summary),
+  )
+  const notes = [
+    ...(isDestroy ? [] : [...moduleNotes(place, made.changes.length > 0), ...unusedValues(place, shown)]),
+    ...(made.notes ?? []),
+    ...warnings.map(one => warning(diagnosticText(one))),
+  ]
+  // A plan without changes is applied, too. That saves the refreshed state, and encrypts it if the module now does.
+  return { ...made, notes, isEmpty: false, text: text.trim() }
+}
+
+/** Terraform ignores a `-replace` address that matches nothing. */
+function refuseUnknownAddresses(replace: readonly string[], { resource_changes: all = [] }: ShownPlan): void {
+  const known = all.map(({ address }) => address)
+  const unknown = replace.find(address => !known.includes(address))
+  if (unknown === undefined) return
+  const detail = `The module has ${known.slice(0, 20).join(', ') || 'none'}`
+  throw new EngineFailure([{ summary: `--replace: there is no resource ${unknown}`, detail }])
+}
+
+/** A saved plan has no ephemeral variables. OpenTofu also needs the variables that decrypt the plan. */
+async function saveValuesForApply(cli: TerraformCli, place: Workplace, shown: ShownPlan): Promise<void> {
+  const needsAll = await cli.isTofuSince(place, 11)
+  const declared = shown.configuration?.root_module?.variables ?? {}
+  const needed = Object.entries(place.values).filter(
+    ([name]) => Object.hasOwn(declared, name) && (needsAll || !Object.hasOwn(shown.variables ?? {}, name)),
+  )
+  if (needed.length > 0) await writeFile(applyValuesFile(place), JSON.stringify(Object.fromEntries(needed)))
+}
+
+function unusedValues({ values }: Workplace, { configuration }: ShownPlan): readonly PlanNote[] {
+  return Object.keys(values)
+    .filter(name => !Object.hasOwn(configuration?.root_module?.variables ?? {}, name))
+    .map(name => warning(`The module has no variable ${name}, so that value has no effect.`))
+}
+
+function moduleNotes({ module, stateFile }: Workplace, hasChanges: boolean): readonly PlanNote[] {
+  const files = terraformFilesIn(module).filter(({ file }) => relative(module, file) !== OVERRIDE_FILE)
+  const missing = new Set(
+    files.flatMap(pathsReadBy).flatMap(({ path }) => (existsSync(join(module, path)) ? [] : path)),
+  )
+  const notes = [...missing].map(path =>
+    warning(`The module refers to ${path}, which the offer does not contain. Add it to include.`),
+  )
+  const backend = files.map(backendIn).find(Boolean)
+  if (backend === undefined) return notes
+  const ignored = `The module's ${backend} backend is ignored, because the deployment has its own state.`
+  if (existsSync(stateFile) || !hasChanges) return [warning(ignored), ...notes]
+  const text = `${ignored} That state is empty. If these resources exist already, order again with --state FILE.`
+  return [{ ...warning(text), needsApproval: true }, ...notes]
+}
+
+function warning(text: string): PlanNote {
+  return { kind: 'warning', text }
+}
+
+function planFile({ scratch }: Workplace): string {
+  return join(scratch, 'plan')
+}
+
+function applyValuesFile({ scratch }: Workplace): string {
+  return join(scratch, 'apply-values.json')
+}

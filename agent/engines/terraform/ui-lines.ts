@@ -1,0 +1,102 @@
+// Reads Terraform's "machine-readable UI": one JSON object per line of `plan -json` and `apply -json`.
+
+import {
+  type ChangeAction,
+  type Diagnostic,
+  diagnosticText,
+  type ResourceChange,
+} from '../../../actors/vocabulary/engine-plan.ts'
+import { jsonIn, lastWords, type LogLine } from '../engine.ts'
+
+interface UiLine {
+  readonly '@message'?: string
+  readonly type?: string
+  readonly hook?: { readonly resource?: { readonly addr?: string }; readonly action?: string }
+  readonly diagnostic?: {
+    readonly severity: string
+    readonly summary: string
+    readonly detail?: string
+    readonly address?: string
+    readonly range?: { readonly filename: string; readonly start: { readonly line: number } }
+  }
+}
+
+export const HOOK_ACTIONS: Readonly<Record<string, ChangeAction>> = {
+  create: 'add',
+  update: 'change',
+  delete: 'destroy',
+}
+
+export function readLine(line: string): LogLine | undefined {
+  const said = uiLine(line)
+  const [warning] = diagnosticsOf([line], 'warning')
+  if (warning !== undefined) return { text: `warning: ${diagnosticText(warning)}`, isFree: true }
+  // The outputs line has sensitive values in clear text. Errors are reported with the result.
+  if (said === undefined || ['version', 'outputs', 'planned_change', 'diagnostic'].includes(said.type ?? ''))
+    return undefined
+  // The id of a resource can be its secret, as that of `random_string` is.
+  const text = (said['@message'] ?? '').replace(/ \[id=.*\]$/s, '')
+  return { text, isFree: said.type === 'provision_progress' }
+}
+
+export function diagnosticsOf(
+  lines: readonly string[],
+  severity: 'error' | 'warning',
+): readonly Diagnostic[] {
+  return lines.flatMap((line): Diagnostic[] => {
+    const found = uiLine(line)?.diagnostic
+    if (found?.severity !== severity) return []
+    const { summary, detail, address, range } = found
+    const place = range && { file: range.filename, line: range.start.line }
+    return [{ summary, ...(detail && { detail }), ...(address && { address }), ...place }]
+  })
+}
+
+export function errorsIn(lines: readonly string[], verb: string, code: number): readonly Diagnostic[] {
+  const errors = diagnosticsOf(lines, 'error')
+  if (errors.length > 0) return errors
+  const words = lines.filter(line => uiLine(line) === undefined).join('\n')
+  const inWords = diagnosticsInWords(words)
+  return inWords.length > 0 ? inWords : [lastWords(`terraform ${verb} ended with code ${code}`, words)]
+}
+
+/** `init` has no JSON in older versions. */
+function diagnosticsInWords(text: string): readonly Diagnostic[] {
+  const errors = text.split(/^(?=Error: |Warning: )/m).filter(part => part.startsWith('Error: '))
+  const all = errors.map((part): Diagnostic => {
+    const [first = '', ...rest] = part.split('\n')
+    const [, file, line] = /^ {2}on (.+?) line (\d+)/m.exec(part) ?? []
+    const detail = rest.filter(one => /^\S/.test(one)).join(' ')
+    return {
+      summary: first.slice('Error: '.length),
+      ...(detail && { detail }),
+      ...(file && { file, line: Number(line) }),
+    }
+  })
+  // A first error without a place only announces those that follow.
+  return all.some(({ file }) => file !== undefined) ? all.filter(({ file }) => file !== undefined) : all
+}
+
+/**
+ * Terraform says `apply_start` before it touches a resource, and `apply_complete` or `apply_errored` after. It writes
+ * the state later still: a resource that it made and did not note would be made again by the next plan.
+ */
+export function unknownAfter(
+  lines: readonly string[],
+  inState: readonly string[],
+): readonly ResourceChange[] {
+  const noted = new Set(inState)
+  const open = new Map<string, ResourceChange>()
+  for (const { type, hook } of lines.flatMap(line => uiLine(line) ?? [])) {
+    const [address, action] = [hook?.resource?.addr, HOOK_ACTIONS[hook?.action ?? '']]
+    if (address === undefined || action === undefined) continue
+    if (type === 'apply_start') open.set(address, { address, action })
+    if (type === 'apply_errored' || (type === 'apply_complete' && (action !== 'add' || noted.has(address))))
+      open.delete(address)
+  }
+  return [...open.values()]
+}
+
+function uiLine(line: string): UiLine | undefined {
+  return line.startsWith('{') ? (jsonIn(line) as UiLine | undefined) : undefined
+}

@@ -1,0 +1,59 @@
+// Finds what a Terraform file refers to, without evaluating it. The packer and the runner use the same patterns.
+
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join, posix } from 'node:path'
+
+const FILE_BYTES_MAX = 8 * 1024 * 1024
+export const TERRAFORM_FILE = /\.(tf|tofu)(\.json)?$/
+const TEXT_OR_COMMENT = /("(?:[^"\\\n]|\\.)*")|#.*|\/\/.*|\/\*[^]*?\*\//g
+const BLOCK_BEGINS = /^(?=[ \t]*(?:module|resource|data)[ \t]+["\w])/m
+const TOP_LEVEL_BLOCK =
+  /^(?=[ \t]*(?:terraform|module|resource|data|provider|locals|variable|output)\b[^\n=]*\{)/m
+const LOCAL_SOURCE = /\bsource"?\s*[=:]\s*"(\.\.?\/[^"]*)"/g
+/** `"${path.module}/../x"`, `file("../x")` and `fileset(path.module, "../x/*")`, up to the first variable part. */
+const READ_ABOVE =
+  /(?:\$\{path\.(module|root|cwd)\}\/|\b(?:file\w*|templatefile)\((?:\s*path\.(module|root|cwd)\s*,)?\s*\\?")(\.\.\/[^"\\$*{\n]*)([$*{]?)/g
+const WRITTEN_PATH = /\boutput_path"?\s*[=:].*/g
+const BACKEND = /(?:^|[{\s])(?:backend\s+"?([\w-]+)"?|(cloud))\s*\{|"backend"\s*:\s*\[?\s*\{\s*"([\w-]+)"/
+
+export interface TerraformFile {
+  readonly file: string
+  /** Without comments. */
+  readonly text: string
+}
+
+export function terraformFilesIn(folder: string): readonly TerraformFile[] {
+  return readdirSync(folder)
+    .filter(name => TERRAFORM_FILE.test(name))
+    .map(name => join(folder, name))
+    .flatMap(file => {
+      const found = statSync(file, { throwIfNoEntry: false })
+      if (found?.isFile() !== true || found.size > FILE_BYTES_MAX) return []
+      return [{ file, text: readFileSync(file, 'utf8').replaceAll(TEXT_OR_COMMENT, '$1') }]
+    })
+}
+
+export function modulesCalledBy({ file, text }: TerraformFile): readonly string[] {
+  const calls = file.endsWith('.json')
+    ? [text].filter(() => text.includes('"module"'))
+    : text.split(BLOCK_BEGINS).filter(block => /^\s*module\b/.test(block))
+  return calls.flatMap(call => [...call.matchAll(LOCAL_SOURCE)].map(([, path = '']) => path))
+}
+
+/** The paths above the module that it reads. Each is relative to the module itself or to the root module. */
+export function pathsReadBy({ text }: TerraformFile): readonly { path: string; from: 'module' | 'root' }[] {
+  return [...text.replaceAll(WRITTEN_PATH, '').matchAll(READ_ABOVE)].map(
+    ([, one, other, path = '', open]) => ({
+      path: posix.join(open === '' ? path : path.slice(0, path.lastIndexOf('/')), '.'),
+      from: (one ?? other) === 'module' ? 'module' : 'root',
+    }),
+  )
+}
+
+/** The type of the backend that the file configures. `cloud` stands for HCP Terraform. */
+export function backendIn({ file, text }: TerraformFile): string | undefined {
+  const blocks = file.endsWith('.json')
+    ? [text].filter(() => text.includes('"terraform"'))
+    : text.split(TOP_LEVEL_BLOCK).filter(block => /^\s*terraform\b/.test(block))
+  return blocks.map(block => BACKEND.exec(block)?.slice(1).find(Boolean)).find(Boolean)
+}
