@@ -83,6 +83,7 @@ export function ansibleEngine(file: string): Engine {
     outputs: async ({ stateFile }) => (await resultIn(stateFile))?.outputs ?? {},
     // An apply that fails leaves no outputs, but the check before it may have known them.
     secrets: async ({ scratch }) => secretsIn(await resultIn(join(scratch, 'result'))),
+    keeps: () => true,
     isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
   }
 }
