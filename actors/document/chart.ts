@@ -1,7 +1,7 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { defineChart } from '../vocabulary/chart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
+import { creationAt, SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp } from '../vocabulary/instruction.ts'
 
 /** The chart that plain documents of every kind are born with: their addresses name their kind, not this chart. */
@@ -30,6 +30,8 @@ export interface DocumentContext {
   readonly namespace?: string | undefined
   readonly labels: Readonly<Record<string, string>>
   readonly spec: Readonly<Record<string, CborValue>>
+  /** The record that created it with an owner, or declared it with one after a deletion. Since fold version 13. */
+  readonly createdSeq?: number
   /** The declared head; a deletion is a version of its own. */
   readonly head: DocumentVersion
   /** Newest first, the head included. */
@@ -51,7 +53,15 @@ export const documentChart = defineChart<DocumentContext>({
     const { kind, name, namespace, labels, spec, digest, by, job } = input as unknown as Declared &
       Pick<DocumentContext, 'kind' | 'name'>
     const head = { version: 1, digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(kind, at) }
-    return { kind, name, ...(namespace !== undefined && { namespace }), labels, spec, head, versions: [head] }
+    return {
+      kind,
+      name,
+      ...(namespace !== undefined && { namespace, ...creationAt(at) }),
+      labels,
+      spec,
+      head,
+      versions: [head],
+    }
   },
   config: {
     initial: 'declared',
@@ -72,6 +82,7 @@ export const documentChart = defineChart<DocumentContext>({
   updates: {
     advance: (context, { namespace, labels, spec, digest, by, job, at }: Declared & At) => ({
       namespace,
+      ...(context.head.deleted && namespace !== undefined && creationAt(at)),
       labels,
       spec,
       ...pushed(context, { digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(context.kind, at) }),

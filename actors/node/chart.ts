@@ -3,6 +3,7 @@ import { identityAddress, subscriptionAddress } from '../vocabulary/addresses.ts
 import { defineChart, type On } from '../vocabulary/chart.ts'
 import { type ActorEvent, emit, type Instruction, spawn, tell } from '../vocabulary/instruction.ts'
 import type { NodeReport } from '../vocabulary/report.ts'
+import { creationAt } from '../vocabulary/fold-version.ts'
 
 export type LivenessState = 'alive' | 'suspect' | 'offline' | 'left'
 
@@ -10,6 +11,8 @@ export interface NodeContext {
   readonly name: string
   /** Public key in hexadecimal: the identity. */
   readonly key: string
+  /** The record that created it. Since fold version 13. */
+  readonly createdSeq?: number
   /** It joined with an ephemeral token, and is forgotten when it has ended. */
   readonly ephemeral?: true
   /** What its agent claims, and over that what tokens bound. */
@@ -82,6 +85,7 @@ export const nodeChart = defineChart<NodeContext>({
     groups: {},
     reportSeq: 0,
     sinceMs: at.wallMs,
+    ...creationAt(at),
   }),
   config: {
     type: 'parallel',

@@ -1,6 +1,7 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineChart, type StateConfig } from '../vocabulary/chart.ts'
 import { emit } from '../vocabulary/instruction.ts'
+import { creationAt } from '../vocabulary/fold-version.ts'
 
 export interface DeclaredPolicyContext {
   readonly name: string
@@ -18,6 +19,8 @@ export interface DeclaredPolicyContext {
   readonly digest: string
   readonly atMs: number
   readonly by: string
+  /** The record that created it. Since fold version 13. */
+  readonly createdSeq?: number
 }
 
 export type DeclaredPolicyEvent =
@@ -28,7 +31,11 @@ export type DeclaredPolicyEvent =
 export const policyChart = defineChart<DeclaredPolicyContext>({
   kind: 'policy',
   name: 'policy@1',
-  initialContext: (input, at) => ({ ...(input as unknown as DeclaredPolicyContext), atMs: at.wallMs }),
+  initialContext: (input, at) => ({
+    ...(input as unknown as DeclaredPolicyContext),
+    atMs: at.wallMs,
+    ...creationAt(at),
+  }),
   config: {
     initial: 'declared',
     states: {

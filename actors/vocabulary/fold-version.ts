@@ -120,7 +120,16 @@ export const SINCE = {
   // Version 13: plan notes, order flags, pushed states and kept files.
   /** Only an operator promotes a plan whose outputs reach a group that another Namespace protects. */
   outputsNeedOperator: 13,
+  /** Nodes and owned documents record their creation, so a reused name gives no access to older history. */
+  creationIsRecorded: 13,
 } as const
+
+/** The `createdSeq` of an actor that a record creates. */
+export function creationAt({ seq, fold = 0 }: { readonly seq: number; readonly fold?: number }): {
+  readonly createdSeq?: number
+} {
+  return fold >= SINCE.creationIsRecorded ? { createdSeq: seq } : {}
+}
 
 /** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */
 export function assertFoldVersion(fold: number, what: string): void {

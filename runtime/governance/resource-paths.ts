@@ -25,14 +25,16 @@ export const OWNABLE_KINDS: ReadonlySet<string> = new Set(['policy', 'check', 's
 /**
  * The paths of a group, node, token or owned document. Undefined when the state has no such resource.
  *
- * @param seq the journal record that names the address. A group that was created later only reuses the name.
+ * @param seq the journal record that names the address. A resource that was created later only reuses the name.
  */
 export function resourcePaths(view: StateView, address: Address, seq?: number): ResourcePaths | undefined {
   const kind = kindOf(address)
   const [name = '', part] = restOf(address).split('/')
   if (GROUP_KINDS.has(kind)) return ofGroup(view, name, seq, kind === 'sub' ? undefined : Number(part))
-  if (kind === 'node') return ofNode(view, name)
   if (kind === 'token') return ofToken(view, name)
+  const { createdSeq = 0 } = (view.get(address)?.snapshot.context ?? {}) as { readonly createdSeq?: number }
+  if (seq !== undefined && createdSeq > seq) return undefined
+  if (kind === 'node') return ofNode(view, name)
   const owner = ownerOf(view, address)
   return owner === undefined ? undefined : only([owner])
 }

@@ -4,6 +4,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { manifests } from './central.test.kit.ts'
 import { BANK, NAMED, PRIVATE, markedCluster } from './marked-cluster.test.kit.ts'
+import { type Member, outcome, twoTeams } from './two-teams.test.kit.ts'
 
 type Cluster = Awaited<ReturnType<typeof markedCluster>>
 
@@ -286,4 +287,25 @@ test('a new group with the name of a deleted group gives no access to the histor
       [],
       url,
     )
+})
+
+test('a reused name of a Policy or Check gives no access to the audit entries of the deleted one', async t => {
+  const { root, shop } = await twoTeams(t, [])
+  const owned = (namespace: string) =>
+    [
+      { kind: 'Policy', spec: { uses: 'eventual' } },
+      { kind: 'Check', spec: { all: [{ metric: 'errorRate', max: 0.01 }] } },
+    ]
+      .map(one =>
+        JSON.stringify({ apiVersion: 'konorkestra/v1', metadata: { name: 'x', namespace }, ...one }),
+      )
+      .join('\n---\n')
+  const why = { prefer: 'wait=30', 'konor-message': `${PRIVATE}-why` }
+  t.is(outcome(await root.ask('POST', 'apply', owned('/bank'), why)), 'ok')
+  for (const kind of ['policies', 'checks'])
+    t.is(outcome(await root.ask('DELETE', `${kind}/x`, undefined, why)), 'ok')
+  t.is(outcome(await shop.publisher.ask('POST', 'apply', owned('/shop'), { prefer: 'wait=30' })), 'ok')
+  const hasMessage = async ({ ask }: Member) =>
+    JSON.stringify((await ask('GET', 'audit?limit=500')).body).includes(PRIVATE)
+  t.deepEqual([await hasMessage(root), await hasMessage(shop.publisher)], [true, false])
 })

@@ -6,7 +6,7 @@ export const requestErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'Others have to agree to this change',
-    help: 'The namespace of the path asks for approvals: make a request with `konor request create PATH KEY=VALUE`, and submit it. In an emergency its admins can publish a request without approvals: `konor request publish ID --break-glass REASON`.',
+    help: 'The Namespace requires approvals. Create a request with `konor request create PATH KEY=VALUE --submit`, or with `-f FILE` for manifests. In an emergency its admins can publish a request without approvals: `konor request publish ID --break-glass REASON`.',
   },
   KONOR_REQUEST_OWN: {
     status: 403,
