@@ -28,7 +28,7 @@ export function syncedOf(view: StateView, source: string): Synced {
 }
 
 /** The source that owns a document. One that has it in a file goes before one from which it is gone. */
-export function ownerOf(view: StateView, address: string): (OwnedDocument & FromSource) | undefined {
+export function owningSource(view: StateView, address: string): (OwnedDocument & FromSource) | undefined {
   const owners = view.list(documentKind(SYNC_KIND)).flatMap(record => {
     const { name, spec } = contextOf(record)
     const owned = (spec as Partial<Synced>).documents?.[address]
@@ -39,7 +39,7 @@ export function ownerOf(view: StateView, address: string): (OwnedDocument & From
 
 /** The field `source` of a view, where a source owns the document. */
 export function sourceField(view: StateView, address: string) {
-  const owner = ownerOf(view, address)
+  const owner = owningSource(view, address)
   if (owner === undefined) return {}
   const { name, file, commit } = owner
   return { source: { name, file, ...(commit !== undefined && { commit }) } }

@@ -1,6 +1,6 @@
 import { type Address, addressNamed, restOf } from '../../../actors/vocabulary/address.ts'
 import type { SourceProblem } from '../../control/source-views.ts'
-import { type OwnedDocument, ownerOf, syncedOf } from '../../engine/synced.ts'
+import { type OwnedDocument, owningSource, syncedOf } from '../../engine/synced.ts'
 import { isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { addressOfDocument, type ManifestDocument } from '../../manifest/manifest-document.ts'
@@ -24,7 +24,7 @@ export function planSync(
   prune: boolean,
 ): SyncPlan {
   const before = Object.entries(syncedOf(view, source).documents).filter(
-    ([address]) => isDeclared(view, address) && ownerOf(view, address)?.name === source,
+    ([address]) => isDeclared(view, address) && owningSource(view, address)?.name === source,
   )
   const places = placesOf(good, new Map(before))
   const clashes = good.map(one => clashesOf(view, source, one, places))
@@ -70,7 +70,7 @@ function clashesOf(
     const address = addressOfDocument(document)
     const foreign = whyForeign(view, source, document)
     if (foreign !== undefined) return [problemAt(file, document.origin.line, `${address} ${foreign}`)]
-    const owner = ownerOf(view, address)
+    const owner = owningSource(view, address)
     const isOthers = owner !== undefined && owner.name !== source && owner.gone === undefined
     if (!isOthers && places.get(address) === file) return []
     const where = isOthers ? `${owner.file} of the source ${owner.name}` : places.get(address)

@@ -281,7 +281,7 @@ function tellNext(
       plan.digest === null
         ? 'it is kept, and cannot be submitted like this: withdraw it, and create a better one'
         : `submit it with: konor request submit ${id}`,
-    'pending-review': `waits for ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}: konor request approve ${id}`,
+    'pending-review': `waits for ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}. Another publisher runs: konor request approve ${id}`,
     approved: unless?.publish ?? `publish it with: konor request publish ${id}`,
     rejected: `submit it again with: konor request submit ${id}`,
     stale: `look at it again, then: konor request submit ${id}`,

@@ -5,7 +5,7 @@ import { personOf } from '../../governance/person.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { Input, Route } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { ownerOf, SYNC_KIND, syncedOf } from '../synced.ts'
+import { owningSource, SYNC_KIND, syncedOf } from '../synced.ts'
 import {
   type DeclareBody,
   declareDocument,
@@ -93,7 +93,7 @@ function checkOwned(
   address: string,
   isDeleted: boolean,
 ): InputRefusal | undefined {
-  const owner = ownerOf(view, address)
+  const owner = owningSource(view, address)
   if (owner === undefined || by === addressNamed('source', owner.name)) return undefined
   if (owner.gone !== undefined && (isDeleted || by.startsWith('source/'))) return undefined
   const next =
