@@ -138,3 +138,23 @@ test('only what ends before a request leaves is called unsent', async t => {
   t.is(code({ code: 'UND_ERR_SOCKET' }), undefined)
   t.is(unsentBy(new DOMException('aborted', 'AbortError'), 'x'), undefined)
 })
+
+test('a follower runs no local handler for a forwarded write whose client disconnects', async t => {
+  const { control } = createMemoryControl()
+  const freeze: Control['freeze'] = async () => void t.fail('the follower handled the write')
+  const leaving = new AbortController()
+  const held: (() => void)[] = []
+  const url = await leaderThat(t, (_, response) => {
+    if (held.length > 0) return void response.end()
+    held.push(() => response.end())
+    leaving.abort()
+  })
+  const { call } = await startTestApi(t, {}, nodeClock, {
+    control: { ...control, freeze },
+    centrals: centralBeside(url),
+  })
+  await t.throwsAsync(call('/api/v1/freeze', { method: 'POST', signal: leaving.signal }), { any: true })
+  await call('/health/ready')
+  held[0]?.()
+  t.is((await call('/api/v1/freeze', { method: 'POST' })).status, 200)
+})
