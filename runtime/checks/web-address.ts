@@ -17,19 +17,6 @@ export function webAddressOf(text: string): WebAddress | undefined {
   return { endpoint, authorization: authorizationOf(url), host: url.host }
 }
 
-/** The body of an answer; undefined when it is longer than `bytesMax`. */
-export async function textOf({ body }: Response, bytesMax: number): Promise<string | undefined> {
-  const parts: Uint8Array[] = []
-  let bytes = 0
-  for await (const part of body ?? []) {
-    bytes += part.length
-    // Leaving the loop cancels the rest.
-    if (bytes > bytesMax) return undefined
-    parts.push(part)
-  }
-  return Buffer.concat(parts).toString('utf8')
-}
-
 function authorizationOf({ username, password }: URL): string | undefined {
   if (username === '' && password === '') return undefined
   const credentials = [username, password].map(decoded).join(':')

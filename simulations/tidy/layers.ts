@@ -128,6 +128,7 @@ export const DOORS: Readonly<Record<string, string>> = {
   'openid-client': 'runtime/identity',
   pino: 'runtime/ports/node',
   sqlite3: 'runtime/journal',
+  undici: 'runtime/ports/node',
   xstate: 'runtime/kernel',
 }
 

@@ -1,5 +1,7 @@
 import type { Clock } from '../../ports/clock.ts'
-import { textOf, type WebAddress } from '../web-address.ts'
+import { textOf } from '../../ports/http-answer.ts'
+import { outboundFetch } from '../../ports/node/outbound-fetch.ts'
+import type { WebAddress } from '../web-address.ts'
 import {
   type AskProbe,
   notAllowed,
@@ -93,7 +95,7 @@ async function askUrl(
     ...(authorization === undefined ? {} : { authorization }),
   }
   try {
-    const response = await fetch(endpoint, { redirect: 'manual', headers, signal: ended })
+    const response = await outboundFetch(endpoint, { redirect: 'manual', headers, signal: ended })
     const how = `answered ${response.status}`
     if (response.ok)
       return { verdict: 'passed', how, value: numberIn((await textOf(response, PROBE_BYTES_MAX)) ?? '') }

@@ -1,5 +1,7 @@
 import type { Clock } from '../../ports/clock.ts'
-import { textOf, type WebAddress } from '../web-address.ts'
+import { textOf } from '../../ports/http-answer.ts'
+import { outboundFetch } from '../../ports/node/outbound-fetch.ts'
+import type { WebAddress } from '../web-address.ts'
 import type { AskPrometheus, PrometheusAnswer } from './prometheus.ts'
 
 /** How long Prometheus may take for one query, its answer included. */
@@ -40,7 +42,7 @@ async function askOnce(
   closing.addEventListener('abort', abort)
   const cancel = clock.startTimer(QUERY_TIMEOUT_MS, abort)
   try {
-    const response = await fetch(endpoint, {
+    const response = await outboundFetch(endpoint, {
       method: 'POST',
       redirect: 'manual',
       headers: {

@@ -10,6 +10,7 @@ import type { IdentityProvider } from '../../identity/identity-provider.ts'
 import { natsSizeBytes } from '../../journal/jetstream/log-storage.ts'
 import { isNatsUrl, natsAddressOf } from '../../journal/jetstream/nats-address.ts'
 import type { Clock } from '../../ports/clock.ts'
+import { proxyWarnings } from '../../ports/node/proxy-rules.ts'
 import type { Reloads } from '../../ports/reloads.ts'
 import { REHEARSALS_RUNNING_MAX } from '../../rehearsals/rehearsals.ts'
 import { type ProgramParts, teach } from '../verb.ts'
@@ -107,6 +108,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
 
 /** The client of NATS is loaded only when it is needed. */
 async function start(options: CentralOptions, shared: SharedJournal | undefined): Promise<RunningCentral> {
+  for (const warning of proxyWarnings(process.env)) options.logger.warn({}, warning)
   if (shared === undefined) {
     const { startCentral } = await import('../../central/start-central.ts')
     return startCentral(options)
