@@ -1,7 +1,7 @@
 /** Longest text that Slack takes in one block. */
 const TEXT_LENGTH_MAX = 2_900
 
-/** A button below a message. */
+/** A link below a message. */
 export interface ChatLink {
   readonly title: string
   readonly url: string
@@ -22,18 +22,27 @@ export function cutText(text: string, lengthMax: number): string {
   return text.length > lengthMax ? `${text.slice(0, lengthMax).toWellFormed()}…` : text
 }
 
-/** `plain_text` is shown as it is: no links, no mentions, no markup. Only the fallback has to be escaped. */
+/**
+ * `plain_text` is shown as it is: no links, no mentions, no markup. Only the fallback has to be escaped. The link is no
+ * button, because Slack marks a button with a warning unless an app acknowledges each click.
+ */
 function slackForm(said: string, link: ChatLink | undefined) {
+  const linked = link && `<${escaped(link.url.replaceAll('|', '%7C'))}|${escaped(link.title)}>`
   return {
-    text: said.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
+    text: escaped(said),
     mrkdwn: false,
+    unfurl_links: false,
     blocks: [
       { type: 'section', text: plain(said) },
-      ...(link === undefined
+      ...(linked === undefined
         ? []
-        : [{ type: 'actions', elements: [{ type: 'button', text: plain(link.title), url: link.url }] }]),
+        : [{ type: 'section', text: { type: 'mrkdwn', text: linked, verbatim: true } }]),
     ],
   }
+}
+
+function escaped(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
 function plain(text: string) {

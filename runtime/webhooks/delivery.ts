@@ -1,10 +1,13 @@
 import { createHmac } from 'node:crypto'
 import type { Clock } from '../ports/clock.ts'
+import { retryAfterMsOf, textOf } from '../ports/http-answer.ts'
+import { outboundFetch } from '../ports/node/outbound-fetch.ts'
+import { permanentErrorIn } from './refusals.ts'
 
 /** How long a receiver may take to answer. */
 export const DELIVERY_TIMEOUT_MS = 10_000
-/** A receiver may ask for more time than we would give it, up to this. */
-export const RETRY_AFTER_MS_MAX = 3_600_000
+/** Enough for the name of an error. */
+const REFUSAL_BYTES_MAX = 256
 
 /** One attempt to hand a body to a receiver. */
 export interface DeliveryPost {
@@ -14,11 +17,13 @@ export interface DeliveryPost {
   readonly signal: AbortSignal
 }
 
-/** What a receiver said of a delivery; its body is not read. */
+/** A receiver's response to a delivery. */
 export interface DeliveryAnswer {
   readonly status: number
   /** The `Retry-After` header. */
   readonly retryAfter?: string
+  /** Only of a short 4xx response. */
+  readonly body?: string | undefined
 }
 
 /** Sends it. Throws when nothing was answered. */
@@ -28,18 +33,24 @@ export type PostDelivery = (post: DeliveryPost) => Promise<DeliveryAnswer>
  * Over HTTP. A redirect is an answer like any other: following one would let a receiver choose where central connects.
  */
 export const postOverHttp: PostDelivery = async ({ url, headers, body, signal }) => {
-  const response = await fetch(url, { method: 'POST', redirect: 'manual', headers, body, signal })
-  await response.body?.cancel()
+  const response = await outboundFetch(url, { method: 'POST', redirect: 'manual', headers, body, signal })
+  const { status } = response
   const retryAfter = response.headers.get('retry-after')
-  return { status: response.status, ...(retryAfter === null ? {} : { retryAfter }) }
+  const answer = { status, ...(retryAfter === null ? {} : { retryAfter }) }
+  if (status >= 400 && status < 500)
+    return { ...answer, body: await textOf(response, REFUSAL_BYTES_MAX).catch(() => undefined) }
+  await response.body?.cancel()
+  return answer
 }
 
 /** What came of one attempt. */
 export interface Answer {
   readonly isTaken: boolean
-  /** For people and logs: it holds no address, and no words of the receiver. */
+  /** For people and logs: it holds no address, and no free text of the receiver. */
   readonly said: string
   readonly status?: number
+  /** The receiver reported that the same request will fail again. */
+  readonly isPermanent?: true
   /** How long the receiver asked to be left alone. */
   readonly retryAfterMs?: number
 }
@@ -48,10 +59,19 @@ export interface Answer {
 export async function postJson(post: PostDelivery, delivery: DeliveryPost, clock: Clock): Promise<Answer> {
   const headers = { 'content-type': 'application/json', 'user-agent': 'konorkestra', ...delivery.headers }
   try {
-    const { status, retryAfter } = await post({ ...delivery, headers })
-    const retryAfterMs = waitAsked(retryAfter, clock.wallMs())
+    const { status, retryAfter, body } = await post({ ...delivery, headers })
+    const retryAfterMs = retryAfterMsOf(retryAfter, clock.wallMs())
     const wait = retryAfterMs === undefined ? {} : { retryAfterMs }
-    return { isTaken: status >= 200 && status <= 299, said: `it answered ${status}`, status, ...wait }
+    const error = permanentErrorIn(status, body)
+    const said = `it answered ${status}${error === undefined ? '' : ` (${error})`}`
+    const isPermanent = error !== undefined || status === 410
+    return {
+      isTaken: status >= 200 && status <= 299,
+      said,
+      status,
+      ...wait,
+      ...(isPermanent && { isPermanent }),
+    }
   } catch (thrown) {
     if (delivery.signal.aborted) return { isTaken: false, said: 'it did not answer in time' }
     // The message of a failed request may quote the address; its code does not.
@@ -65,25 +85,19 @@ export async function withinDeliveryTime(
   clock: Clock,
   closing: AbortSignal,
   attempt: (signal: AbortSignal) => Promise<Answer>,
+  timeoutMs: number = DELIVERY_TIMEOUT_MS,
 ): Promise<Answer> {
   const ending = new AbortController()
   const abort = (): void => ending.abort()
   if (closing.aborted) abort()
   closing.addEventListener('abort', abort)
-  const cancel = clock.startTimer(DELIVERY_TIMEOUT_MS, abort)
+  const cancel = clock.startTimer(timeoutMs, abort)
   try {
     return await attempt(ending.signal)
   } finally {
     cancel()
     closing.removeEventListener('abort', abort)
   }
-}
-
-/** `Retry-After`: seconds, or a date. */
-function waitAsked(retryAfter: string | undefined, wallMs: number): number | undefined {
-  if (retryAfter === undefined) return undefined
-  const askedMs = /^\d{1,9}$/.test(retryAfter) ? Number(retryAfter) * 1_000 : Date.parse(retryAfter) - wallMs
-  return askedMs > 0 ? Math.min(askedMs, RETRY_AFTER_MS_MAX) : undefined
 }
 
 /** The header that proves where a delivery comes from, in the form of the first release. */

@@ -24,10 +24,10 @@ const about = { deliveryId: 'd1', cluster: 'c1', publicUrl: 'https://konor.examp
 test('what users wrote is text in every form: it mentions nobody, links nowhere and computes nothing', t => {
   const slack = JSON.parse(noticeBody(NOTICE, 'slack', about))
   t.notRegex(slack.text, /[<>]/)
-  const [section, actions] = slack.blocks
+  const [section, link] = slack.blocks
   t.is(section.text.type, 'plain_text')
   t.true(section.text.text.includes('<!channel> *now*'), 'as it was written')
-  t.is(actions.elements[0].url, 'https://konor.example/requests/r1')
+  t.regex(link.text.text, /^<https:\/\/konor\.example\/requests\/r1\|[\w ]+>$/)
 
   const { body, actions: open } = JSON.parse(noticeBody(NOTICE, 'teams', about)).attachments[0].content
   t.is(open[0].url, 'https://konor.example/requests/r1')

@@ -110,18 +110,19 @@ async function deliver(
   if (answer.isTaken) return
   if (answer.status !== 410) throw refused(webhook, answer)
   ended.add(webhook.id)
-  throw unwanted(webhook)
+  throw unwanted(webhook, answer.said)
 }
 
 /** The path and query of a webhook's URL are its secret: only its host is told. */
-function refused({ id, url }: Webhook, { said, retryAfterMs }: Answer): KonorError {
+function refused({ id, url }: Webhook, { said, retryAfterMs, isPermanent }: Answer): KonorError {
   const message = `webhook ${id} at ${url.host} took no delivery: ${said}`
+  if (isPermanent) return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
   const details = retryAfterMs === undefined ? {} : { retryAfterMs }
   return new KonorError('KONOR_ANALYTICS_WEBHOOK', message, { details })
 }
 
-function unwanted({ id, url }: Webhook): KonorError {
-  const message = `webhook ${id} at ${url.host} answered 410: it gets no more until central starts again`
+function unwanted({ id, url }: Webhook, said = 'it answered 410'): KonorError {
+  const message = `webhook ${id} at ${url.host} ${said.replace(/^it /, '')}: it gets no more until central starts again`
   return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
 }
 

@@ -20,6 +20,6 @@ export const analyticsErrors = errorTable({
     exit: 20,
     retryable: false,
     title: 'The webhook of an alert is no longer there',
-    help: 'The central was started without the webhook that this alert was owed to, or the receiver answered 410. If that was a mistake, give --alert-webhook or --alert-receivers again, or start central again.',
+    help: 'The central was started without the webhook that this alert was owed to, or the receiver answered 410 or reported a permanent error. If that was a mistake, give --alert-webhook or --alert-receivers again, or start central again.',
   },
 })

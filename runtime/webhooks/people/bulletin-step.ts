@@ -7,6 +7,9 @@ import { createClosing, DELIVERY_OUTCOMES, type PostingOptions, type WebhookStep
 import type { Receiver } from './receivers.ts'
 import { sendBulletin } from './send-bulletin.ts'
 
+/** How long a receiver gets no request after a permanent error. */
+export const REFUSAL_PAUSE_MS = 3_600_000
+
 export interface BulletinStepOptions extends Pick<PostingOptions, 'clock' | 'post' | 'onAttempt'> {
   /** Asked at each attempt, since a reload may have mended an address. */
   readonly receivers: () => readonly Receiver[]
@@ -25,15 +28,16 @@ export interface BulletinStep extends WebhookStep {
 export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
   const { receivers, cluster, label, publicUrl, clock, post, logger, onAttempt } = options
   const closing = createClosing()
-  const send = (receiver: Receiver, bulletin: Bulletin): Promise<Answer> => {
+  // A reload creates new receiver objects, which ends their pauses.
+  const pauses = new WeakMap<Receiver, { readonly untilMs: number; readonly said: string }>()
+  const send = async (receiver: Receiver, bulletin: Bulletin): Promise<Answer> => {
     const sender = { name: label ?? `konor ${cluster()}`, ...(publicUrl === undefined ? {} : { publicUrl }) }
-    return sendBulletin(receiver, bulletin, {
-      clusterId: cluster(),
-      sender,
-      clock,
-      post,
-      closing: closing.signal,
-    })
+    const sending = { clusterId: cluster(), sender, clock, post, closing: closing.signal }
+    const answer = await sendBulletin(receiver, bulletin, sending)
+    const { isTaken, isPermanent, said } = answer
+    if (isTaken) pauses.delete(receiver)
+    if (isPermanent) pauses.set(receiver, { untilMs: clock.monotonicMs() + REFUSAL_PAUSE_MS, said })
+    return answer
   }
   return {
     ...DELIVERY_OUTCOMES,
@@ -45,18 +49,19 @@ export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
           'KONOR_ANALYTICS_WEBHOOK_GONE',
           `no receiver ${bulletin.receiver} is configured any more`,
         )
-      const { isTaken, said, retryAfterMs } = await send(receiver, bulletin)
+      const pause = pauses.get(receiver)
+      if (pause !== undefined && clock.monotonicMs() < pause.untilMs) throw undelivered(receiver, pause)
+      const answer = await send(receiver, bulletin)
+      const { isTaken, isPermanent, said } = answer
       onAttempt?.(isTaken ? 'delivered' : 'failed')
       const about = { receiver: receiver.name, kind: bulletin.kind, answer: said }
       if (isTaken) {
         logger.info({ ...about, event: bulletin.event, alerts: bulletin.count }, 'a receiver took an alert')
         return () => ({ event: { type: 'DELIVERED' } })
       }
-      logger.warn(about, `receiver ${receiver.name} took no alert; it is tried again`)
-      const details = retryAfterMs === undefined ? {} : { retryAfterMs }
-      throw new KonorError('KONOR_ANALYTICS_WEBHOOK', `receiver ${receiver.name} took no alert: ${said}`, {
-        details,
-      })
+      const when = isPermanent ? ' in an hour, or after a reload or a successful konor alert test' : ''
+      logger.warn(about, `receiver ${receiver.name} took no alert; it is tried again${when}`)
+      throw undelivered(receiver, answer)
     },
     test: summary =>
       Promise.all(
@@ -75,6 +80,14 @@ export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
       ),
     close: () => closing.abort(),
   }
+}
+
+function undelivered(
+  { name }: Receiver,
+  { said, retryAfterMs }: Pick<Answer, 'said' | 'retryAfterMs'>,
+): KonorError {
+  const details = retryAfterMs === undefined ? {} : { retryAfterMs }
+  return new KonorError('KONOR_ANALYTICS_WEBHOOK', `receiver ${name} took no alert: ${said}`, { details })
 }
 
 function testBulletin(receiver: string, summary: string, atMs: number): Bulletin {

@@ -8,6 +8,7 @@ const RECIPIENTS_MAX = 50
 /** Shorter than a routing key, so that a key in the place of a name is not repeated in an error. */
 const NAME = /^[a-z][a-z0-9-]{0,29}$/
 const MAILBOX = /^[\w.!#$%&'*+/=?^`{|}~-]+@[a-z0-9.-]+$/i
+const HELO = /^([a-z0-9][a-z0-9.-]{0,252}|\[(IPv6:)?[\da-f:.]{2,45}\])$/i
 const PAGERDUTY_URL = 'https://events.pagerduty.com/v2/enqueue'
 const IMPLICIT_TLS_PORT = 465
 
@@ -18,6 +19,8 @@ export interface MailWay {
   readonly tls: 'starttls' | 'tls' | 'none'
   /** The authority of the server's certificate in PEM; left out: those of the system. */
   readonly ca?: string
+  /** The name that central gives in `EHLO`. */
+  readonly helo?: string
   readonly login?: { readonly user: string; readonly pass: string }
   readonly from: string
   readonly to: readonly string[]
@@ -42,7 +45,7 @@ const FIELDS = {
   slack: ['url'],
   teams: ['url'],
   pagerduty: ['routingKey', 'url'],
-  mail: ['server', 'tls', 'caFile', 'user', 'password', 'from', 'to'],
+  mail: ['server', 'tls', 'caFile', 'helo', 'user', 'password', 'from', 'to'],
 }
 
 /**
@@ -116,6 +119,8 @@ function mailOf(fields: Fields, readCa: (file: string) => string, refuse: Refuse
   if (to.length === 0 || to.length > RECIPIENTS_MAX || !to.every(isMailbox))
     return refuse(`to: expected an address such as ops@example.org, or a list of up to ${RECIPIENTS_MAX}`)
   if (!isMailbox(fields['from'])) refuse('from: expected an address such as konor@example.org')
+  if ('helo' in fields && !HELO.test(text('helo')))
+    refuse('helo: expected a host name such as konor.example.org, of up to 253 characters')
   return {
     type: 'mail',
     host,
@@ -124,6 +129,7 @@ function mailOf(fields: Fields, readCa: (file: string) => string, refuse: Refuse
     from: text('from'),
     to,
     ...(hasLogin && { login: { user: text('user'), pass: text('password') } }),
+    ...('helo' in fields && { helo: text('helo') }),
     ...('caFile' in fields && { ca: readCa(text('caFile')) }),
   }
 }

@@ -7,6 +7,10 @@ import { type BulletinWords, bulletinWords, type Sender } from './bulletin-words
 import type { Receiver } from './receivers.ts'
 
 const LINK_TITLE = 'Open in the inspector'
+/** RFC 5321 (4.5.3.2.6) gives a server ten minutes after the final dot. Leaving earlier causes duplicates. */
+const MAIL_TIMEOUT_MS = 12 * 60_000
+/** A person waits for the result of a test. */
+const TEST_MAIL_TIMEOUT_MS = 25_000
 
 export interface SendOptions {
   readonly clusterId: string
@@ -22,7 +26,7 @@ export function sendBulletin(receiver: Receiver, bulletin: Bulletin, options: Se
   const words = bulletinWords(bulletin, sender)
   const { title, lines, link } = words
   const key = incidentKey(clusterId, bulletin)
-  return withinDeliveryTime(clock, closing, async signal => {
+  const attempt = async (signal: AbortSignal): Promise<Answer> => {
     if (receiver.type === 'mail') {
       const { sendMail } = await import('./send-mail.ts')
       const { event, count, atMs } = bulletin
@@ -32,13 +36,15 @@ export function sendBulletin(receiver: Receiver, bulletin: Bulletin, options: Se
       const thread = event === 'over' ? { follows: idOf('raised') } : {}
       return sendMail(receiver, { id: idOf(event), ...thread, subject: title, text, atMs }, signal)
     }
-    const button = link === undefined ? undefined : { title: LINK_TITLE, url: link }
+    const chatLink = link === undefined ? undefined : { title: LINK_TITLE, url: link }
     const body =
       receiver.type === 'pagerduty'
         ? pagerDutyBody(receiver.routingKey, key, bulletin, words, sender)
-        : chatBody([title, ...lines], receiver.type, button)
+        : chatBody([title, ...lines], receiver.type, chatLink)
     return postJson(post, { url: receiver.url, headers: {}, body, signal }, clock)
-  })
+  }
+  const mailTimeoutMs = bulletin.kind === 'test' ? TEST_MAIL_TIMEOUT_MS : MAIL_TIMEOUT_MS
+  return withinDeliveryTime(clock, closing, attempt, receiver.type === 'mail' ? mailTimeoutMs : undefined)
 }
 
 /** The same for the beginning and the end of an incident. The time parts the histories of a restored journal. */

@@ -1,9 +1,15 @@
+import { text } from 'node:stream/consumers'
+import test from 'ava'
+import type { Bulletin } from '../../../actors/receiver/chart.ts'
 import { selfSigned } from '../../../simulations/kit/self-signed.ts'
 import { testWith } from '../../../simulations/kit/test-with.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { VirtualClock } from '../../ports/virtual-clock.ts'
+import { postOverHttp } from '../delivery.ts'
 import { PASSWORD, startMailServer } from './mail-server.test.kit.ts'
 import type { MailWay } from './receivers.ts'
-import { sendMail } from './send-mail.ts'
+import { sendBulletin } from './send-bulletin.ts'
+import { heloOf, sendMail } from './send-mail.ts'
 
 const testWithOpenssl = await testWith('openssl')
 const MAIL = { id: 'two', follows: 'one', subject: 'a\r\nBcc: c@x.invalid', text: 'b\n.\nQUIT\n', atMs: 0 }
@@ -52,3 +58,66 @@ testWithOpenssl(
     t.deepEqual([...plain.logins, ...untrusted.logins], [])
   },
 )
+
+test('the name in EHLO is the configured one, the qualified name of the machine, or the domain of the sender', async t => {
+  const from = 'konor@x.invalid'
+  t.is(heloOf({ from }, '[127.0.0.1]'), 'x.invalid')
+  t.is(heloOf({ from }, 'localhost.localdomain'), 'x.invalid')
+  t.is(heloOf({ from }, 'central.y.invalid'), 'central.y.invalid')
+  const { port } = await startMailServer(t, {
+    onMailFrom(_, session, done) {
+      t.is(session.hostNameAppearsAs, 'relay.x.invalid')
+      done()
+    },
+  })
+  t.like(await send(port, { tls: 'none', helo: 'relay.x.invalid' }), { isTaken: true })
+})
+
+test('a server may take ten minutes to confirm a mail', async t => {
+  const clock = new VirtualClock()
+  const { port } = await startMailServer(t, {
+    authOptional: true,
+    onData(stream, _, done) {
+      void text(stream).then(() => {
+        clock.advanceBy(600_000)
+        return done()
+      })
+    },
+  })
+  const way = {
+    type: 'mail',
+    host: '127.0.0.1',
+    port,
+    tls: 'none',
+    from: 'a@x.invalid',
+    to: ['b@x.invalid'],
+  } as const
+  const incident = {
+    kind: 'low-disk',
+    fromSeq: 1,
+    toSeq: 1,
+    raisedAtMs: 0,
+    count: 1,
+    subjects: [],
+    severity: 'warning',
+  } as const
+  const bulletin: Bulletin = {
+    ...incident,
+    receiver: 'ops',
+    event: 'raised',
+    atMs: 0,
+    summaries: [],
+    changes: [],
+    reason: null,
+  }
+  const options = {
+    clusterId: 'c',
+    sender: { name: 'c' },
+    clock,
+    post: postOverHttp,
+    closing: new AbortController().signal,
+  }
+  t.like(await sendBulletin({ ...way, name: 'ops', severity: 'warning' }, bulletin, options), {
+    isTaken: true,
+  })
+})

@@ -3,6 +3,10 @@ import SMTPConnection from 'nodemailer/lib/smtp-connection'
 import type { Answer } from '../delivery.ts'
 import type { MailWay } from './receivers.ts'
 
+/** No mail is sent before the greeting, so an attempt that ends there causes no duplicate. */
+const CONNECT_TIMEOUT_MS = 10_000
+const GREETING_TIMEOUT_MS = 60_000
+
 export interface Mail {
   /** The same at each attempt: mail programs show a repeated one once. */
   readonly id: string
@@ -25,11 +29,14 @@ export async function sendMail(way: MailWay, mail: Mail, signal: AbortSignal): P
   const connection = new SMTPConnection({
     host,
     port,
+    connectionTimeout: CONNECT_TIMEOUT_MS,
+    greetingTimeout: GREETING_TIMEOUT_MS,
     secure: tls === 'tls',
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'none',
     ...(ca === undefined ? {} : { tls: { ca } }),
   })
+  connection.name = heloOf(way, connection.name)
   try {
     const message = await compose(way, mail)
     signal.throwIfAborted()
@@ -51,6 +58,15 @@ export async function sendMail(way: MailWay, mail: Mail, signal: AbortSignal): P
   } finally {
     connection.close()
   }
+}
+
+/**
+ * The name for `EHLO`. On a machine without a fully qualified name nodemailer's default is `[127.0.0.1]`, which relays
+ * such as Google's refuse. The sender's domain replaces it.
+ */
+export function heloOf({ helo, from }: Pick<MailWay, 'helo' | 'from'>, machineName: string): string {
+  const isLocal = /^(\[127\.|localhost\.)/i.test(machineName)
+  return helo ?? (isLocal ? from.slice(from.indexOf('@') + 1) : machineName)
 }
 
 function compose({ from, to }: MailWay, { id, follows, subject, text, atMs }: Mail): Promise<Buffer> {

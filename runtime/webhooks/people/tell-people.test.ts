@@ -14,6 +14,7 @@ import { ANOMALIES } from '../../analytics/anomalies/anomaly.ts'
 import type { Finding } from '../../analytics/watch-conditions.ts'
 import type { DeliveryAnswer, PostDelivery } from '../delivery.ts'
 import { webhookOf } from '../webhook.ts'
+import { REFUSAL_PAUSE_MS } from './bulletin-step.ts'
 import { parseReceivers } from './receivers.ts'
 
 const KEY = 'k'.repeat(32)
@@ -227,7 +228,7 @@ test('the alert of a change has its --message, as text and nothing else', async 
   t.true(world.slack()[0]?.includes(`Changed by key/admin in job j2: “${message}”`))
   t.regex(world.slack()[0] ?? '', /konor rollout retry web\./)
   t.notRegex(slack.text, /</)
-  t.is(slack.blocks[1].elements[0].url, 'https://konor.invalid/groups/web')
+  t.is(slack.blocks[1].text.text, '<https://konor.invalid/groups/web|Open in the inspector>')
   t.notRegex(JSON.stringify(world.bodies('teams')), /\{\{|TextBlock","text/)
   t.regex(world.bodies('pager')[0].payload.custom_details.details, /sale/)
 })
@@ -247,4 +248,20 @@ test('a test tells what each receiver answered, leaves no incident open, and is 
   ])
   const [trigger, resolve] = world.bodies('pager')
   t.like(resolve, { event_action: 'resolve', dedup_key: trigger.dedup_key })
+})
+
+test('a receiver with a permanent error gets no request for an hour, or until a reload', async t => {
+  const world = createWorld()
+  const { pass } = await lead(t, world)
+  const attempts = (): number => world.attempts.filter(to => to === 'slack').length
+  world.answers.set('slack', { status: 410, body: 'channel_is_archived' })
+  world.findings = [about('n1')]
+  await pass(REFUSAL_PAUSE_MS / 1_000 - 100)
+  t.is(attempts(), 1)
+  await pass(500)
+  t.is(attempts(), 2)
+  world.answers.clear()
+  world.receivers = RECEIVERS.map(receiver => ({ ...receiver }))
+  await pass(310)
+  t.is(world.slack().length, 1)
 })
