@@ -1,4 +1,6 @@
-const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f]{2}$/
+/** Version `ff` is invalid. Versions above `00` may append fields, which are ignored. */
+const TRACEPARENT =
+  /^(?!ff)[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f]{2}(?:(?<!^00.*)-[ -~]{0,456})?$/
 
 /** The trace id of a W3C `traceparent`; undefined when there is none, or one that is malformed or all zero. */
 export function traceIdOf(traceparent: string | undefined): string | undefined {

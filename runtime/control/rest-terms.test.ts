@@ -20,9 +20,23 @@ test('a missing or malformed one begins a new trace', t => {
     'x',
     `00-${'0'.repeat(32)}-b7ad6b7169203331-01`,
     RECEIVED.toUpperCase(),
+    `${RECEIVED}-more`,
+    `ff${RECEIVED.slice(2)}`,
+    `01${RECEIVED.slice(2)}more`,
   ]) {
     const traceId = traceIdOf(continueTrace(bad, nodeRandom))
     t.regex(traceId ?? '', /^[0-9a-f]{32}$/)
     t.not(traceId, TRACE)
   }
+})
+
+test('a higher version is read as far as version 00 goes', t => {
+  for (const [rest, flags] of [
+    ['09', '01'],
+    ['00-more-01', '00'],
+  ])
+    t.regex(
+      continueTrace(`cc-${TRACE}-b7ad6b7169203331-${rest}`, nodeRandom),
+      new RegExp(`^00-${TRACE}-\\w{16}-${flags}$`),
+    )
 })

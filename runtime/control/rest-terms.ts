@@ -46,7 +46,10 @@ export const SOURCES_MEDIA_TYPE = 'application/vnd.konor.sources+json'
  */
 export function continueTrace(received: string | undefined, random: Random): string {
   const traceId = traceIdOf(received)
-  const flags = traceId === undefined ? '01' : received?.slice(-2)
+  const [version, , , given = ''] = received?.split('-') ?? []
+  // Of the flags of a higher version, only `sampled` is known.
+  const known = version === '00' ? given : `0${Number.parseInt(given, 16) & 1}`
+  const flags = traceId === undefined ? '01' : known
   return `00-${traceId ?? hex(random, 16)}-${hex(random, 8)}-${flags}`
 }
 

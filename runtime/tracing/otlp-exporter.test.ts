@@ -56,3 +56,28 @@ test('what a collector refuses is not sent again, and one that is silent does no
   await closing
   t.deepEqual(exporter.counts, { sent: 0, dropped: 2 })
 })
+
+test('spans that a collector rejects in a 200 response count as dropped, and are not sent again', async t => {
+  const { collector, clock, warnings, exporter } = await exporting(t)
+  collector.body = { partialSuccess: { rejectedSpans: '2', errorMessage: 'hunter2' } }
+  for (let count = 0; count < 3; count++) exporter.record(SPAN)
+  clock.advanceBy(GATHER_MS)
+  await pollUntil('it has warned', () => warnings.length > 0)
+  await exporter.close()
+  t.deepEqual(exporter.counts, { sent: 1, dropped: 2 })
+  t.like(warnings[0], { why: 'it rejected 2 of 3 spans' })
+  t.is(collector.spans.length, 3)
+})
+
+test('the next attempt waits as long as Retry-After asks', async t => {
+  const { collector, clock, warnings, exporter } = await exporting(t)
+  Object.assign(collector, { status: 429, headers: { 'retry-after': '60' } })
+  exporter.record(SPAN)
+  clock.advanceBy(GATHER_MS)
+  await pollUntil('it has warned', () => warnings.length > 0)
+  collector.status = 200
+  const refusedAtMs = clock.monotonicMs()
+  clock.step()
+  t.is(clock.monotonicMs() - refusedAtMs, 60_000)
+  await pollUntil('it is sent', () => exporter.counts.sent === 1)
+})

@@ -1,5 +1,7 @@
 import type { CancelTimer, Clock } from '../ports/clock.ts'
+import { retryAfterMsOf, textOf } from '../ports/http-answer.ts'
 import type { Logger } from '../ports/logger.ts'
+import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 import { otlpJson } from './otlp-json.ts'
 import type { Attributes, Span, SpanSink } from './tracer.ts'
 
@@ -11,6 +13,7 @@ export const GATHER_MS = 1_000
 /** The pause doubles with each failure in a row, up to this. */
 const PAUSE_MS_MAX = 30_000
 const ANSWER_MS_MAX = 10_000
+const ANSWER_BYTES_MAX = 64 * 1024
 /** A dead collector holds up the end of a central no longer. */
 const CLOSE_MS_MAX = 2_000
 /** OTLP/HTTP allows to try these again, and no others. */
@@ -27,6 +30,9 @@ export interface OtlpSettings {
 interface Failure {
   readonly why: string
   readonly isRetryable: boolean
+  readonly retryAfterMs?: number | undefined
+  /** Spans of the batch that the collector accepted all the same. */
+  readonly accepted?: number
 }
 
 /** Sends spans to a collector by OTLP/HTTP, one batch at a time. Nothing of central ever waits for it. */
@@ -77,27 +83,34 @@ export class OtlpExporter implements SpanSink {
     })
   }
 
-  /** Ends at the first failure. */
+  /** Ends at the first failure. A partial success is not repeated, and delays no other batch. */
   async #sendAll(): Promise<void> {
     while (this.#waiting.length > 0) {
       const batch = this.#waiting.slice(0, BATCH_SPANS_MAX)
       const failure = await this.#post(batch)
       if (failure?.isRetryable !== true) {
         this.#waiting.splice(0, batch.length)
-        this.counts[failure === undefined ? 'sent' : 'dropped'] += batch.length
+        const accepted = failure === undefined ? batch.length : (failure.accepted ?? 0)
+        this.counts.sent += accepted
+        this.counts.dropped += batch.length - accepted
       }
       this.#note(failure)
-      if (failure !== undefined) return
+      if (failure !== undefined && failure.accepted === undefined) return
     }
   }
 
   #note(failure: Failure | undefined): void {
     const { host: collector } = this.#settings.endpoint
     if (failure !== undefined)
-      this.#logger.warn({ collector, why: failure.why }, 'the collector takes no spans')
+      this.#logger.warn(
+        { collector, why: failure.why },
+        failure.accepted === undefined ? 'the collector takes no spans' : 'the collector rejected spans',
+      )
     else if (this.#isFailing) this.#logger.info({ collector }, 'the collector takes spans again')
     this.#isFailing = failure !== undefined
-    this.#pauseMs = this.#isFailing ? Math.min(2 * this.#pauseMs, PAUSE_MS_MAX) : GATHER_MS
+    const backoffMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX)
+    const isAvailable = failure === undefined || failure.accepted !== undefined
+    this.#pauseMs = isAvailable ? GATHER_MS : Math.max(backoffMs, failure.retryAfterMs ?? 0)
   }
 
   async #post(batch: readonly Span[]): Promise<Failure | undefined> {
@@ -105,7 +118,7 @@ export class OtlpExporter implements SpanSink {
     const request = (this.#request = new AbortController())
     const cancel = this.#clock.startTimer(ANSWER_MS_MAX, () => request.abort())
     try {
-      const { ok, status, body } = await fetch(endpoint, {
+      const response = await outboundFetch(endpoint, {
         method: 'POST',
         headers: { ...headers(), 'content-type': 'application/json' },
         body: otlpJson(resource, batch),
@@ -113,14 +126,27 @@ export class OtlpExporter implements SpanSink {
         redirect: 'manual',
         signal: request.signal,
       })
-      await body?.cancel()
-      return ok ? undefined : { why: `it answered ${status}`, isRetryable: RETRYABLE.has(status) }
+      const { ok, status } = response
+      // The status alone decides about a retry. A broken body must not cause duplicates.
+      const text = await textOf(response, ANSWER_BYTES_MAX).catch(() => undefined)
+      if (ok) return partialSuccessIn(text ?? '', batch.length)
+      const retryAfterMs = retryAfterMsOf(response.headers.get('retry-after'), this.#clock.wallMs())
+      return { why: `it answered ${status}`, isRetryable: RETRYABLE.has(status), retryAfterMs }
     } catch (thrown) {
       return { why: request.signal.aborted ? 'it did not answer in time' : codeOf(thrown), isRetryable: true }
     } finally {
       cancel()
     }
   }
+}
+
+/** The collector's `errorMessage` is not logged, because it may quote a header. */
+function partialSuccessIn(text: string, spans: number): Failure | undefined {
+  // JSON for protobuf writes 64-bit integers as strings, and some servers keep the field names of the .proto file.
+  const [, digits = 0] = /"rejected(?:S|_s)pans"\s*:\s*"?(\d+)/.exec(text) ?? []
+  const rejected = Math.min(Number(digits), spans)
+  if (rejected === 0) return undefined
+  return { why: `it rejected ${rejected} of ${spans} spans`, isRetryable: false, accepted: spans - rejected }
 }
 
 /** The code alone: a message of `fetch` may quote a header. */

@@ -15,6 +15,8 @@ export interface TestCollector {
   url: string
   /** What it answers; undefined: nothing, ever. It keeps spans only with 200. */
   status: number | undefined
+  body?: object
+  headers?: Record<string, string>
   readonly spans: CollectedSpan[]
 }
 
@@ -29,7 +31,8 @@ export async function startCollector(t: TeardownContext): Promise<TestCollector>
     const take = (body: unknown): void => {
       const scopes = (body as Exported).resourceSpans.flatMap(({ scopeSpans }) => scopeSpans)
       if (collector.status === 200) collector.spans.push(...scopes.flatMap(({ spans }) => spans))
-      if (collector.status !== undefined) response.writeHead(collector.status).end('{}')
+      if (collector.status !== undefined)
+        response.writeHead(collector.status, collector.headers).end(JSON.stringify(collector.body ?? {}))
     }
     json(request).then(take, () => response.destroy())
   })

@@ -33,3 +33,18 @@ test('a collector that cannot work is an error at the start, which quotes no sec
   ])
     t.notRegex(t.throws(bad, { code: 'KONOR_CLI_USAGE' }).message, /hunter2/)
 })
+
+test('the name of a resource attribute is any text', t => {
+  const OTEL_RESOURCE_ATTRIBUTES = 'k8s.pod.label.app.kubernetes.io/name=konor, a%3Db:c = x%2Cy=z%0A,größe=,'
+  const settings = traceSettings(
+    { text: () => undefined },
+    { ...WANTED, OTEL_RESOURCE_ATTRIBUTES },
+    { add: () => () => {} },
+  )
+  t.deepEqual(settings?.resource, {
+    'service.name': 'konor',
+    'k8s.pod.label.app.kubernetes.io/name': 'konor',
+    'a=b:c': 'x,y=z\n',
+    größe: '',
+  })
+})

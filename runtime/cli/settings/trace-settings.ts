@@ -33,7 +33,7 @@ export function traceSettings(
     file === undefined
       ? () => ({})
       : reloadedSecret(reloads, 'the headers for the collector', () =>
-          headersIn(file, readText(file, 'the headers for the collector').split('\n')),
+          headersIn(file, pairsIn(file, readText(file, 'the headers for the collector').split('\n'))),
         )
   const attributes = variables['OTEL_RESOURCE_ATTRIBUTES']
   const name = variables['OTEL_SERVICE_NAME']
@@ -42,7 +42,7 @@ export function traceSettings(
     headers: () => ({ ...(authorization === undefined ? {} : { authorization }), ...given, ...inFile() }),
     resource: {
       'service.name': 'konor',
-      ...pairsIn('OTEL_RESOURCE_ATTRIBUTES', listIn(attributes)),
+      ...variablePairs('OTEL_RESOURCE_ATTRIBUTES', attributes),
       ...(name ? { 'service.name': name } : {}),
     },
   }
@@ -62,7 +62,7 @@ function standardAddress(variables: Variables): WebAddress & { readonly given: P
   const text = variables[name]
   if (!text) throw usage(`OTEL_TRACES_EXPORTER=otlp needs ${name} or --otlp-endpoint`)
   const address = addressOf(name, text, name.includes('_TRACES_'))
-  return { ...address, given: headersIn(headers, listIn(variables[headers])) }
+  return { ...address, given: headersIn(headers, variablePairs(headers, variables[headers])) }
 }
 
 /** The text is in no error: it may hold a password. */
@@ -74,31 +74,35 @@ function addressOf(source: string, text: string, isWhole = false): WebAddress {
   return address
 }
 
-/** The standard variables have commas between their entries, and percent-encode. */
-function listIn(text = ''): readonly string[] {
-  return text.split(',').map(entry => entry.replaceAll(/(%[0-9a-f]{2})+/gi, decoded))
+/** The standard variables separate entries with commas. Names and values are percent-encoded. */
+function variablePairs(source: string, text = ''): Pairs {
+  const pairs = Object.entries(pairsIn(source, text.split(',')))
+  return Object.fromEntries(pairs.map(([name, value]) => [decoded(name), decoded(value)]))
 }
 
-function decoded(escapes: string): string {
-  return Buffer.from(escapes.replaceAll('%', ''), 'hex').toString('utf8')
+function decoded(text: string): string {
+  return text.replaceAll(/(%[0-9a-f]{2})+/gi, escapes =>
+    Buffer.from(escapes.replaceAll('%', ''), 'hex').toString('utf8'),
+  )
 }
 
-function headersIn(source: string, entries: readonly string[]): Pairs {
-  const pairs = Object.entries(pairsIn(source, entries))
+function headersIn(source: string, given: Pairs): Pairs {
+  const pairs = Object.entries(given)
+  if (pairs.some(([name]) => !/^[\w!#$%&'*+.^`|~-]+$/.test(name)))
+    throw usage(`${source}: expected NAME=VALUE, where NAME is the name of an HTTP header`)
   if (pairs.some(([, value]) => !/^[\x20-\x7e]*$/.test(value)))
     throw usage(`${source}: the value of a header may hold only visible ASCII and spaces`)
   return Object.fromEntries(pairs.map(([name, value]) => [name.toLowerCase(), value]))
 }
 
 function pairsIn(source: string, entries: readonly string[]): Pairs {
-  const pairs: Record<string, string> = {}
-  for (const [index, entry] of entries.entries()) {
-    if (entry.trim() === '') continue
-    const [, name, value = ''] = /^([\w.-]+)\s*=\s*(.*)$/.exec(entry.trim()) ?? []
+  const pairs = entries.flatMap((entry, index) => {
+    if (entry.trim() === '') return []
+    const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(entry.trim()) ?? []
     if (name === undefined) throw usage(`${source}: expected NAME=VALUE in entry ${index + 1}`)
-    pairs[name] = value
-  }
-  return pairs
+    return [[name.trim(), value.trim()] as const]
+  })
+  return Object.fromEntries(pairs)
 }
 
 function usage(message: string): KonorError {
