@@ -7,7 +7,8 @@ import type { Revision } from '../vocabulary/revision.ts'
 /** From so many groups on a plan is wide: its record holds it packed, and its ended job keeps only their names. */
 export const WIDE_PLAN_GROUPS = 100
 
-export type JobKind = 'apply' | 'rollback' | 'retry' | 'delete-group' | 'deploy'
+export const JOB_KINDS = ['apply', 'rollback', 'retry', 'delete-group', 'deploy'] as const
+export type JobKind = (typeof JOB_KINDS)[number]
 
 /** What a compiler made of a job: one rollout per group. */
 export interface JobPlan {

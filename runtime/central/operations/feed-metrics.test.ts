@@ -43,3 +43,13 @@ test('each node counts once in the time to applied or among the refusals, whatev
   ])
   await world.stop()
 })
+
+test('the counters of all job kinds exist before their first event', async t => {
+  const world = await TestHost.start()
+  const metrics = createMetrics('test')
+  feedMetrics(metrics, world.engine.leader, world.host)
+  const text = await metrics.text()
+  t.regex(text, /^konor_jobs_total\{kind="deploy",state="failed"\} 0$/m)
+  t.regex(text, /^konor_alert_deliveries_total\{outcome="failed"\} 0$/m)
+  await world.stop()
+})

@@ -1,3 +1,4 @@
+import { JOB_KINDS } from '../../../actors/job/context.ts'
 import { rolloutAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import { DEPLOYMENT_STATES } from '../../control/deployment-views.ts'
@@ -66,9 +67,14 @@ function setLevels(metrics: Metrics, { position, view }: Leader): void {
 
 /** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout that goes back. */
 function beginAtZero(metrics: Metrics, { view }: Leader): void {
-  for (const state of ['succeeded', 'failed', 'cancelled'])
-    metrics.count('konor_jobs_total', { kind: 'apply', state }, 0)
-  const policies = new Set(view.list('rollout').flatMap(record => contextOf(record).policy?.name ?? []))
+  for (const kind of JOB_KINDS)
+    for (const state of ['succeeded', 'failed', 'cancelled'])
+      metrics.count('konor_jobs_total', { kind, state }, 0)
+  for (const outcome of ['delivered', 'failed']) metrics.count('konor_alert_deliveries_total', { outcome }, 0)
+  const policies = new Set([
+    ...view.list('group').map(record => contextOf(record).policy),
+    ...view.list('rollout').flatMap(record => contextOf(record).policy?.name ?? []),
+  ])
   for (const policy of policies)
     for (const outcome of ['committed', 'undone'])
       metrics.count('konor_rollouts_total', { policy, outcome }, 0)
