@@ -2195,9 +2195,11 @@ export interface GetSignInAnswer {
     readonly name: string
     readonly terminal?: {
       readonly issuer: string
-      /** of a client without a secret, as which `konor login` signs in */
+      /** of the public client that `konor login` signs in as */
       readonly clientId: string
       readonly scopes: ReadonlyArray<string>
+      /** of that client, where the provider requires one; it is not confidential */
+      readonly clientSecret?: string
     }
   }
 }

@@ -32,6 +32,8 @@ export interface TerminalClient {
   readonly issuer: string
   readonly clientId: string
   readonly scopes: readonly string[]
+  /** Google requires one from installed applications too, and does not treat it as confidential. */
+  readonly clientSecret?: string | undefined
 }
 
 /** An OpenID Connect provider, which vouches for people. */
@@ -64,6 +66,8 @@ export interface OidcSettings {
   readonly clientSecret?: () => string
   /** As which `konor login` signs in, where that is another client. */
   readonly cliClientId?: string
+  /** The secret of that client. Central gives it to anybody who asks. */
+  readonly cliClientSecret?: () => string
   /** The audiences that a token may name; the client is one of them. */
   readonly audiences: readonly string[]
   /** Which claim people are known by. */

@@ -1,8 +1,9 @@
-import { createRemoteJWKSet, errors, jwtVerify } from 'jose'
+import { createRemoteJWKSet, customFetch, errors, jwtVerify } from 'jose'
 import * as client from 'openid-client'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Claims } from '../governance/claim-rules.ts'
 import type { Clock } from '../ports/clock.ts'
+import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { isPersonName } from '../../actors/vocabulary/names.ts'
 import type {
@@ -49,9 +50,10 @@ export class OidcProvider implements IdentityProvider {
   }
 
   get terminal(): TerminalClient | undefined {
-    const { issuer, scopes, clientSecret, cliClientId } = this.#settings
+    const { issuer, scopes, clientSecret, cliClientId, cliClientSecret } = this.#settings
     const clientId = cliClientId ?? (clientSecret === undefined ? this.#settings.clientId : undefined)
-    return clientId === undefined ? undefined : { issuer: issuer.href, clientId, scopes }
+    const published = cliClientSecret && { clientSecret: cliClientSecret() }
+    return clientId === undefined ? undefined : { issuer: issuer.href, clientId, scopes, ...published }
   }
 
   async verify(token: string): Promise<VerifiedToken> {
@@ -130,6 +132,7 @@ export class OidcProvider implements IdentityProvider {
     const execute = isPlain ? [client.allowInsecureRequests] : []
     const found = await client.discovery(issuer, clientId, undefined, client.None(), {
       execute,
+      [client.customFetch]: outboundFetch,
       timeout: TIMEOUT_SECONDS,
     })
     const described = found.serverMetadata()
@@ -143,11 +146,13 @@ export class OidcProvider implements IdentityProvider {
       clientSecret === undefined ? client.None() : (...request) => proof(clientSecret())(...request),
     )
     config.timeout = TIMEOUT_SECONDS
+    config[client.customFetch] = outboundFetch
     if (isPlain) client.allowInsecureRequests(config)
     if (described.jwks_uri === undefined) throw new TypeError('it names no keys (jwks_uri)')
     const keys = createRemoteJWKSet(new URL(described.jwks_uri), {
       timeoutDuration: TIMEOUT_SECONDS * 1_000,
       cooldownDuration: this.#keysPauseMs,
+      [customFetch]: outboundFetch,
     })
     return { config, keys }
   }

@@ -1,5 +1,7 @@
 import * as client from 'openid-client'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../ports/clock.ts'
+import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 import type { TerminalClient } from './identity-provider.ts'
 import { CLOCK_SKEW_SECONDS, reasonOf, TIMEOUT_SECONDS } from './oidc-provider.ts'
 
@@ -7,7 +9,7 @@ import { CLOCK_SKEW_SECONDS, reasonOf, TIMEOUT_SECONDS } from './oidc-provider.t
 export interface Tokens {
   /** The ID token, which is what central takes. Some providers leave it out when they refresh. */
   readonly token: string | undefined
-  /** How long that is good from now, by the provider's own clock. */
+  /** How long that token is valid from now. */
   readonly lifeMs: number
   readonly refreshToken: string | undefined
 }
@@ -26,12 +28,25 @@ export interface BrowserSignIn {
   finish(answer: string): Promise<Tokens>
 }
 
+export interface SignInChoices {
+  /** False: do not request `offline_access`, even where the provider lists it. */
+  readonly offlineAccess?: boolean | undefined
+  /** Sends `prompt=consent`. Some providers need it for a refresh token. Entra ID then asks for an admin's approval. */
+  readonly consent?: boolean | undefined
+}
+
+const OFFLINE = 'offline_access'
+
 /** What to do about the refusals that a person can mend. */
 const ADVICE: Readonly<Record<string, string>> = {
   access_denied: 'the sign-in was declined there',
   expired_token: 'the code was not entered in time',
-  invalid_client: 'it knows no client of this id without a secret; see --oidc-cli-client-id of central',
+  invalid_client:
+    'it does not accept this client for this way of signing in; try the other of --device and --browser, or see --oidc-cli-client-id and --oidc-cli-client-secret-file of central',
+  invalid_request: 'if the client has a secret, central needs --oidc-cli-client-secret-file',
+  invalid_scope: 'it does not allow a requested scope; see --oidc-scope of central',
   invalid_grant: 'the sign-in has ended there',
+  not_allowed: 'this user or client may not have offline tokens',
   unauthorized_client: 'this client may not sign in this way; try the other of --device and --browser',
 }
 
@@ -42,46 +57,86 @@ const ADVICE: Readonly<Record<string, string>> = {
 export class TerminalSignIn {
   readonly #config: client.Configuration
   readonly #host: string
-  readonly #scope: string
+  readonly #scopes: readonly string[]
+  readonly #consent: boolean
+  readonly #clock: Clock
+  /** The `Date` header of the last response. */
+  #providerTimeMs = Number.NaN
 
-  private constructor(config: client.Configuration, { issuer, scopes }: TerminalClient) {
+  private constructor(
+    config: client.Configuration,
+    terminal: TerminalClient,
+    clock: Clock,
+    choices: SignInChoices,
+  ) {
+    const { offlineAccess = true, consent = false } = choices
     this.#config = config
-    this.#host = new URL(issuer).host
+    this.#host = new URL(terminal.issuer).host
+    this.#clock = clock
+    this.#consent = consent
     // Providers that do not list this scope refuse it, or refresh without it.
-    const offline = config.serverMetadata().scopes_supported?.filter(one => one === 'offline_access') ?? []
-    this.#scope = [...new Set([...scopes, ...offline])].join(' ')
+    const offline = config.serverMetadata().scopes_supported?.filter(one => one === OFFLINE) ?? []
+    this.#scopes = [...new Set([...terminal.scopes, ...offline])].filter(
+      one => offlineAccess || one !== OFFLINE,
+    )
+    config[client.customFetch] = (url, init) => this.#fetch(url, init)
   }
 
-  static async discover(terminal: TerminalClient): Promise<TerminalSignIn> {
+  static async discover(
+    terminal: TerminalClient,
+    clock: Clock,
+    choices: SignInChoices = {},
+  ): Promise<TerminalSignIn> {
+    const { clientId, clientSecret } = terminal
     const issuer = new URL(terminal.issuer)
     const config = await asking(issuer.host, () =>
       client.discovery(
         issuer,
-        terminal.clientId,
+        clientId,
         { [client.clockTolerance]: CLOCK_SKEW_SECONDS },
-        client.None(),
+        clientSecret === undefined ? client.None() : client.ClientSecretPost(clientSecret),
         {
           execute: issuer.protocol === 'http:' ? [client.allowInsecureRequests] : [],
           timeout: TIMEOUT_SECONDS,
+          [client.customFetch]: outboundFetch,
         },
       ),
     )
-    return new TerminalSignIn(config, terminal)
+    return new TerminalSignIn(config, terminal, clock, choices)
   }
 
   get hasDeviceFlow(): boolean {
     return this.#config.serverMetadata().device_authorization_endpoint !== undefined
   }
 
+  get asksOfflineAccess(): boolean {
+    return this.#scopes.includes(OFFLINE)
+  }
+
+  /** RFC 8628 has no PKCE, so it is added only where the provider refuses a request without it, as Keycloak can. */
   async byDevice(): Promise<DeviceSignIn> {
+    try {
+      return await this.#byDevice({}, {})
+    } catch (thrown) {
+      if (oauthErrorOf(thrown) !== 'invalid_request') throw thrown
+      const verifier = client.randomPKCECodeVerifier()
+      const challenge = await client.calculatePKCECodeChallenge(verifier)
+      return this.#byDevice(
+        { code_challenge: challenge, code_challenge_method: 'S256' },
+        { code_verifier: verifier },
+      )
+    }
+  }
+
+  async #byDevice(challenge: Record<string, string>, proof: Record<string, string>): Promise<DeviceSignIn> {
     const begun = await asking(this.#host, () =>
-      client.initiateDeviceAuthorization(this.#config, { scope: this.#scope }),
+      client.initiateDeviceAuthorization(this.#config, { scope: this.#scopes.join(' '), ...challenge }),
     )
     return {
       url: begun.verification_uri_complete ?? begun.verification_uri,
       code: begun.user_code,
       finish: signal =>
-        this.#tokens(() => client.pollDeviceAuthorizationGrant(this.#config, begun, undefined, { signal })),
+        this.#tokens(() => client.pollDeviceAuthorizationGrant(this.#config, begun, proof, { signal })),
     }
   }
 
@@ -94,13 +149,12 @@ export class TerminalSignIn {
     const url = await asking(this.#host, async () =>
       client.buildAuthorizationUrl(this.#config, {
         redirect_uri: returnTo,
-        scope: this.#scope,
+        scope: this.#scopes.join(' '),
         code_challenge: await client.calculatePKCECodeChallenge(verifier),
         code_challenge_method: 'S256',
         state,
         nonce,
-        // OpenID Connect Core, section 11: without consent a provider must ignore this scope.
-        ...(this.#scope.includes('offline_access') ? { prompt: 'consent' } : {}),
+        ...(this.#consent ? { prompt: 'consent' } : {}),
       }),
     )
     const checks = { pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce }
@@ -127,8 +181,26 @@ export class TerminalSignIn {
   ): Promise<Tokens> {
     const answer = await asking(this.#host, grant)
     const { exp = 0, iat = 0 } = answer.claims() ?? {}
-    return { token: answer.id_token, lifeMs: (exp - iat) * 1_000, refreshToken: answer.refresh_token }
+    // Entra ID dates `iat` five minutes back, so the latest of the known times counts as now.
+    const times = [this.#providerTimeMs, this.#clock.wallMs()].filter(timeMs => timeMs < exp * 1_000)
+    const lifeMs = exp * 1_000 - Math.max(iat * 1_000, ...times)
+    return { token: answer.id_token, lifeMs, refreshToken: answer.refresh_token }
   }
+
+  async #fetch(url: string, init: object): Promise<Response> {
+    const response = await outboundFetch(url, init)
+    this.#providerTimeMs = Date.parse(response.headers.get('date') ?? '')
+    const { device_authorization_endpoint: device = '' } = this.#config.serverMetadata()
+    if (!response.ok || url !== URL.parse(device)?.href) return response
+    // Google names this field `verification_url`.
+    const body = (await response.json()) as Readonly<Record<string, unknown>>
+    return Response.json({ verification_uri: body['verification_url'], ...body })
+  }
+}
+
+/** The OAuth error code with which a provider refused, for an error of `TerminalSignIn`. */
+export function oauthErrorOf(thrown: unknown): unknown {
+  return thrown instanceof KonorError ? thrown.details['error'] : undefined
 }
 
 /** Causes are dropped, and so are the provider's own descriptions: they may hold tokens and codes. */
@@ -140,7 +212,7 @@ async function asking<Answer>(host: string, ask: () => Promise<Answer>): Promise
     if (error === undefined)
       throw new KonorError('KONOR_API_PROVIDER_AWAY', `${host} cannot sign you in now: ${reasonOf(thrown)}`)
     const advice = Object.hasOwn(ADVICE, error) ? `: ${ADVICE[error]}` : ''
-    throw new KonorError('KONOR_CLI_LOGIN', `${host} refused (${error})${advice}`)
+    throw new KonorError('KONOR_CLI_LOGIN', `${host} refused (${error})${advice}`, { details: { error } })
   }
 }
 

@@ -20,6 +20,20 @@ export const CLIENT = { clientId: 'konor', clientSecret: (): string => 'of-the-c
 /** A client without a secret. Its ID tokens hold all claims, and each of its refresh tokens is good once. */
 export const TERMINAL_CLIENT_ID = 'konor-cli'
 
+/** Documented behaviour of real providers towards the client for terminals. */
+export interface Quirks {
+  /** Entra ID dates `iat` back. */
+  readonly backdatedMs?: number
+  /** Entra ID, where users may not consent, refuses `prompt=consent`. */
+  readonly refusesConsent?: boolean
+  /** Google requires this secret, and its device response has `verification_url`. */
+  readonly googleSecret?: string
+  /** Keycloak can require PKCE in the device flow. */
+  readonly requiresDevicePkce?: boolean
+  /** Keycloak lists `offline_access`, but refuses it to a user without that role. */
+  readonly refusesOffline?: boolean
+}
+
 /**
  * An identity provider on loopback for one test: it signs tokens, and lets a browser in as the person in `as`. It
  * refuses what a real one refuses: a wrong verifier, another address to return to, a code that was used.
@@ -30,6 +44,9 @@ export class TestOidcProvider {
   /** How far its clock is ahead of everybody else's. */
   aheadMs = 0
   refreshes = 0
+  quirks: Quirks = {}
+  /** The parameters of the last authorization request, by browser or by device. */
+  lastRequest = new URLSearchParams()
   /** Those that are good now. */
   readonly refreshTokens = new Map<string, TestClaims>()
   readonly #codes = new Map<string, Asked>()
@@ -87,10 +104,28 @@ export class TestOidcProvider {
     const form = new URLSearchParams(await text(request))
     if (path === '/token') return this.#exchange(request, form)
     if (path === '/revoke') return [200, { wasKnown: this.refreshTokens.delete(form.get('token') ?? '') }]
-    const device = { device_code: 'device', user_code: 'ABCD', expires_in: 600, interval: 0.05 }
-    if (path === '/device') return [200, { ...device, verification_uri: `${this.#url}/confirm` }]
+    if (path === '/device') return this.#beginDevice(form)
     const known = this.#people.get(request.headers.authorization?.replace('Bearer ', '') ?? '')
     return path === '/userinfo' && known !== undefined ? [200, known] : [404, { error: 'not_found' }]
+  }
+
+  #beginDevice(form: URLSearchParams): readonly [number, unknown] {
+    this.lastRequest = form
+    if (this.quirks.requiresDevicePkce && !form.has('code_challenge'))
+      return [400, { error: 'invalid_request' }]
+    const field = this.quirks.googleSecret === undefined ? 'verification_uri' : 'verification_url'
+    const device = { device_code: 'device', user_code: 'ABCD', expires_in: 600, interval: 0.05 }
+    return [200, { ...device, [field]: `${this.#url}/confirm` }]
+  }
+
+  #refusalByQuirk(form: URLSearchParams): string | undefined {
+    const { googleSecret, requiresDevicePkce, refusesOffline } = this.quirks
+    if (googleSecret !== undefined && form.get('client_secret') !== googleSecret) return 'invalid_request'
+    const isProved = challengeOf(form) === this.lastRequest.get('code_challenge')
+    if (requiresDevicePkce && form.has('device_code') && !isProved) return 'invalid_grant'
+    return refusesOffline && this.lastRequest.get('scope')?.includes('offline_access')
+      ? 'not_allowed'
+      : undefined
   }
 
   #description(): object {
@@ -102,6 +137,7 @@ export class TestOidcProvider {
       device_authorization_endpoint: `${this.#url}/device`,
       revocation_endpoint: `${this.#url}/revoke`,
       jwks_uri: `${this.#url}/keys`,
+      scopes_supported: ['openid', 'offline_access'],
       response_types_supported: ['code'],
       subject_types_supported: ['public'],
       id_token_signing_alg_values_supported: ['ES256'],
@@ -112,7 +148,8 @@ export class TestOidcProvider {
   #letIn(asked: URLSearchParams): string {
     const redirect = new URL(asked.get('redirect_uri') ?? '')
     redirect.searchParams.set('state', asked.get('state') ?? '')
-    if (this.as === undefined) {
+    this.lastRequest = asked
+    if (this.as === undefined || (this.quirks.refusesConsent && asked.has('prompt'))) {
       redirect.searchParams.set('error', 'access_denied')
       return redirect.href
     }
@@ -135,11 +172,14 @@ export class TestOidcProvider {
     if (claims === undefined) return [400, { error }]
     const refresh = `refresh-${++this.#made}`
     this.refreshTokens.set(refresh, claims)
-    const idToken = await this.token({ ...claims, aud: TERMINAL_CLIENT_ID, nonce }, Date.now())
+    const iat = Math.floor((Date.now() - (this.quirks.backdatedMs ?? 0)) / 1_000)
+    const idToken = await this.token({ iat, ...claims, aud: TERMINAL_CLIENT_ID, nonce }, Date.now())
     return [200, { access_token: 'unused', token_type: 'Bearer', id_token: idToken, refresh_token: refresh }]
   }
 
   async #exchange(request: IncomingMessage, form: URLSearchParams): Promise<readonly [number, unknown]> {
+    const error = this.#refusalByQuirk(form)
+    if (error !== undefined) return [400, { error }]
     if (form.has('device_code')) return this.#forTerminal(this.as, 'access_denied')
     const refresh = form.get('refresh_token')
     if (refresh !== null) {
@@ -151,14 +191,11 @@ export class TestOidcProvider {
     const code = form.get('code') ?? ''
     const asked = this.#codes.get(code)
     this.#codes.delete(code)
-    const verifier = createHash('sha256')
-      .update(form.get('code_verifier') ?? '')
-      .digest('base64url')
     const proof = atob(request.headers.authorization?.replace('Basic ', '') ?? '')
     const isTerminal = form.get('client_id') === TERMINAL_CLIENT_ID
     if (!isTerminal && decodeURIComponent(proof) !== `${CLIENT.clientId}:${CLIENT.clientSecret()}`)
       return [401, { error: 'invalid_client' }]
-    if (asked?.challenge !== verifier || asked.redirect !== form.get('redirect_uri'))
+    if (asked?.challenge !== challengeOf(form) || asked.redirect !== form.get('redirect_uri'))
       return [400, { error: 'invalid_grant' }]
     if (isTerminal) return this.#forTerminal(asked.claims, '', asked.nonce)
     const access = `access-${++this.#made}`
@@ -169,4 +206,10 @@ export class TestOidcProvider {
     const idToken = await this.token({ sub, nonce: asked.nonce, nbf: Math.floor(nowMs / 1_000) }, nowMs)
     return [200, { access_token: access, token_type: 'Bearer', expires_in: 3_600, id_token: idToken }]
   }
+}
+
+function challengeOf(form: URLSearchParams): string {
+  return createHash('sha256')
+    .update(form.get('code_verifier') ?? '')
+    .digest('base64url')
 }

@@ -118,11 +118,14 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
 
 /** Signing in at the identity provider: where that is, and the way there. */
 function providerRoutes(app: FastifyInstance, { sessions, options: { identity } }: ApiContext): void {
-  const terminal = object({
-    issuer: text(),
-    clientId: text('of a client without a secret, as which `konor login` signs in'),
-    scopes: array(text()),
-  })
+  const terminal = object(
+    {
+      issuer: text(),
+      clientId: text('of the public client that `konor login` signs in as'),
+      scopes: array(text()),
+    },
+    { clientSecret: text('of that client, where the provider requires one; it is not confidential') },
+  )
   const askSchema = routeSchema({
     access: 'public',
     tag,

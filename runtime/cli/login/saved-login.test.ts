@@ -2,6 +2,7 @@ import test from 'ava'
 import { TERMINAL_CLIENT_ID, TestOidcProvider } from '../../../simulations/kit/oidc-provider.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.ts'
 import { TerminalSignIn } from '../../identity/terminal-sign-in.ts'
+import { nodeClock } from '../../ports/node/node-clock.ts'
 import { loginOf, SavedLogin } from './saved-login.ts'
 
 const CENTRAL = 'https://konor.example:7600'
@@ -11,7 +12,7 @@ test('commands at once renew a sign-in once, and it belongs to one central', asy
   at.as = { sub: '1' }
   const provider = { issuer: at.issuer, clientId: TERMINAL_CLIENT_ID, scopes: ['openid'] }
   const { url, finish } = await (
-    await TerminalSignIn.discover(provider)
+    await TerminalSignIn.discover(provider, nodeClock)
   ).byBrowser('http://127.0.0.1/callback')
   const back = await fetch(url, { redirect: 'manual' })
   const login = loginOf(CENTRAL, provider, await finish(new URL(back.headers.get('location') ?? '').search))

@@ -87,7 +87,7 @@ export class SavedLogin {
     try {
       if (refreshToken === undefined) throw this.#ended('the provider gave nothing to renew it with')
       const { TerminalSignIn } = await import('../../identity/terminal-sign-in.ts')
-      const tokens = await (await TerminalSignIn.discover(provider)).refresh(refreshToken)
+      const tokens = await (await TerminalSignIn.discover(provider, nodeClock)).refresh(refreshToken)
       if (tokens.token === undefined) {
         this.#write({ ...old, refreshToken: undefined })
         throw this.#ended('the provider renews no ID tokens')

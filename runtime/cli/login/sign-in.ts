@@ -3,10 +3,19 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { TerminalClient } from '../../identity/identity-provider.ts'
-import { TerminalSignIn, type Tokens } from '../../identity/terminal-sign-in.ts'
+import {
+  oauthErrorOf,
+  type SignInChoices,
+  TerminalSignIn,
+  type Tokens,
+} from '../../identity/terminal-sign-in.ts'
+import { nodeClock } from '../../ports/node/node-clock.ts'
 import { hasBrowser, openBrowser } from '../open-inspector.ts'
 
-export interface SignInOptions {
+/** How providers refuse `offline_access` to a user or a client. Keycloak uses the first. */
+const OFFLINE_REFUSALS: readonly unknown[] = ['not_allowed', 'invalid_scope']
+
+export interface SignInOptions extends SignInChoices {
   /** Left out: the browser where this machine has one, else a code for another device. */
   readonly way: 'device' | 'browser' | undefined
   /** Where the browser comes back; 0 takes a free one. */
@@ -18,7 +27,23 @@ export interface SignInOptions {
 
 /** Lets a person sign in at the provider. Throws as `TerminalSignIn`, and `KONOR_CLI_TIMED_OUT`. */
 export async function signIn(terminal: TerminalClient, options: SignInOptions): Promise<Tokens> {
-  const provider = await TerminalSignIn.discover(terminal)
+  const provider = await TerminalSignIn.discover(terminal, nodeClock, options)
+  try {
+    return await signInOnce(provider, terminal, options)
+  } catch (thrown) {
+    if (!provider.asksOfflineAccess || !OFFLINE_REFUSALS.includes(oauthErrorOf(thrown))) throw thrown
+    options.say(
+      'the provider refused offline access: sign in again without it (--no-offline-access skips this step)',
+    )
+    return signIn(terminal, { ...options, offlineAccess: false })
+  }
+}
+
+async function signInOnce(
+  provider: TerminalSignIn,
+  terminal: TerminalClient,
+  options: SignInOptions,
+): Promise<Tokens> {
   const { way = provider.hasDeviceFlow && !hasBrowser() ? 'device' : 'browser', say } = options
   const { host } = new URL(terminal.issuer)
   if (way === 'device' && !provider.hasDeviceFlow)

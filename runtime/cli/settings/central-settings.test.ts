@@ -1,5 +1,8 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'ava'
-import { checkSettings } from './central-settings.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.ts'
+import { checkSettings, identitySettings } from './central-settings.ts'
 import { resolveSettings } from './resolve-settings.ts'
 
 const given = (flags: Readonly<Record<string, readonly string[]>>) =>
@@ -25,4 +28,28 @@ test('an address or a program that cannot work stops the start, and the error ho
     { 'check-program': ['folder=.'] },
   ])
     t.notRegex(t.throws(() => given(flags), { code: 'KONOR_CLI_USAGE' }).message, /secret/)
+})
+
+test('central publishes a secret only for a separate terminal client', t => {
+  const file = join(tempDir(t), 'secret')
+  writeFileSync(file, 'hunter2\n')
+  const read = (more: Readonly<Record<string, string>>) => {
+    const flags = {
+      'oidc-issuer': 'https://id.example',
+      'oidc-client-id': 'web',
+      'oidc-cli-client-secret-file': file,
+      ...more,
+    }
+    return identitySettings(resolveSettings('up', { flags, environment: {}, file: {} }), {
+      add: () => () => {},
+    })
+  }
+  t.is(read({ 'oidc-cli-client-id': 'cli' })?.cliClientSecret?.(), 'hunter2')
+  const unsafe = [
+    {},
+    { 'oidc-cli-client-id': 'web' },
+    { 'oidc-cli-client-id': 'cli', 'oidc-client-secret-file': file },
+  ]
+  for (const more of unsafe)
+    t.notRegex(t.throws(() => read(more), { message: /publishes/ }).message, /hunter2/)
 })

@@ -70,6 +70,7 @@ export function accessSettings(settings: Settings): AccessMode | undefined {
   return strict || operators !== null ? { strict, operators } : undefined
 }
 
+const CLI_SECRET_LENGTH_MAX = 512
 const SCOPES = ['openid', 'profile', 'email']
 
 /** What `konor up` was told of an identity provider, checked; undefined when there is none. */
@@ -77,15 +78,24 @@ export function identitySettings(settings: Settings, reloads: Reloads): OidcSett
   const issuer = settings.text('oidc-issuer')
   const clientId = settings.text('oidc-client-id')
   const cliClientId = settings.text('oidc-cli-client-id')
-  if ((issuer ?? clientId ?? cliClientId) === undefined) return undefined
+  const cliSecretFile = settings.text('oidc-cli-client-secret-file')
+  if ((issuer ?? clientId ?? cliClientId ?? cliSecretFile) === undefined) return undefined
   if (issuer === undefined || clientId === undefined)
     throw new KonorError('KONOR_CLI_USAGE', '--oidc-issuer and --oidc-client-id belong together')
   const clientSecret = secretOf(settings, reloads)
+  if (cliSecretFile !== undefined && (cliClientId ?? clientId) === clientId)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      '--oidc-cli-client-secret-file needs --oidc-cli-client-id with a separate client, because central publishes this secret',
+    )
   return {
     issuer: issuerOf(issuer),
     clientId,
     ...(clientSecret === undefined ? {} : { clientSecret }),
     ...(cliClientId === undefined ? {} : { cliClientId }),
+    ...(cliSecretFile === undefined
+      ? {}
+      : { cliClientSecret: cliSecretOf(cliSecretFile, clientSecret, reloads) }),
     audiences: [
       clientId,
       ...(cliClientId === undefined ? [] : [cliClientId]),
@@ -104,6 +114,17 @@ function secretOf(settings: Settings, reloads: Reloads): (() => string) | undefi
     )
   const secret = settings.text('oidc-client-secret')
   return secret === undefined ? undefined : () => secret
+}
+
+function cliSecretOf(file: string, confidential: (() => string) | undefined, reloads: Reloads): () => string {
+  return reloadedSecret(reloads, 'the secret of the client for terminals', () => {
+    const secret = readWord(file, 'the secret of the client for terminals')
+    if (secret.length <= CLI_SECRET_LENGTH_MAX && secret !== confidential?.()) return secret
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `--oidc-cli-client-secret-file: expected up to ${CLI_SECRET_LENGTH_MAX} characters that differ from the secret of --oidc-client-id, because central publishes them`,
+    )
+  })
 }
 
 function issuerOf(text: string): URL {

@@ -105,7 +105,14 @@ export const IDENTITY_SETTINGS: readonly Setting[] = [
     section: 'up',
     type: 'text',
     value: 'id',
-    help: 'The client that `konor login` signs in as: one without a secret. Needed when that of --oidc-client-id has a secret. Allow it the device flow, or http://127.0.0.1/callback as the address to return to.',
+    help: 'The client that `konor login` signs in as: a public one. Needed when that of --oidc-client-id has a secret. Allow it the device flow, or http://127.0.0.1/callback as the address to return to.',
+  },
+  {
+    name: 'oidc-cli-client-secret-file',
+    section: 'up',
+    type: 'text',
+    value: 'file',
+    help: 'A file with the secret of that client, for a provider such as Google that requires one from desktop applications. Central gives this secret to anybody who asks.',
   },
   {
     name: 'oidc-audience',

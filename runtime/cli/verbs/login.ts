@@ -4,6 +4,8 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { WhoView } from '../../control/request-views.ts'
 import { isSafeWay } from '../../control/rest-terms.ts'
 import type { TerminalClient } from '../../identity/identity-provider.ts'
+import { nodeClock } from '../../ports/node/node-clock.ts'
+import { proxyWarnings } from '../../ports/node/proxy-rules.ts'
 import { visibleText } from '../../ports/printable-text.ts'
 import type { Client } from '../client/client.ts'
 import { centralOf, type Login, loginOf, SavedLogin } from '../login/saved-login.ts'
@@ -19,6 +21,8 @@ interface LoginFlags {
   readonly device?: true
   readonly browser?: true
   readonly port?: string
+  readonly consent?: true
+  readonly offlineAccess: boolean
 }
 
 export function declareLogin(program: Command): void {
@@ -31,11 +35,16 @@ export function declareLogin(program: Command): void {
     .argument('[name]', 'of the context to save; the host of the central, unless a context has its address')
     .addOption(
       new Option('--device', 'show a code to confirm on any device; the default without a desktop').conflicts(
-        ['browser', 'port'],
+        ['browser', 'port', 'consent'],
       ),
     )
     .option('--browser', 'sign in with a browser on this machine')
     .option('--port <port>', 'where the browser comes back, for a provider that wants a fixed one')
+    .option(
+      '--consent',
+      'ask for consent in the browser, for a provider that gives no refresh token without it',
+    )
+    .option('--no-offline-access', 'do not request the scope offline_access')
     .action(async (name: string | undefined, flags: LoginFlags, command: Command) =>
       logIn(await openSession(command), name, flags),
     )
@@ -62,13 +71,16 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
   const url = named ?? endpoint(settings).url
   if (!url.split(',').every(one => isSafeWay(new URL(one))))
     io.note(`warning: ${url} has no TLS: anybody on the way can read your token, or name another provider`)
+  for (const warning of proxyWarnings(process.env)) io.note(`warning: ${warning}`)
   const provider = await providerOf(session.clientAt(url))
   io.note(`signing in to ${url} at ${provider.issuer}, as its client ${provider.clientId}`)
   const { signIn } = await import('../login/sign-in.ts')
-  const way = flags.device ? 'device' : flags.browser || port !== 0 ? 'browser' : undefined
+  const way = flags.device ? 'device' : flags.browser || flags.consent || port !== 0 ? 'browser' : undefined
   // Also with `-q`: nobody can sign in without the address.
   const say = (text: string): void => void process.stderr.write(`${visibleText(text)}\n`)
-  const login = loginOf(url, provider, await signIn(provider, { way, port, timeoutMs, say }))
+  const { consent, offlineAccess } = flags
+  const tokens = await signIn(provider, { way, port, timeoutMs, say, consent, offlineAccess })
+  const login = loginOf(url, provider, tokens)
   if (login.token === '') throw new KonorError('KONOR_CLI_LOGIN', `${provider.issuer} gave no ID token`)
   // Before anything is kept: a sign-in that central refuses must not replace one that works.
   const who = await session.clientAt(url, async () => login.token).get<WhoView>('/api/v1/whoami')
@@ -80,7 +92,9 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
     text: () => `signed in as ${who.name}${teams}\n`,
   })
   if (login.refreshToken === undefined)
-    io.note(`note: the provider gave no refresh token, so this ends at ${endOf(login)}`)
+    io.note(
+      `note: the provider gave no refresh token, so this ends at ${endOf(login)}${consent ? '' : '; some providers give one with konor login --consent'}`,
+    )
   saveContext(session, url, name)
 }
 
@@ -95,10 +109,10 @@ async function providerOf(client: Client): Promise<TerminalClient> {
     throw refuse(
       'names no client for terminals: start it with --oidc-cli-client-id, a client without a secret',
     )
-  const { issuer, clientId, scopes } = provider.terminal
+  const { issuer, clientId, scopes, clientSecret } = provider.terminal
   if (!URL.canParse(issuer) || !isSafeWay(new URL(issuer)))
     throw refuse(`names a provider without TLS: ${JSON.stringify(issuer)}`)
-  return { issuer, clientId, scopes }
+  return { issuer, clientId, scopes, clientSecret }
 }
 
 /** Saves the address as a context where none has it, and says what would keep the next command from this sign-in. */
@@ -145,7 +159,7 @@ async function whyNotRevoked({ provider, refreshToken }: Login): Promise<string 
   if (refreshToken === undefined) return undefined
   const { TerminalSignIn } = await import('../../identity/terminal-sign-in.ts')
   try {
-    const isRevoked = await (await TerminalSignIn.discover(provider)).revoke(refreshToken)
+    const isRevoked = await (await TerminalSignIn.discover(provider, nodeClock)).revoke(refreshToken)
     return isRevoked ? undefined : 'the provider has no way to'
   } catch (thrown) {
     if (thrown instanceof KonorError) return thrown.message

@@ -3840,10 +3840,13 @@ type GetSignInAnswer struct {
 		// Name its host
 		Name     string `json:"name"`
 		Terminal *struct {
-			// ClientID of a client without a secret, as which `konor login` signs in
-			ClientID string   `json:"clientId"`
-			Issuer   string   `json:"issuer"`
-			Scopes   []string `json:"scopes"`
+			// ClientID of the public client that `konor login` signs in as
+			ClientID string `json:"clientId"`
+
+			// ClientSecret of that client, where the provider requires one; it is not confidential
+			ClientSecret *string  `json:"clientSecret,omitempty"`
+			Issuer       string   `json:"issuer"`
+			Scopes       []string `json:"scopes"`
 		} `json:"terminal,omitempty"`
 	} `json:"provider,omitempty"`
 }
