@@ -24,7 +24,7 @@ export interface Freeze {
   readonly sinceMs?: number
 }
 
-/** What `--strict-access` and `--operators` of the leader say. */
+/** The leader's `--strict-access` and `--operators`. */
 export type AccessMode = {
   readonly strict: boolean
   /** The team that may do what the root key may. */

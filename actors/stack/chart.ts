@@ -165,7 +165,7 @@ export const stackChart = defineChart<Context>({
           OUTPUTS_MISSING: {
             target: 'choosing',
             actions: 'noteMissing',
-            description: 'Groups keep their outputs until somebody approves the next plan.',
+            description: 'Groups keep their outputs until a publisher approves the next plan.',
           },
           CUT_OFF: [
             {

@@ -2105,10 +2105,12 @@ export interface GetWhoamiAnswer {
     readonly path: string
     readonly role: string
   }>
-  /** the role that a key like theirs has at paths in no Namespace */
+  /** the role that a key like theirs has at paths in no Namespace, or none */
   readonly elsewhere: string
   /** why they may not change what `about` names */
   readonly unless?: string
+  /** paths in no Namespace are for operators only */
+  readonly strictAccess?: boolean
   /** what they should know of their rights */
   readonly warning?: string
 }

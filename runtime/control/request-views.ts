@@ -53,6 +53,7 @@ export interface WhoView {
   readonly roles: readonly { readonly path: string; readonly role: string }[]
   /** What every key that is like theirs may do at paths in no Namespace. */
   readonly elsewhere: string
+  readonly strictAccess?: boolean
   /** Why they may not change what was asked about. */
   readonly unless?: string
   /** What they should know of their rights. */

@@ -1,4 +1,4 @@
-// The references that a job adds. One that a document already has was authorized when somebody added it.
+// The references that a job adds. One that a document already has was authorized when it was added.
 
 import { addressNamed, configSetAddress, kindOf, restOf } from '../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../actors/vocabulary/addresses.ts'

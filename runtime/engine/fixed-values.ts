@@ -1,4 +1,4 @@
-// The `values` of an offer's engine entry. They override the form's defaults, and nobody who orders can change them.
+// The `values` of an offer's engine entry. They override the form's defaults, and an order cannot change them.
 
 import type { Order } from '../../actors/stack/context.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'

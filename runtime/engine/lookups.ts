@@ -20,7 +20,7 @@ export function declaredPolicy(view: StateView, name: string): DeclaredPolicyCon
   return record === undefined || isDone(record) ? undefined : contextOf(record)
 }
 
-/** The groups and offers that these policies steer, directly or after another policy hands over to them. */
+/** The groups and offers that use these policies, directly or after another policy hands over to them. */
 export function usersOfPolicies(
   view: StateView,
   names: readonly string[],

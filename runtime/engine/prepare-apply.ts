@@ -163,7 +163,7 @@ function authorizedReferences(
   const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
   if (hidden !== undefined)
     return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
-  // Before anything is evaluated: the error of a Rule or Schema would show what it says.
+  // Before anything is evaluated: the error of a Rule or Schema would reveal its content.
   const references = addedReferences(preparation.view, given)
   const { caller, action } = request
   const isReadOnlyPreview = isPerson(caller.principal) && !caller.scopes.includes('admin')

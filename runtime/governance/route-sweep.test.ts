@@ -259,6 +259,8 @@ for (const isStrict of [false, true])
     await cluster.root('POST', 'thaw')
     await sweepReads(t, cluster, isStrict ? [PRIVATE, NAMED] : [PRIVATE])
     await sweepWrites(t, cluster)
+    const who = await cluster.withKey(cluster.keys.nobody)('GET', 'whoami')
+    t.is(who.body['elsewhere'], isStrict ? 'none' : 'admin')
   })
 
 test('a new group with the name of a deleted group gives no access to the history of that group', async t => {

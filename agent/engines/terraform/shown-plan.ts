@@ -95,7 +95,7 @@ function actionOf(actions: readonly string[]): ChangeAction | undefined {
   return action === undefined ? undefined : (HOOK_ACTIONS[action] ?? 'destroy')
 }
 
-/** The parts of a value at which its marks, a value of the same shape, say `true`. */
+/** The parts of a value that are `true` in `marks`, which has the same shape. */
 function marked(value: unknown, marks: unknown): readonly unknown[] {
   if (marks === true) return [value]
   if (typeof marks !== 'object' || marks === null || typeof value !== 'object' || value === null) return []

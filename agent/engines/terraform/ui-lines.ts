@@ -78,7 +78,7 @@ function diagnosticsInWords(text: string): readonly Diagnostic[] {
 }
 
 /**
- * Terraform says `apply_start` before it touches a resource, and `apply_complete` or `apply_errored` after. It writes
+ * Terraform prints `apply_start` before it touches a resource, and `apply_complete` or `apply_errored` after. It writes
  * the state later still: a resource that it made and did not note would be made again by the next plan.
  */
 export function unknownAfter(

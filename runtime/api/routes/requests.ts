@@ -254,10 +254,11 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
       kind: text(),
       teams: array(text()),
       roles: array(object({ path: text(), role: text() })),
-      elsewhere: text('the role that a key like theirs has at paths in no Namespace'),
+      elsewhere: text('the role that a key like theirs has at paths in no Namespace, or none'),
     },
     {
       unless: text('why they may not change what `about` names'),
+      strictAccess: { ...boolean, description: 'paths in no Namespace are for operators only' },
       warning: text('what they should know of their rights'),
     },
   )

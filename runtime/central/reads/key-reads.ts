@@ -18,6 +18,7 @@ import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address
 import type { WhoView } from '../../control/request-views.ts'
 import { rolesOf } from '../../governance/reader.ts'
 import { pageOf } from './page-of.ts'
+import { isStrict } from '../../governance/access.ts'
 
 /** API keys: the principal of each, and which there are. Never a key itself. */
 export function createKeyReads(
@@ -150,7 +151,7 @@ export function whoView(
   view: StateView,
   { principal, scopes }: Pick<Caller, 'principal' | 'scopes'>,
 ): WhoView {
-  const { teams } = personOf(view, principal)
+  const { teams, isOperator } = personOf(view, principal)
   const isReader = !scopes.includes('admin')
   const warning =
     kindOf(principal as Address) === 'person' ? warningFor(view, restOf(principal as Address)) : undefined
@@ -159,7 +160,8 @@ export function whoView(
     kind: kindOf(principal as Address),
     teams: [...teams].filter(team => team !== EVERYONE).sort(),
     roles: rolesOf(view, principal, isReader),
-    elsewhere: isReader ? 'viewer' : 'admin',
+    elsewhere: isStrict(view) && !isOperator ? 'none' : isReader ? 'viewer' : 'admin',
+    ...(isStrict(view) && { strictAccess: true }),
     ...(warning === undefined ? {} : { warning }),
   }
 }

@@ -39,7 +39,7 @@ export function documentsOf(
   if (documents.some(one => one.kind === 'Plain' && !['check', 'offer'].includes(one.of)))
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      'a request holds ConfigSets, Groups, Policies, Checks and Offers: apply the rest by itself',
+      'a request holds ConfigSets, Groups, Policies, Checks and Offers: apply other kinds directly',
     )
   refuseUndeclaredChecks(preparation.view, documents)
   return [...changes.map(change => editedSet(preparation, change)), ...documents]

@@ -6,6 +6,7 @@ import { apiKeyColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
 import { teach } from '../verb.ts'
+import type { WhoView } from '../../control/request-views.ts'
 
 interface CreateOptions {
   readonly readOnly?: boolean
@@ -139,7 +140,14 @@ function declareCreate(key: Command): void {
         .client()
         .get<{ items: unknown[] }>('/api/v1/namespaces', { limit: '1' })
         .catch(() => undefined)
-      const much = namespaces?.items.length === 0 ? 'everything' : 'what namespaces allow its teams'
+      const who = await session
+        .client()
+        .get<WhoView>('/api/v1/whoami')
+        .catch(() => undefined)
+      const much =
+        namespaces?.items.length === 0 && who?.strictAccess !== true
+          ? 'everything'
+          : 'what namespaces allow its teams'
       const what = created.readOnly ? `may read ${much} and change nothing` : `may do ${much}`
       const end = created.expiresAt === undefined ? 'it is revoked' : created.expiresAt
       session.io.note(`key/${name} ${what} until ${end}; the key is not shown again`)

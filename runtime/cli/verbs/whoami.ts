@@ -12,12 +12,12 @@ export function declareWhoAmI(program: Command): void {
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const data = await session.client().get<WhoView>('/api/v1/whoami')
-      const { kind, name, teams, roles, elsewhere, warning } = data
+      const { kind, name, teams, roles, warning } = data
       const who = `${kind}/${name}${teams.length === 0 ? '' : `, of ${teams.join(', ')}`}\n`
       await session.print({
         data,
         names: [`${kind}/${name}`],
-        text: isWide => `${who}${renderTable(roles, ROLE_COLUMNS, isWide)}${openText(elsewhere)}`,
+        text: isWide => `${who}${renderTable(roles, ROLE_COLUMNS, isWide)}${openText(data)}`,
       })
       if (warning !== undefined) session.io.note(warning)
     })
@@ -31,7 +31,8 @@ export function declareWhoAmI(program: Command): void {
 }
 
 /** A list of roles alone would look as if all other paths were closed. */
-function openText(elsewhere: string): string {
+function openText({ elsewhere, strictAccess }: WhoView): string {
+  if (strictAccess === true) return 'strict access is on: paths in no Namespace are for operators only\n'
   const may = elsewhere === 'viewer' ? 'read them' : 'read and change them'
   return `paths in no Namespace are open to every key: you may ${may}\n`
 }

@@ -34,7 +34,7 @@ export const revealRoute: Route = (_, input) => {
   return { audit, instructions: [], reply: null }
 }
 
-/** Somebody reads a deployment's engine state. No actor changes: the record exists for the audit. */
+/** A caller reads a deployment's engine state. No actor changes: the record exists for the audit. */
 export const pullStateRoute: Route = (view, input) => {
   const { path } = input.body as { readonly path: string }
   const audit = { action: 'deployment.pull-state', resource: addressNamed('deployment', path), detail: {} }

@@ -21,7 +21,7 @@ function checkOwner(view: StateView, person: Person, address: Address, unowned: 
   return owner === undefined ? unowned() : checkPaths(view, person, [owner])
 }
 
-/** Nobody hands a document to a Namespace in which they do not publish. */
+/** Only a publisher of a Namespace can make it the owner of a document. */
 export function checkNewOwner(view: StateView, person: Person, owner: string | undefined): Refused {
   return owner === undefined ? undefined : checkPaths(view, person, [owner])
 }
@@ -43,7 +43,7 @@ export function checkPolicyDeletion(
   return hasOwnership(view) ? checkPolicyOwner(view, person, policy) : undefined
 }
 
-/** Without an owner, a policy belongs to the groups and offers that it steers. An unused one belongs to its author. */
+/** Without an owner, a policy belongs to the groups and offers that use it. An unused one belongs to its author. */
 function checkPolicyOwner(view: StateView, person: Person, name: string): Refused {
   return checkOwner(view, person, policyAddress(name), () => {
     const { groups, offers } = usersOfPolicies(view, [name])
@@ -86,7 +86,7 @@ export function checkCheckOrOffer(
 
 /**
  * A Source reads files of central, and acts as an admin of its owner. So those admins may delete it and change its
- * branch and interval, but nothing that says where it reads.
+ * branch and interval, but not its location.
  */
 export function ownsSourceChange(
   view: StateView,

@@ -3853,7 +3853,7 @@ type GetSignInAnswer struct {
 
 // GetWhoamiAnswer defines model for GetWhoamiAnswer.
 type GetWhoamiAnswer struct {
-	// Elsewhere the role that a key like theirs has at paths in no Namespace
+	// Elsewhere the role that a key like theirs has at paths in no Namespace, or none
 	Elsewhere string `json:"elsewhere"`
 	Kind      string `json:"kind"`
 	Name      string `json:"name"`
@@ -3861,7 +3861,10 @@ type GetWhoamiAnswer struct {
 		Path string `json:"path"`
 		Role string `json:"role"`
 	} `json:"roles"`
-	Teams []string `json:"teams"`
+
+	// StrictAccess paths in no Namespace are for operators only
+	StrictAccess *bool    `json:"strictAccess,omitempty"`
+	Teams        []string `json:"teams"`
 
 	// Unless why they may not change what `about` names
 	Unless *string `json:"unless,omitempty"`
