@@ -111,9 +111,10 @@ export function missingOutputs(
 
 /** An engine that cannot predict its outputs reveals a missing one after the apply. The next plan then names it. */
 function withdrawnBy(view: StateView, stack: StackContext, order: Order, { outputNames }: PlanResult) {
+  const missing = stack.touched?.inputs === order.inputs ? stack.missingOutputs : undefined
   const names =
     outputNames?.map(name => `${order.spec.prefix ?? ''}${name}`) ??
-    stack.outputs.keys.filter(key => !stack.missingOutputs?.includes(key))
+    stack.outputs.keys.filter(key => !missing?.includes(key))
   return missingOutputs(view, stack, order, names)
 }
 
