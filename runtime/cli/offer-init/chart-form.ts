@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { LineCounter, parseDocument } from 'yaml'
+import { LineCounter, parseDocument, type ScalarTag } from 'yaml'
 import type { Schema } from '../../manifest/json-schema.ts'
 import { VALUE_DEPTH_MAX } from '../../manifest/manifest-bounds.ts'
 import { isSchema } from '../../manifest/schema-parts.ts'
@@ -12,6 +12,11 @@ import { isSmallEnough } from './form-size.ts'
 const DEPTHS = [22, 14, 10, 8, 6, 4, 2]
 /** Maps whose keys in `values.yaml` are examples, not a complete list. */
 const FREE_FORM = /(annotations|labels|selector|resources|securityContext|env|envVars)$/i
+/** Helm reads `0o755` as a number. A binary value gets no type and no default. */
+const HELM_TAGS: readonly ScalarTag[] = [
+  { tag: 'tag:yaml.org,2002:int', default: true, test: /^0o[0-7]+$/, resolve: text => Number(text) },
+  { tag: 'tag:yaml.org,2002:binary', resolve: () => null },
+]
 
 /** Derives a form from a chart's `values.schema.json`, or else from its `values.yaml`. */
 export function chartForm(folder: string): DerivedForm {
@@ -52,10 +57,12 @@ function readYamlMap(file: string): Schema {
   const lineCounter = new LineCounter()
   const document = parseDocument(readModuleFile(file), {
     schema: 'yaml-1.1',
-    customTags: tags =>
-      tags.filter(
-        tag => typeof tag === 'string' || (tag.format !== 'TIME' && !tag.tag.endsWith(':timestamp')),
+    customTags: tags => [
+      ...tags.filter(
+        tag => typeof tag === 'string' || (tag.format !== 'TIME' && !/:(timestamp|binary)$/.test(tag.tag)),
       ),
+      ...HELM_TAGS,
+    ],
     uniqueKeys: false,
     logLevel: 'error',
     lineCounter,

@@ -123,7 +123,9 @@ export class ChartSchema {
       return { name, field, at: { ...place, path: pathOf(place, name), value } }
     })
     const kept = listed.filter(({ name, field, at }) => !this.#isSecret(name, field, at))
-    const properties = new Map(kept.map(({ name, field, at }) => [name, this.#convert(field, at)]))
+    const properties = new Map(
+      kept.map(({ name, field, at }) => [name, this.#convert(field === true ? {} : field, at)]),
+    )
     const isNeeded = (name: string): boolean => {
       const [field, value] = [properties.get(name), Object.hasOwn(values, name) ? values[name] : undefined]
       const isSupplied = value !== undefined && (isSchema(value) || !isSchema(field) || fits(field, value))

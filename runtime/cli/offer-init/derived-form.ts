@@ -62,11 +62,13 @@ export function fits(
   return misfitsOf({ properties: { value: schema } }, { value: value as null }, {}).length === 0
 }
 
-/** False for numbers that lost digits when they were parsed, and for objects that central reads as a reference. */
+/** False for numbers that lost digits, and for objects that central reads as a reference or as a password field. */
 export function isPortable(value: unknown): boolean {
   if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER
   if (typeof value === 'string') return value.isWellFormed()
   if (typeof value !== 'object' || value === null) return true
+  const { format, writeOnly } = value as Schema
+  if (format === 'password' || writeOnly === true) return false
   return !Object.hasOwn(value, OUTPUT_KEY) && Object.values(value).every(isPortable)
 }
 

@@ -58,6 +58,7 @@ variable "zone" {
   default = null
 }
 variable "huge" { default = 12345678901234567890 }
+variable "marked" { default = { format = "password" } }
 variable "computed" { default = 1 + 2 }
 variable "konor_path" {}
 variable "password" {
@@ -73,6 +74,7 @@ test('a form has the types, defaults and descriptions of the variables, and no s
     properties: {
       computed: {},
       huge: {},
+      marked: {},
       name: { description: 'The name, in ${two} lines.', type: 'string' },
       server: {
         type: 'object',
@@ -120,6 +122,7 @@ test('a chart schema of an older draft becomes a form for what values.yaml leave
       pair: { items: [{ type: 'string', nullable: true }], additionalItems: false },
       tls: { dependencies: { cert: ['key'] } },
       adminPassword: { type: 'string' },
+      writeOnly: true,
       auth: { properties: { pin: { $ref: '#pin' } } },
       tree: { $ref: '#/definitions/tree' },
       probe: { $ref: 'https://example.org/probe.json' },
@@ -137,6 +140,7 @@ test('a chart schema of an older draft becomes a form for what values.yaml leave
       host: { description: 'Where.', type: 'string' },
       pair: { prefixItems: [{ type: ['string', 'null'] }], items: false },
       tls: { dependentRequired: { cert: ['key'] } },
+      writeOnly: {},
       auth: { additionalProperties: false },
       tree: { properties: { child: { additionalProperties: true } } },
       probe: { additionalProperties: true },
@@ -162,7 +166,10 @@ test('a form accepts a partial order that Helm accepts after merging values.yaml
 test('a chart without a schema gets a form from values.yaml, read as Helm reads it', async t => {
   const values =
     'tls: yes\nday: 2024-01-01\nimage: &i { tag: "1" }\ncopy: { <<: *i }\nlabels: { a: b }\napiKey:\n'
-  const { form } = await derived(t, { ...CHART, 'values.yaml': values })
+  const { form } = await derived(t, {
+    ...CHART,
+    'values.yaml': `${values}mode: 0o755\nblob: !!binary aGk=\n`,
+  })
   const image = { type: 'object', properties: { tag: { type: 'string', default: '1' } } }
   t.deepEqual(form['properties'], {
     tls: { type: 'boolean', default: true },
@@ -170,6 +177,8 @@ test('a chart without a schema gets a form from values.yaml, read as Helm reads 
     image,
     copy: image,
     labels: { type: 'object' },
+    mode: { type: 'number', default: 0o755 },
+    blob: {},
   })
 })
 
