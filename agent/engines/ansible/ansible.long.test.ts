@@ -27,7 +27,10 @@ withAnsible('what people order stays text, and steers no connection', async t =>
   const values = {
     note: '{{ 6 * 7 }} {% if x %} "quoted" \\ \n\u0085 é 🎻',
     ansible_connection: 'another',
-    nested: { '{{ 1 + 1 }}': ['{{ 2 + 2 }}', '007', 'yes', 1e-7, 3, true, null], __ansible_vault: 'x' },
+    nested: {
+      '{{ 1 + 1 }}': ['{{ 2 + 2 }}', '007', 'yes', '1.10', '', '~', '7\n', '2026-01-01', 1e-7, 3, true, null],
+      __ansible_vault: 'x',
+    },
   }
   await plan(values)
   const { result } = await apply()
@@ -93,6 +96,6 @@ class ActionModule(ActionBase):
         raise AnsibleConnectionFailure('no route')
 `,
   })
-  t.regex(failureOf(await away.plan()), /here: visit: the host cannot be reached: no route/)
+  t.regex(failureOf(await away.plan()), /here: visit: the host cannot be reached: .*no route/)
   t.regex(failureOf(await withTasks(t, '- no_such_module: {}').plan()), /no_such_module.*apply\.yml/)
 })

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -15,7 +15,7 @@ import {
 } from '../engine.ts'
 import { CALLBACK } from './callback.ts'
 import { plainVariables } from './plain-variables.ts'
-import { allSaid, diagnosticsIn, logLineOf, openTasks, planIn } from './read-run.ts'
+import { allSaid, diagnosticsIn, logLineOf, openTasks, planIn, warningsIn } from './read-run.ts'
 
 /** From here on a shell says that a signal ended the program. */
 const SIGNALLED = 128
@@ -31,6 +31,8 @@ const STEADY = {
   ANSIBLE_DIFF_ALWAYS: '0',
   ANSIBLE_RETRY_FILES_ENABLED: '0',
   ANSIBLE_ENABLE_TASK_DEBUGGER: '0',
+  // Results have the module's arguments with their aliases resolved. This is off by default since ansible-core 2.21.
+  ANSIBLE_INJECT_INVOCATION: '1',
 }
 
 /**
@@ -43,7 +45,7 @@ scratch=$1; shift
 KONOR_LOSSES=$scratch/losses-now KONOR_RESULT=$scratch/result "$@" --check >"$scratch/check" 2>&1 ||
   { grep -Ev '^[{]"is":"(begun|ok|skipped|changed|unchecked|words)' "$scratch/check"; exit 1; }
 if grep -vxFf "$scratch/losses" "$scratch/losses-now" >"$scratch/unseen"; then
-  echo "ERROR! nothing was done, since it would now destroy or replace what its plan did not name: $(cat "$scratch/unseen")"
+  echo "ERROR! nothing was done, since it may now destroy or replace what its plan did not name: $(cat "$scratch/unseen")"
   exit 1
 fi
 [ ! -e "$KONOR_RESULT" ] || mv "$scratch/under-way" "$KONOR_RESULT" || exit 1
@@ -54,7 +56,11 @@ exec "$@"
 interface Result {
   /** The digest of the module and the values. */
   readonly order: string
+  /** The fingerprints of the tasks that could not be checked, and were approved. */
+  readonly approved?: readonly string[]
   readonly outputs: Readonly<Record<string, Output>>
+  /** The check did not run a task that may set an output. */
+  readonly mayLackOutputs?: true
 }
 
 export const ansibleOn: EngineMaker = ({ need }) => ansibleEngine(need('ansible-playbook'))
@@ -99,7 +105,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   await mkdir(join(module, 'callback_plugins'), { recursive: true })
   await writeFile(join(module, 'callback_plugins', 'konor.py'), CALLBACK)
   await writeFile(join(scratch, 'variables.yml'), plainVariables(place))
-  await writeFile(join(scratch, 'order'), order)
+  await writeFile(join(scratch, 'order.json'), JSON.stringify({ order }))
   await writeFile(join(scratch, 'losses'), '')
   const run = playing(file, place, isDestroy, join(scratch, 'result'))
   const { code, stdout, stderr } = await place.run({
@@ -111,16 +117,25 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   const checked = await resultIn(join(scratch, 'result'))
   if (code !== 0 || checked === undefined) throw new EngineFailure(diagnosticsIn(module, lines, code))
   const applied = await resultIn(place.stateFile)
-  await writeFile(join(scratch, 'under-way'), JSON.stringify({ ...applied, order: '' }), { mode: 0o600 })
   const isAsApplied = !isDestroy && applied?.order === order
   const action = isDestroy ? 'destroy' : applied === undefined ? 'add' : 'change'
-  const { changes, text } = planIn(lines, { action, isAsApplied })
+  const { changes, notes, risks, ...shown } = planIn(lines, {
+    action,
+    isAsApplied,
+    approved: applied?.approved ?? [],
+  })
+  // These files reach the state only through the apply, which runs after the approval.
+  await writeFile(join(scratch, 'order.json'), JSON.stringify({ order, approved: risks }))
+  const underWay = { ...applied, order: '', approved: risks }
+  await writeFile(join(scratch, 'under-way'), JSON.stringify(underWay), { mode: 0o600 })
+  const after = shown.isEmpty ? applied : checked
   // A destroy goes through the gate even where its check finds nothing.
   const whole = { address: basename(path), action: 'destroy', why: 'its check found nothing to do' } as const
   return {
     changes: isDestroy && changes.length === 0 ? [whole] : changes,
-    isEmpty: isAsApplied && changes.length === 0,
-    text,
+    ...shown,
+    notes: [...notes, ...warningsIn(module, stderr)],
+    ...(!isDestroy && after?.mayLackOutputs !== true && { outputNames: Object.keys(after?.outputs ?? {}) }),
     secrets: secretsIn(checked),
     makesSecrets: true,
   }
@@ -137,7 +152,7 @@ function playing(file: string, { module, scratch }: Workplace, isDestroy: boolea
     ...STEADY,
     ...(inventories.length > 0 && { ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: '1' }),
     ANSIBLE_LOCAL_TEMP: join(scratch, 'tmp'),
-    KONOR_ORDER: readFileSync(join(scratch, 'order'), 'utf8'),
+    KONOR_ORDER: join(scratch, 'order.json'),
     KONOR_LOSSES: '/dev/null',
     KONOR_RESULT: result,
   }

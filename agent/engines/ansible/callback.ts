@@ -1,4 +1,5 @@
 import { jsonIn } from '../engine.ts'
+import { TASK_RULES } from './task-rules.ts'
 
 /** One task on one host. */
 export interface TaskSeen {
@@ -8,15 +9,28 @@ export interface TaskSeen {
   readonly id: string
 }
 
+/** Why the check cannot tell whether a task destroys something. */
+export interface Risk {
+  readonly reason: string
+  /** Identifies the task between orders. A risk without a fingerprint needs approval in every order. */
+  readonly fingerprint?: string
+}
+
+/** A task that the apply will run, or may run. */
+export interface PlannedTask extends TaskSeen {
+  /** `unchecked`: check mode could not tell whether the task changes anything. */
+  readonly is: 'changed' | 'unchecked'
+  readonly loss: 'replace' | 'destroy' | null
+  readonly why: string | null
+  readonly risk?: Risk | null
+  /** The error with which the task failed in check mode, after a task whose effect it may need. */
+  readonly error?: string | null
+}
+
 /** A line of the callback below. */
 export type Said =
   | ({ readonly is: 'begun' | 'ok' | 'skipped' } & TaskSeen)
-  | ({
-      /** `unchecked`: check mode has left it out, and the apply will run it. */
-      readonly is: 'changed' | 'unchecked'
-      readonly loss: 'replace' | 'destroy' | null
-      readonly why: string | null
-    } & TaskSeen)
+  | PlannedTask
   /** A task's own words: a diff, or the message of `debug`. */
   | { readonly is: 'words'; readonly text: string }
   | ({
@@ -36,18 +50,24 @@ export function saidIn(line: string): Said | undefined {
  * The callback plugin through which Ansible reports: ansible-core has no output for programs. It is a text here, so
  * that the single file has it. Ansible gives it the results of a task with `no_log` already emptied.
  *
- * It appends the address of each loss to the file `KONOR_LOSSES`. After a run without a failure it writes the outputs
- * to the file `KONOR_RESULT`, with `KONOR_ORDER`; those never go through its standard output.
+ * It appends the address of each loss and each risk to the file `KONOR_LOSSES`. After a run without a failure it writes
+ * the outputs to the file `KONOR_RESULT`, with the fields of the JSON file `KONOR_ORDER`. Outputs never go through its
+ * standard output.
  */
 export const CALLBACK = String.raw`
-import functools, json, os, re, sys
+import functools, hashlib, json, os, re, shlex, sys
+from ansible import context
 from ansible.executor.stats import AggregateStats
 from ansible.parsing.ajson import AnsibleJSONEncoder
 from ansible.plugins.callback import CallbackBase
 
-COMMANDS = ('command', 'shell', 'raw', 'script')
-HARMLESS = ('assert', 'debug', 'fail', 'gather_facts', 'set_fact', 'set_stats', 'setup', 'slurp', 'stat')
+${TASK_RULES}
+
 HIDDEN = 'the task has no_log, so its words are hidden'
+
+# Since ansible-core 2.19 each worker starts a session of its own, and its task would go on after a kill. A process
+# group serves Ansible as well, and stays in the session that the runner ends. Workers are forks of this process.
+os.setsid = os.setpgrp
 
 
 def guarded(method):
@@ -61,10 +81,6 @@ def guarded(method):
     return call
 
 
-def module_of(task):
-    return task.action.split('.')[-1]
-
-
 def seen(host, task):
     return dict(address='%s: %s' % (host.get_name(), task.get_name()), id=host.get_name() + task._uuid)
 
@@ -76,21 +92,44 @@ def parts_of(result):
     return [turn for turn in turns if isinstance(turn, dict)] if is_loop else [result._result]
 
 
-def is_unchecked(task, part, is_skipped):
-    if not task.check_mode or not (is_skipped or part.get('skipped')):
-        return False
+def skip_gap_of(task, part):
+    """Why check mode skipped a task that the apply will run. None if the apply will skip it too."""
+    if not task.check_mode:
+        return None
+    has_mode_condition = 'ansible_check_mode' in str(task.when) and 'msg' not in part
     if 'censored' in part:
-        return not task.when or module_of(task) in COMMANDS
-    if 'skip_reason' in part:
-        return 'ansible_check_mode' in str(task.when)
-    return module_of(task) == 'raw' or bool(re.search('check.mode', str(part.get('msg')), re.I))
+        is_unsupported = not task.when or module_of(task) in COMMANDS
+    elif 'skip_reason' in part or 'skipped_reason' in part:
+        is_unsupported = False
+    else:
+        is_unsupported = module_of(task) == 'raw' or re.search('check.mode', str(part.get('msg')), re.I)
+    return 'unsupported' if is_unsupported else 'condition' if has_mode_condition else None
 
 
-def loss_of(task, parts):
-    tagged = [loss for loss in ('destroy', 'replace') if 'konor_' + loss in task.tags]
-    given = [part.get('invocation', {}).get('module_args', {}) for part in parts if part.get('changed')]
-    is_removal = any(args.get('state') == 'absent' for args in given + [task.args])
-    return tagged[0] if tagged else 'destroy' if is_removal else None
+def hides_change(task, args, part):
+    """Whether changed_when may have hidden a command or a removal that the apply will run."""
+    if part.get('changed') or not task.check_mode or not as_list(task.changed_when):
+        return False
+    if module_of(task) in COMMANDS:
+        return 'censored' in part or 'would have run' in str(part.get('msg'))
+    is_already_absent = module_of(task) == 'file' and 'censored' not in part and not part.get('diff')
+    return bool(loss_of(task, [args])) and not is_already_absent
+
+
+def turn_of(result, status):
+    """One run of a module. The task of a loop item has that item's arguments, even with no_log."""
+    part = result._result
+    args = {**result._task.args, **part.get('invocation', {}).get('module_args', {})}
+    is_skipped = status == 'skipped' or part.get('skipped')
+    gap = 'failed' if status == 'failed' else skip_gap_of(result._task, part) if is_skipped else None
+    if status == 'ok' and not is_skipped and hides_change(result._task, args, part):
+        gap = 'unsupported'
+    return dict(args=args, gap=gap, is_changed=bool(part.get('changed')))
+
+
+def tasks_in(blocks):
+    for one in blocks:
+        yield from tasks_in(one.block) if hasattr(one, 'block') else [one]
 
 
 class CallbackModule(CallbackBase):
@@ -103,6 +142,16 @@ class CallbackModule(CallbackBase):
         self.has_failed = False
         self.play = None
         self.plain = AggregateStats()
+        self.is_check = bool(context.CLIARGS.get('check'))
+        # Tasks before rendering by UUID, and the finished items of running loops by task ID.
+        self.written = {}
+        self.turns = {}
+        # Whether the check has passed a task whose effect exists only after the apply.
+        self.has_pending_effect = False
+        # Patterns that match the variables whose values are known only during the apply.
+        self.unknown_variables = set()
+        self.unchecked_modules = set()
+        self.planned_handlers = set()
 
     def say(self, what, **fields):
         sys.stdout.write(json.dumps({'is': what, **fields}, separators=(',', ':'), default=str) + '\n')
@@ -119,35 +168,110 @@ class CallbackModule(CallbackBase):
         detail = part.get('stderr') or part.get('module_stderr') or part.get('stdout') or ''
         return dict(seen(result._host, result._task), summary=summary, detail=str(detail), at=result._task.get_path())
 
-    def ended(self, result, is_skipped):
-        task, parts = result._task, parts_of(result)
-        about = seen(result._host, task)
-        is_changed = result._result.get('changed')
-        is_left_out = any(is_unchecked(task, part, is_skipped) for part in parts)
-        if not is_changed and (not is_left_out or module_of(task) in HARMLESS):
-            return self.say('skipped' if is_skipped else 'ok', **about)
-        loss = loss_of(task, parts)
-        self.say('changed' if is_changed else 'unchecked', loss=loss, why=task.vars.get('konor_why'), **about)
-        if loss:
+    def uses_unknown(self, task):
+        text = str([task.args, task.when, task.loop, task.vars])
+        return any(re.search(pattern, text) for pattern in self.unknown_variables)
+
+    def mark_unknown(self, names, suffix=r'\b'):
+        self.unknown_variables.update(r'(?<![\w/-])' + re.escape(str(name)) + suffix for name in names)
+
+    def gap_of(self, written, turns, status):
+        """Why the result of the check says nothing about the apply. None if it does."""
+        gaps = [turn['gap'] for turn in turns if turn['gap'] and (turn['gap'] != 'failed' or self.has_pending_effect)]
+        if gaps:
+            return 'failed' if 'failed' in gaps else gaps[0]
+        is_included = module_of(written) in INCLUDES and status == 'ok'
+        return 'dependent' if not is_included and self.uses_unknown(written) else None
+
+    def ended(self, result, status):
+        host, task = result._host, result._task
+        about = seen(host, task)
+        written = self.written.get(task._uuid, task)
+        turns = self.turns.pop(about['id'], None) or [turn_of(result, status)]
+        is_changed = bool(result._result.get('changed'))
+        gap = self.gap_of(written, turns, status) if self.is_check else None
+        if self.is_check:
+            self.track(written, is_changed, gap)
+        if not is_changed and (not gap or gap != 'failed' and module_of(task) in HARMLESS):
+            return self.say('skipped' if status == 'skipped' else 'ok', **about)
+        acting = [turn for turn in turns if gap == 'dependent' or turn['gap'] or turn['is_changed']] or turns
+        error = self.trouble(result)['summary'] if gap == 'failed' else None
+        is_certain = is_changed and gap != 'dependent'
+        self.plan_task(host, written, [turn['args'] for turn in acting], gap, is_certain, about, error)
+        if gap and not is_changed:
+            self.plan_handlers(host, task)
+
+    def plan_handlers(self, host, task):
+        """Check mode runs no handler for a task that it did not see change."""
+        for handler in tasks_in(self.play.handlers):
+            about = seen(host, handler)
+            names = {handler.name, handler.get_name(), *as_list(handler.listen)}
+            is_notified = not names.isdisjoint(as_list(task.notify))
+            if is_notified and about['id'] not in self.planned_handlers:
+                self.planned_handlers.add(about['id'])
+                self.plan_task(host, handler, [handler.args], 'dependent', False, about, None)
+
+    def track(self, written, is_changed, gap):
+        module, registered = module_of(written), as_list(written.register)
+        if gap:
+            self.unchecked_modules.add(module)
+            self.mark_unknown([*registered, *(written.args if module == 'set_fact' else [])])
+        elif is_changed and module in COMMANDS and written.check_mode:
+            self.mark_unknown(registered, r'\W+(std|rc)')
+        if is_changed or gap and module not in HARMLESS:
+            self.has_pending_effect = True
+
+    def plan_task(self, host, written, all_args, gap, is_certain, about, error):
+        loss = loss_of(written, all_args)
+        risk = risk_of(host, written, all_args, gap) if self.is_check and not loss else None
+        why = written.vars.get('konor_why')
+        self.say('changed' if is_certain else 'unchecked', loss=loss, why=why, risk=risk, error=error, **about)
+        if loss or risk:
             with open(os.environ['KONOR_LOSSES'], 'a', encoding='utf-8') as losses:
-                losses.write(' '.join(about['address'].split()) + '\n')
+                losses.write(' '.join(about['address'].split()) + (' (%s)\n' % risk['reason'] if risk else '\n'))
+
+    def add_turn(self, result, status):
+        self.turns.setdefault(seen(result._host, result._task)['id'], []).append(turn_of(result, status))
 
     @guarded
     def v2_playbook_on_play_start(self, play):
-        self.play = play.get_name()
+        self.play = play
 
     @guarded
     def v2_playbook_on_no_hosts_matched(self):
-        self.fail('no hosts matched the play "%s"' % self.play)
+        name = self.play.get_name()
+        if self.unchecked_modules.isdisjoint(('add_host', 'group_by')):
+            return self.fail('no hosts matched the play "%s"' % name)
+        self.unchecked_modules.add('include')
+        risk = dict(reason='its hosts are known only during the apply')
+        self.say('unchecked', loss=None, why=None, risk=risk, address='play: ' + name, id=name)
 
     @guarded
     def v2_runner_on_start(self, host, task):
+        self.written[task._uuid] = task
+        # A task may fail only because check mode did not make an earlier change. The check goes on, so that the plan
+        # has the later tasks. Ansible starts the worker for the task after this call.
+        if self.has_pending_effect:
+            task.ignore_errors = True
         if module_of(task) not in HARMLESS:
             self.say('begun', **seen(host, task))
 
     @guarded
+    def v2_runner_item_on_ok(self, result):
+        self.add_turn(result, 'ok')
+
+    @guarded
+    def v2_runner_item_on_skipped(self, result):
+        self.add_turn(result, 'skipped')
+
+    @guarded
+    def v2_runner_item_on_failed(self, result):
+        self.add_turn(result, 'failed')
+
+    @guarded
     def v2_runner_on_ok(self, result):
-        self.ended(result, False)
+        self.ended(result, 'ok')
+        self._handle_warnings(result._result)
         for part in parts_of(result):
             if 'censored' in part or part.get('skipped'):
                 continue
@@ -163,14 +287,15 @@ class CallbackModule(CallbackBase):
 
     @guarded
     def v2_runner_on_skipped(self, result):
-        self.ended(result, True)
+        self.ended(result, 'skipped')
 
     @guarded
     def v2_runner_on_failed(self, result, ignore_errors=False):
         # A rescue may follow, so only the sums at the end tell whether the run has failed.
         if ignore_errors:
-            self.ended(result, False)
+            self.ended(result, 'failed')
         else:
+            self.turns.pop(seen(result._host, result._task)['id'], None)
             self.say('failed', **self.trouble(result))
 
     @guarded
@@ -186,9 +311,12 @@ class CallbackModule(CallbackBase):
             name: dict(value=value, isSensitive=name not in plain or plain[name] != value)
             for name, value in stats.custom.get('_run', {}).items()
         }
+        with open(os.environ['KONOR_ORDER']) as file:
+            kept = dict(json.load(file), outputs=outputs)
+        if not self.unchecked_modules.isdisjoint(INCLUDES + ('set_stats',)):
+            kept['mayLackOutputs'] = True
         target = os.environ['KONOR_RESULT']
         with open(os.open(target + '.new', os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), 'w') as file:
-            kept = dict(order=os.environ['KONOR_ORDER'], outputs=outputs)
             file.write(json.dumps(kept, cls=AnsibleJSONEncoder, vault_to_text=True))
             file.flush()
             os.fsync(file.fileno())

@@ -40,6 +40,7 @@ export const ANSIBLE_MODULE: TestModule = {
   command: rm {{ W }}/tampered
   args: { removes: "{{ W }}/tampered" }
   when: (W + '/tampered') is exists
+  tags: [konor_safe]
 - set_stats: { data: { host: "{{ size }}.db.example" } }
 - set_stats: { data: { password: ${PASSWORD} } }
   no_log: true`),

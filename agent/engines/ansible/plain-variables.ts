@@ -2,8 +2,14 @@ import { basename } from 'node:path'
 import type { Workplace } from '../engine.ts'
 
 /**
+ * Since ansible-core 2.19, `!unsafe "007"` is a number and `!unsafe "no"` is false. Every text that YAML could read as
+ * another type matches this pattern. Such a text cannot be a part of a template's delimiters, so it needs no tag.
+ */
+const INERT = /^[\w\s.:+~<=!&*-]*$/
+
+/**
  * The order as extra variables, in YAML. Extra variables win over all others, so the form's fields stand below one
- * name: a field `ansible_host` steers no connection. Every text is `!unsafe`, which Ansible never takes for a template.
+ * name: a field `ansible_host` steers no connection. A text is `!unsafe`, which Ansible never takes for a template.
  */
 export function plainVariables({ path, values }: Pick<Workplace, 'path' | 'values'>): string {
   const variables = { konor_path: path, konor_name: basename(path), konor_with: values }
@@ -13,7 +19,8 @@ export function plainVariables({ path, values }: Pick<Workplace, 'path' | 'value
 }
 
 function plain(value: unknown): string {
-  if (typeof value === 'string') return `!unsafe "${value.replaceAll(/[^ !#-[\]-~]/gu, escaped)}"`
+  if (typeof value === 'string')
+    return `${INERT.test(value) ? '' : '!unsafe '}"${value.replaceAll(/[^ !#-[\]-~]/gu, escaped)}"`
   if (Array.isArray(value)) return `[${value.map(plain).join(', ')}]`
   if (typeof value === 'object' && value !== null) {
     const fields = Object.entries(value).map(([name, inner]) => `? ${plain(name)} : ${plain(inner)}`)

@@ -1,7 +1,12 @@
 import { relative } from 'node:path'
-import type { ChangeAction, Diagnostic, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type {
+  ChangeAction,
+  Diagnostic,
+  PlanNote,
+  ResourceChange,
+} from '../../../actors/vocabulary/engine-plan.ts'
 import { type EnginePlan, lastWords, type LogLine } from '../engine.ts'
-import { type Said, saidIn } from './callback.ts'
+import { type PlannedTask, type Said, saidIn } from './callback.ts'
 
 const UNCHECKED = 'check mode cannot tell what it does'
 const NO_SAVED_PLAN =
@@ -13,32 +18,67 @@ export interface Checked {
   readonly action: Exclude<ChangeAction, 'replace'>
   /** Just this playbook with these values was the last to be applied. */
   readonly isAsApplied: boolean
+  /** The fingerprints of the risks that the last apply had. They need no second approval. */
+  readonly approved: readonly string[]
+}
+
+export interface CheckedPlan extends Required<Pick<EnginePlan, 'changes' | 'text' | 'notes' | 'isEmpty'>> {
+  /** The fingerprints of the risks in this plan. */
+  readonly risks: readonly string[]
 }
 
 /**
- * A task that check mode leaves out counts as a change of a new order. Of an order that is applied it is only named,
- * or each playbook with a command would always have drifted; a loss always counts, since the gate must see it.
+ * An unchecked task alone is no reason to apply an order again, or every playbook with a command would always have
+ * drifted. It counts as a change in a new order. An unchecked loss counts whenever the playbook will run.
  */
-export function planIn(
-  lines: readonly string[],
-  { action, isAsApplied }: Checked,
-): Pick<EnginePlan, 'changes' | 'text'> {
+export function planIn(lines: readonly string[], { action, isAsApplied, approved }: Checked): CheckedPlan {
+  const all = allSaid(lines)
+  const isEmpty = isAsApplied && !all.some(({ is }) => is === 'changed')
   const changes: ResourceChange[] = []
   const text: string[] = []
-  for (const said of allSaid(lines)) {
+  const tasks: PlannedTask[] = []
+  for (const said of all) {
     if (said.is === 'words' && said.text.trim() !== '')
       text.push(said.text.trimEnd().replaceAll(/^/gm, '    '))
     if (said.is !== 'changed' && said.is !== 'unchecked') continue
+    tasks.push(said)
     const why = [said.why, said.is === 'unchecked' && UNCHECKED].filter(Boolean).join('; ')
     const change = { address: said.address, action: said.loss ?? action, ...(why && { why }) }
-    const counts = said.is === 'changed' || said.loss !== null || !isAsApplied
+    const counts = said.is === 'changed' || !isAsApplied || (said.loss !== null && !isEmpty)
     if (counts) changes.push(change)
     text.push(`${counts ? change.action : 'not checked:'} ${said.address}${why && ` (${why})`}`)
   }
+  // A destroy waits for approval as a whole.
+  const needsApproval = ({ risk }: PlannedTask): boolean =>
+    !isEmpty && action !== 'destroy' && !!risk && !approved.includes(risk.fingerprint ?? '')
   return {
     changes,
-    text: [...text, ...(changes.length > 0 || !isAsApplied ? [NO_SAVED_PLAN] : [])].join('\n'),
+    isEmpty,
+    text: [...text, ...(isEmpty ? [] : [NO_SAVED_PLAN])].join('\n'),
+    notes: tasks.flatMap(task => noteOf(task, needsApproval(task)) ?? []),
+    risks: [...new Set(tasks.flatMap(({ risk }) => risk?.fingerprint ?? []))],
   }
+}
+
+function noteOf({ address, risk, error }: PlannedTask, needsApproval: boolean): PlanNote | undefined {
+  if (!needsApproval && !error) return undefined
+  const text = error
+    ? `The task "${address}" could not be checked, and may depend on an earlier task: ${oneLine(error)}`
+    : `The task "${address}" may destroy something: ${risk?.reason}.`
+  return { kind: 'warning', text, address, ...(needsApproval && { needsApproval }) }
+}
+
+/** Ansible wraps a warning over several lines. The source lines that it quotes after one may hold a secret. */
+export function warningsIn(module: string, stderr: string): readonly PlanNote[] {
+  const found = stderr.matchAll(/^\[(?:DEPRECATION )?WARNING\]: ?(.*(?:\n(?!\[[A-Z ]+\]:|Origin: ).+)*)/gm)
+  const texts = [...found].map(([, text = '']) =>
+    oneLine(text.replaceAll(`${module}/`, '')).replace(/ ?Deprecation warnings can be disabled .*/, ''),
+  )
+  return [...new Set(texts)].filter(Boolean).map(text => ({ kind: 'warning', text }))
+}
+
+function oneLine(text: string): string {
+  return text.replaceAll(/\s+/g, ' ').trim()
 }
 
 export function logLineOf(line: string): LogLine | undefined {

@@ -1,0 +1,143 @@
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { needSystemProgram } from '../../../simulations/kit/system-program.ts'
+import { testWithout } from '../../../simulations/kit/test-with.ts'
+import { failureOf, runnerOf } from '../conformance.ts'
+import { recordingPlans } from '../plans.test.kit.ts'
+import { ansibleEngine } from './ansible.ts'
+import { ANSIBLE_MODULE, playbook } from './module.test.kit.ts'
+
+const { path = '', missing } = await needSystemProgram('ansible-playbook')
+const withAnsible = missing === undefined ? test.serial : testWithout(missing)
+
+function start(t: ExecutionContext, text: string, files: Readonly<Record<string, string>> = {}) {
+  const { engine, ...plans } = recordingPlans(ansibleEngine(path))
+  const runner = runnerOf(t, ANSIBLE_MODULE, engine, { 'db/apply.yml': text, ...files })
+  const losses = (): readonly string[] =>
+    plans.lastPlan().changes.flatMap(({ action, address }) => (action === 'destroy' ? [address] : []))
+  return { ...runner, ...plans, losses }
+}
+
+withAnsible('a removal is found in a loop, and behind no_log, templates and changed_when', async t => {
+  const file = 'file: { path: "{{ W }}/{{ item.name }}", state: "{{ item.state }}" }'
+  const { plan, world, losses } = start(
+    t,
+    playbook(`- { name: loop, ${file}, loop: [{ name: a, state: absent }, { name: new, state: directory }] }
+- { name: hidden, ${file}, loop: [{ name: b, state: absent }, { name: new, state: directory }], no_log: true }
+- { name: gone already, ${file}, loop: [{ name: new2, state: directory }, { name: none, state: absent }] }
+- { name: whole, file: "{{ item }}", loop: [{ path: "{{ W }}/c", state: absent }] }
+- { name: single, file: { path: "{{ W }}/c", state: "{{ 'ab' + 'sent' }}" }, no_log: true }
+- { name: quiet, file: { path: "{{ W }}/c", state: absent }, changed_when: false }
+- { name: quiet and gone, file: { path: "{{ W }}/none", state: absent }, changed_when: false }
+- { name: request, uri: { url: "http://localhost/never-called", method: DELETE } }`),
+  )
+  for (const name of ['a', 'b', 'c']) mkdirSync(join(world.folder, name))
+  t.like(await plan(), { result: { is: 'planned' } })
+  t.deepEqual(
+    losses(),
+    ['loop', 'hidden', 'whole', 'single', 'quiet', 'request'].map(name => `here: ${name}`),
+  )
+})
+
+withAnsible('a command needs approval when it is new, and always when it looks like a deletion', async t => {
+  const text = playbook(`- { name: migrate, shell: "echo {{ note }} >>{{ W }}/effects" }
+- { name: script, script: job.sh }
+- { name: read, command: date, changed_when: false }
+- { name: make, command: "touch {{ W }}/made", args: { creates: "{{ W }}/made" } }
+- { name: tidy, shell: "rm -f {{ W }}/tmp", tags: [konor_safe] }
+- { name: wipe, shell: "{{ 'r' + 'm' }} -rf {{ W }}/data", when: note == 'c', changed_when: false }`)
+  const { plan, apply, held, lastPlan, files } = start(t, text, { 'db/job.sh': '#!/bin/sh\ntrue\n' })
+  await plan({ note: 'a' })
+  t.deepEqual(held(), ['here: migrate', 'here: script'])
+  await plan({ note: 'a' })
+  t.is(held().length, 2, 'a plan alone approves nothing')
+  t.like(await apply(), { result: { is: 'done' } })
+  await plan({ note: 'b' })
+  t.deepEqual(held(), [])
+  await plan({ note: 'b' }, { files: { ...files, 'db/job.sh': Buffer.from('#!/bin/sh\nfalse\n') } })
+  t.deepEqual(held(), ['here: script'])
+  await plan({ note: 'c' })
+  t.like(await apply(), { result: { is: 'done' } })
+  await plan({ note: 'c' })
+  t.like(lastPlan(), { isEmpty: true, changes: [] })
+  t.deepEqual(held(), [], 'a drift check is quiet')
+  await plan({ note: 'c', size: 'large' })
+  t.deepEqual(held(), ['here: wipe'])
+})
+
+withAnsible('a removal that depends on a command is a loss of a new order, and no drift', async t => {
+  const tasks = `- { name: ask, command: echo old, register: asked, notify: clean, tags: [konor_safe] }
+- set_fact: { is_old: "{{ asked.stdout == 'old' }}" }
+- { name: drop, file: { path: "{{ W }}/data", state: absent }, when: is_old | bool }
+- { name: later, file: { path: "{{ W }}/data", state: "{{ size }}" }, when: not ansible_check_mode }
+- { name: more, include_tasks: more.yml, when: not ansible_check_mode }
+- { name: note, copy: { dest: "{{ W }}/note", content: "is {{ asked.stdout }}" } }`
+  const handlers = '  handlers: [{ name: clean, file: { path: "{{ W }}/cache", state: absent } }]\n'
+  const { plan, apply, losses, held, lastPlan } = start(t, playbook(tasks) + handlers, {
+    'db/more.yml': '- ping:\n',
+  })
+  await plan({ size: 'absent' })
+  t.deepEqual(losses(), ['here: clean', 'here: drop'])
+  t.deepEqual(held(), ['here: later', 'here: more'])
+  t.is(lastPlan().outputNames, undefined)
+  t.like(await apply(), { result: { is: 'done' } })
+  await plan({ size: 'absent' })
+  t.deepEqual([lastPlan().isEmpty, lastPlan().changes, held()], [true, [], []])
+})
+
+withAnsible('a task that needs the effect of an earlier one is named, and the check goes on', async t => {
+  const { plan, apply, world, losses, held, lastPlan } = start(
+    t,
+    playbook(`- copy: { dest: "{{ W }}/{{ size }}.conf", content: "a=1\\n", force: false }
+- block:
+    - { name: edit, lineinfile: { path: "{{ W }}/{{ size }}.conf", line: b=2 } }
+    - { name: drop, file: { path: "{{ W }}/old", state: absent } }
+  rescue: [{ fail: { msg: rescued } }]
+- { name: read, slurp: { src: "{{ W }}/{{ size }}.conf" }, register: read }
+- set_stats: { data: { conf: "{{ read.content | b64decode }}" } }`),
+  )
+  mkdirSync(join(world.folder, 'old'))
+  t.like(await plan(), { result: { is: 'planned' } })
+  t.deepEqual([losses(), held()], [['here: drop'], ['here: edit', 'here: read', 'here: set_stats']])
+  t.regex(lastPlan().notes?.[0]?.text ?? '', /"here: edit" could not be checked.*does not exist/)
+  t.like(await apply(), { result: { is: 'done' } })
+  t.is(readFileSync(join(world.folder, 'small.conf'), 'utf8'), 'a=1\nb=2\n')
+  t.false(existsSync(join(world.folder, 'old')))
+  await plan()
+  t.like(lastPlan(), { isEmpty: true, outputNames: ['conf'] })
+  await plan({ size: 'large' })
+  t.deepEqual(held(), [])
+})
+
+withAnsible(
+  'a failure that no earlier task explains fails the plan, and every failure the apply',
+  async t => {
+    const edit = '- { name: edit, lineinfile: { path: "{{ W }}/none", line: b=2 } }'
+    t.regex(failureOf(await start(t, playbook(edit)).plan()), /here: edit: .*does not exist/)
+    const { plan, apply } = start(t, playbook(`- copy: { dest: "{{ W }}/other", content: a }\n${edit}`))
+    await plan()
+    t.regex(failureOf(await apply()), /here: edit: .*does not exist/)
+  },
+)
+
+withAnsible('a play on hosts that an unchecked task adds needs approval', async t => {
+  const first = playbook(`- { command: echo new, register: made, changed_when: false }
+- { add_host: { name: here, groups: made }, when: made.stdout == 'new' }`)
+  const { plan, apply, held } = start(t, first + playbook('- ping:', 'made'))
+  await plan()
+  t.deepEqual(held(), ['play: made'])
+  t.like(await apply(), { result: { is: 'done' } })
+})
+
+withAnsible('warnings of Ansible and of modules are notes that need no approval', async t => {
+  const { plan, held, lastPlan } = start(
+    t,
+    playbook('- { name: a, name: b, find: { paths: "{{ W }}/none" } }'),
+  )
+  await plan()
+  const texts = (lastPlan().notes ?? []).map(({ text }) => text)
+  t.is(texts.length, 2, texts.join('\n'))
+  t.regex(texts.join('\n'), /duplicate (dict|mapping) key.*\n.*none.* is not a directory/)
+  t.deepEqual(held(), [])
+})
