@@ -1,4 +1,9 @@
-import type { ChangeAction, Diagnostic, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type {
+  ChangeAction,
+  Diagnostic,
+  PlanNote,
+  ResourceChange,
+} from '../../../actors/vocabulary/engine-plan.ts'
 import { type EnginePlan, jsonIn, lastWords, type LogLine } from '../engine.ts'
 
 // The forms below are Pulumi's engine events, as far as they are read here. It masks the secrets in them.
@@ -14,7 +19,10 @@ interface Step {
 }
 
 interface StepState {
+  readonly urn?: string
   readonly custom?: boolean
+  readonly retainOnDelete?: boolean
+  readonly outputs?: Readonly<Record<string, unknown>> | null
   readonly inputs?: Readonly<Record<string, unknown>>
 }
 
@@ -32,10 +40,10 @@ export const SECRET_MARK = ['4dabf18193072939515e22adb298388d', '1b47061264138c4
 const UNKNOWN = '04da6b54-80e4-46f7-96ec-b56ff0331ba9'
 const VALUE_LENGTH_MAX = 200
 
-/** Null for a step that changes nothing, or that is a part of a `replace`. */
+/** Null for a step that changes nothing in the world, or that is a part of a `replace`. */
 const ACTIONS: Readonly<Record<string, ChangeAction | null>> = {
   create: 'add',
-  import: 'add',
+  import: null,
   update: 'change',
   replace: 'replace',
   delete: 'destroy',
@@ -62,8 +70,13 @@ export function isInWorld(urn: string, isCustom: boolean | undefined): boolean {
   return isCustom === true && !addressOf(urn).startsWith('pulumi:providers:')
 }
 
-export function planIn(lines: readonly string[]): Pick<EnginePlan, 'changes' | 'text'> {
-  const steps = eventsIn(lines).flatMap(event => event.resourcePreEvent?.metadata ?? [])
+export interface Previewed extends Pick<EnginePlan, 'changes' | 'text' | 'outputNames'> {
+  readonly notes: readonly PlanNote[]
+}
+
+export function planIn(lines: readonly string[]): Previewed {
+  const events = eventsIn(lines)
+  const steps = events.flatMap(event => event.resourcePreEvent?.metadata ?? [])
   const replaced = new Set(steps.filter(({ op }) => op === 'replace').map(({ urn }) => urn))
   const planned = steps
     .filter(({ op, urn }) => op !== 'delete-replaced' || !replaced.has(urn))
@@ -75,13 +88,55 @@ export function planIn(lines: readonly string[]): Pick<EnginePlan, 'changes' | '
     `${action} ${address}${why ? ` (${why})` : ''}`,
     ...fieldsOf(step, action),
   ])
-  return { changes: planned.map(({ change }) => change), text: text.join('\n') }
+  const outputs = events
+    .flatMap(event => event.resOutputsEvent?.metadata ?? [])
+    .findLast(({ op, urn }) => op !== 'refresh' && isStack(urn))?.new?.outputs
+  const notes = [...steps.flatMap(step => noteOf(step) ?? []), ...events.flatMap(one => warningOf(one) ?? [])]
+  return {
+    changes: planned.map(({ change }) => change),
+    text: text.join('\n'),
+    notes: [...new Map(notes.map(note => [note.text, note])).values()],
+    ...(outputs && { outputNames: Object.keys(outputs) }),
+  }
+}
+
+function isStack(urn: string): boolean {
+  return addressOf(urn).startsWith('pulumi:pulumi:Stack::')
+}
+
+function isForgotten({ op, old }: Step): boolean {
+  return op === 'delete' && old?.retainOnDelete === true
+}
+
+function noteOf(step: Step): PlanNote | undefined {
+  const { op, urn, old, new: wanted } = step
+  if (!isInWorld(urn, (wanted ?? old)?.custom)) return undefined
+  const address = addressOf(urn)
+  if (op === 'import' || op === 'import-replacement')
+    return { kind: 'import', address, text: `${address} exists already, and is imported into the state.` }
+  if (isForgotten(step))
+    return { kind: 'forget', address, text: `${address} leaves the state, and is not deleted.` }
+  const before = old?.urn && addressOf(old.urn)
+  return before && before !== address
+    ? { kind: 'move', address, text: `${before} is renamed to ${address} in the state.` }
+    : undefined
+}
+
+function warningOf({ diagnosticEvent: said }: EngineEvent): PlanNote | undefined {
+  if (said?.severity !== 'warning') return undefined
+  const message = said.message
+    .replaceAll(/\s+/g, ' ')
+    .replace(/^warning: /i, '')
+    .trim()
+  const address = said.urn && !isStack(said.urn) && addressOf(said.urn)
+  return { kind: 'warning', text: address ? `${address}: ${message}` : message, ...(address && { address }) }
 }
 
 function changeOf(step: Step): ResourceChange | undefined {
   // A step of a later version counts as a loss: a person looks at it then.
   const { [step.op]: action = 'destroy' } = ACTIONS
-  if (action === null || !isInWorld(step.urn, (step.new ?? step.old)?.custom)) return undefined
+  if (action === null || isForgotten(step) || !isInWorld(step.urn, (step.new ?? step.old)?.custom))
+    return undefined
   const why =
     action === 'replace' && step.keys?.length && `${step.keys.join(', ')} cannot be changed in place`
   return { address: addressOf(step.urn), action, ...(why && { why }) }
@@ -146,7 +201,7 @@ export function diagnosticsIn(lines: readonly string[], verb: string, code: numb
       .trim()
       .replace(/^error: /i, '')
       .split('\n')
-    const address = said.urn && !said.urn.includes('::pulumi:pulumi:Stack::') && addressOf(said.urn)
+    const address = said.urn && !isStack(said.urn) && addressOf(said.urn)
     const detail = rest.join('\n').trim()
     return [{ summary, ...(detail && { detail }), ...(address && { address }) }]
   })

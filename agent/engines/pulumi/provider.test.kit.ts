@@ -1,7 +1,7 @@
 // A provider of Pulumi for the database of `../modules.test.kit.ts`, as a program: real ones need a download.
 // It speaks just enough of gRPC and of `provider.proto`, whose field numbers stand below; all its properties are texts.
 import { spawnSync } from 'node:child_process'
-import { appendFileSync, existsSync, rmSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import process from 'node:process'
@@ -16,6 +16,7 @@ const TEXT = { type: 'string' }
 const INPUTS = { world: TEXT, size: TEXT, note: TEXT }
 const SCHEMA = {
   name: 'world',
+  provider: { inputProperties: { token: TEXT } },
   resources: {
     'world:index:Database': {
       inputProperties: INPUTS,
@@ -23,17 +24,25 @@ const SCHEMA = {
     },
   },
 }
-const INFO = 1
+const [INFO, WARNING] = [1, 2]
 const GRPC = { 'content-type': 'application/grpc' }
 const [DIFF_NONE, DIFF_SOME] = [1, 2]
 const [OK, UNKNOWN, UNIMPLEMENTED] = ['0', '2', '12']
 
+let token: string | undefined
+
 const METHODS: Readonly<Record<string, (request: Message) => Fields | Promise<Fields>>> = {
   GetPluginInfo: () => [field(1, '1.0.0')],
   GetSchema: () => [field(1, JSON.stringify(SCHEMA))],
-  Configure: () => [],
+  Configure(request) {
+    token = propertiesIn(request(2))['token']
+    return []
+  },
   Cancel: () => [],
-  Check: request => request(3).map(news => field(1, news)),
+  async Check(request) {
+    if (propertiesIn(request(3))['size'] === 'tiny') await log(Buffer.from('tiny is deprecated'), WARNING)
+    return request(3).map(news => field(1, news))
+  },
   Diff(request) {
     const [olds, news] = [propertiesIn(request(3)), propertiesIn(request(4))]
     const changed = Object.keys(INPUTS).filter(name => olds[name] !== news[name])
@@ -52,10 +61,14 @@ const METHODS: Readonly<Record<string, (request: Message) => Fields | Promise<Fi
     return [field(1, 'db-1'), field(2, struct({ ...given, password: PASSWORD }))]
   },
   Read(request) {
-    const noted = propertiesIn(request(3))
-    const byHand = existsSync(`${noted['world']}/tampered`) ? { note: 'by hand' } : {}
-    const inputs = { ...propertiesIn(request(4)), ...byHand }
-    return [field(1, 'db-1'), field(2, struct({ ...noted, ...byHand })), field(3, struct(inputs))]
+    // An import has no state, and its ID is the folder of the world.
+    const id = String(request(1)[0])
+    const noted = { world: id, size: 'small', note: 'none', ...propertiesIn(request(3)) }
+    checkToken(noted.world)
+    if (existsSync(`${noted.world}/gone`)) return []
+    const byHand = existsSync(`${noted.world}/tampered`) ? { note: 'by hand' } : {}
+    const inputs = { world: noted.world, size: noted.size, note: noted.note, ...byHand }
+    return [field(1, id), field(2, struct({ ...noted, ...byHand })), field(3, struct(inputs))]
   },
   Update(request) {
     const given = propertiesIn(request(4))
@@ -63,9 +76,16 @@ const METHODS: Readonly<Record<string, (request: Message) => Fields | Promise<Fi
     return [field(1, struct({ ...given, password: PASSWORD }))]
   },
   Delete(request) {
+    checkToken(propertiesIn(request(3))['world'])
     appendFileSync(`${propertiesIn(request(3))['world']}/effects`, 'destroyed\n')
     return []
   },
+}
+
+/** Once the world has a file `token`, only a provider with that token may read and delete. */
+function checkToken(world: string | undefined): void {
+  const file = `${world}/token`
+  if (existsSync(file) && readFileSync(file, 'utf8') !== token) throw new Error('the token has expired')
 }
 
 function field(number: number, content: string | Buffer): Buffer {
@@ -114,10 +134,10 @@ function framed(fields: Fields): Buffer {
 }
 
 /** The last argument of a provider is the address of Pulumi's engine. */
-async function log(words: Buffer): Promise<void> {
+async function log(words: Buffer, severity = INFO): Promise<void> {
   const session = connect(`http://${process.argv.at(-1)}`)
   const call = session.request({ ':method': 'POST', ':path': '/pulumirpc.Engine/Log', ...GRPC })
-  await buffer(call.end(framed([Buffer.from([1 << 3, INFO]), field(2, words)])))
+  await buffer(call.end(framed([Buffer.from([1 << 3, severity]), field(2, words)])))
   session.close()
 }
 

@@ -7,6 +7,7 @@ import { testWithout } from '../../../simulations/kit/test-with.ts'
 import { engineConformance, failureOf, runnerOf } from '../conformance.ts'
 import { findOnPath } from '../engine-process.ts'
 import type { worldOf } from '../modules.test.kit.ts'
+import { recordingPlans } from '../plans.test.kit.ts'
 import { stackOf } from './backends.ts'
 import { PROJECT, PULUMI_MODULE } from './module.test.kit.ts'
 import { pulumiEngine } from './pulumi.ts'
@@ -15,13 +16,16 @@ import { recordStory } from './story.test.kit.ts'
 const pulumi = findOnPath('pulumi')
 const withPulumi =
   pulumi === undefined ? testWithout('the engine pulumi needs pulumi on the PATH') : test.serial
+const DB = 'world:index:Database::db'
 const engine = pulumiEngine(pulumi ?? '')
 
 engineConformance(withPulumi, PULUMI_MODULE, engine)
 
 function start(t: ExecutionContext, project = PROJECT) {
-  const runner = runnerOf(t, PULUMI_MODULE, engine, { 'db/Pulumi.yaml': project })
-  return { ...runner, stateFile: join(runner.site(), `${stackOf('/db')}.json`) }
+  const plans = recordingPlans(engine)
+  const runner = runnerOf(t, PULUMI_MODULE, plans.engine, { 'db/Pulumi.yaml': project })
+  const withProject = (text: string) => ({ files: { ...runner.files, 'db/Pulumi.yaml': Buffer.from(text) } })
+  return { ...runner, ...plans, withProject, stateFile: join(runner.site(), `${stackOf('/db')}.json`) }
 }
 
 async function kill(world: ReturnType<typeof worldOf>): Promise<void> {
@@ -61,14 +65,16 @@ withPulumi('nothing is applied that the plan did not have, nor on another state'
 })
 
 withPulumi("after a kill its own lock is freed, and a person's is not", async t => {
-  const { plan, apply, world, site } = start(t)
+  const { plan, apply, world, site, lastPlan } = start(t)
   world.set('hold')
   await plan()
   await Promise.all([apply(), kill(world)])
   world.unset('hold')
-  t.regex((await plan()).log.join('\n'), /an apply was cut off in: add world:index:Database::db/)
+  await plan()
+  t.regex(lastPlan().notes?.[0]?.text ?? '', /interrupted during "add world:index:Database::db"/)
   t.like(await apply(), { result: { is: 'done' } })
-  t.notRegex((await plan()).log.join('\n'), /cut off/)
+  await plan()
+  t.deepEqual(lastPlan().notes, [])
   const lock = join(site(), 'cache/backend/.pulumi/locks/organization/db', stackOf('/db'), 'other.json')
   mkdirSync(dirname(lock), { recursive: true })
   writeFileSync(lock, JSON.stringify({ pid: 7, hostname: 'laptop' }))
@@ -116,4 +122,93 @@ withPulumi('a mistake in the program comes with its place', async t => {
     failureOf(await start(t, PROJECT.replace('${note}', '${nowhere}')).plan()),
     /Pulumi\.yaml.*nowhere|nowhere.*Pulumi\.yaml/,
   )
+})
+
+function withOptions(options: string): string {
+  return PROJECT.replace('outputs:', `    options: ${options}\noutputs:`)
+}
+
+withPulumi('a refresh and a deletion use the token that the program gives its provider now', async t => {
+  const project = withOptions('{ provider: "${cloud}" }').replace(
+    'resources:',
+    `resources:
+  cloud: { type: "pulumi:providers:world", properties: { token: { fn::readFile: "\${world}/token" } } }`,
+  )
+  const { plan, apply, world } = start(t, project)
+  const rotate = (token: string): void => writeFileSync(join(world.folder, 'token'), token)
+  rotate('first')
+  await plan()
+  t.like(await apply(), { result: { is: 'done' } })
+  rotate('second')
+  t.like(await plan({ note: 'x' }), { result: { changes: [{ address: DB, action: 'change' }] } })
+  t.like(await apply(), { result: { is: 'done' } })
+  rotate('third')
+  t.like(await plan({}, { isDestroy: true }), { result: { counts: { destroy: 1 } } })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual(world.effects(), ['made', 'destroyed'])
+})
+
+withPulumi('a resource that was deleted by hand is created again', async t => {
+  const { plan, apply, world } = start(t)
+  await plan()
+  await apply()
+  writeFileSync(join(world.folder, 'gone'), '')
+  t.like(await plan(), { result: { changes: [{ address: DB, action: 'add' }] } })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual(world.effects(), ['made', 'made'])
+})
+
+withPulumi('a deployment whose program fails can be deleted', async t => {
+  const { plan, apply, world, withProject, lastPlan } = start(t)
+  await plan()
+  await apply()
+  const broken = withProject(PROJECT.replace('${note}', '${nowhere}'))
+  t.like(await plan({}, { ...broken, isDestroy: true }), { result: { counts: { destroy: 1 } } })
+  t.regex(lastPlan().notes?.[0]?.text ?? '', /^The program failed.*nowhere/)
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual(world.effects(), ['made', 'destroyed'])
+})
+
+withPulumi('--replace takes an address or a URN, and refuses one that matches nothing', async t => {
+  const { plan, apply, world } = start(t)
+  const replacing = (address: string) => plan({}, { flags: { replace: [address] } })
+  t.regex(failureOf(await replacing(DB)), /no resources yet/)
+  await plan()
+  await apply()
+  t.regex(failureOf(await replacing('db')), /names no resource.*Use one of: world:index:Database::db$/)
+  for (const address of [`urn:pulumi:${stackOf('/db')}::db::${DB}`, DB])
+    t.like(await replacing(address), { result: { changes: [{ address: DB, action: 'replace' }] } })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual(world.effects(), ['made', 'made', 'destroyed'])
+})
+
+withPulumi('a plan names the outputs that will exist, known or not', async t => {
+  const { plan, apply, withProject, lastPlan } = start(t)
+  await plan()
+  t.deepEqual(lastPlan().outputNames, ['host', 'password'])
+  await apply()
+  await plan({ size: 'large' })
+  t.deepEqual(lastPlan().outputNames, ['host', 'password'])
+  await plan({}, withProject(PROJECT.replace('  host:', '  address:')))
+  t.deepEqual(lastPlan().outputNames, ['address', 'password'])
+  await plan({}, withProject(PROJECT.replace(/outputs:[^]*/, '')))
+  t.deepEqual(lastPlan().outputNames, [])
+})
+
+withPulumi('imports, renames, retained resources and warnings are notes, and no changes', async t => {
+  const { plan, apply, world, withProject, lastPlan } = start(t)
+  const step = async (project: string) => {
+    t.like(await plan({}, withProject(project)), { result: { counts: { add: 0, replace: 0, destroy: 0 } } })
+    t.like(await apply(), { result: { is: 'done' } })
+    return lastPlan().notes
+  }
+  t.like(await step(withOptions(`{ import: "${world.folder}" }`)), [{ kind: 'import', address: DB }])
+  const renamed = withOptions(
+    `{ retainOnDelete: true, aliases: ["urn:pulumi:${stackOf('/db')}::db::${DB}"] }`,
+  )
+  t.like(await step(renamed.replace('  db:', '  db:\n    name: main')), [{ kind: 'move' }])
+  t.like(await step(PROJECT.replace(/resources:[^]*/, '')), [{ kind: 'forget' }])
+  await plan({ size: 'tiny' })
+  t.deepEqual(lastPlan().notes, [{ kind: 'warning', text: 'tiny is deprecated' }])
+  t.deepEqual(world.effects(), [])
 })

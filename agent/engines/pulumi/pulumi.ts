@@ -1,10 +1,11 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import process from 'node:process'
 import { stringify } from 'yaml'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { diagnosticText, type PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import { nodeDisk } from '../../../runtime/ports/node/node-disk.ts'
 import { type Program, readIfThere } from '../engine-process.ts'
 import {
@@ -24,8 +25,9 @@ import {
   secretsIn,
   withoutPending,
 } from './checkpoint.ts'
-import { diagnosticsIn, hasEndedSteps, logLineOf, planIn } from './events.ts'
+import { diagnosticsIn, hasEndedSteps, logLineOf, planIn, type Previewed } from './events.ts'
 import { configOf, type Project, projectIn, spelled } from './project.ts'
+import { replaceFlags } from './replace.ts'
 
 /** From here on a shell says that a signal ended the program; but 255 is an error of Pulumi's own. */
 const SIGNALLED = 128
@@ -55,6 +57,21 @@ fi
 cp "$scratch/planned-on" "$state.new" && mv "$state.new" "$state" && echo "$$ $(uname -n)" >"$applier" && exec "$@"
 `
 
+/** How a plan was made. Its apply has to run in the same way. */
+interface Mode {
+  readonly flags: readonly string[]
+  /** A refresh or a destroy runs the program, for its providers' current credentials and for its delete hooks. */
+  readonly runsProgram: boolean
+}
+
+interface RunOptions {
+  /** A file for the standard input. */
+  readonly input?: string
+  readonly mode?: Mode
+}
+
+const WITHOUT_PROGRAM: Mode = { flags: [], runsProgram: false }
+
 export const pulumiOn: EngineMaker = ({ need }) => pulumiEngine(need('pulumi'))
 
 /** A Pulumi project, with one stack for each deployment; ADR 39 has the reasons. */
@@ -65,13 +82,8 @@ export function pulumiEngine(file: string): Engine {
     applying(place, isDestroy) {
       const { real, applier } = backendsOf(place)
       const verb = isDestroy ? ['destroy'] : ['up', '--refresh', `--plan=${join(place.scratch, 'plan')}`]
-      const run = program(file, place, real, [
-        ...verb,
-        '--yes',
-        '--skip-preview',
-        '--json',
-        configFlag(place),
-      ])
+      const flags = ['--yes', '--skip-preview', '--json', configFlag(place)]
+      const run = program(file, place, real, [...verb, ...flags], savedMode(place))
       const args = ['-c', BEGIN, 'sh', place.stateFile, place.scratch, applier, file, ...run.args]
       return { ...run, file: '/bin/sh', args }
     },
@@ -99,18 +111,55 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   await layOutCopy(place, project.name, state)
   await layOutReal(place, project.name)
   const secrets = await configure(file, place, project, state)
-  if (!project.isYaml && !isDestroy) await run(file, place, ['install', '--no-plugins'])
-  const verb = isDestroy
-    ? ['destroy', '--preview-only']
-    : ['preview', '--refresh', `--save-plan=${join(scratch, 'plan')}`]
-  const flags = ['--json', configFlag(place)]
-  const { changes, text } = planIn((await run(file, place, [...verb, ...flags])).split('\n'))
-  const open = pendingIn(before).map(
-    ({ action, address }) =>
-      `warning: an apply was cut off in: ${action} ${address}; this plan goes by the state`,
-  )
-  // A plan without changes is applied too: only that brings new outputs, and what the refresh found, into the state.
-  return { changes, isEmpty: false, text: [...open, text].join('\n').trim(), secrets, makesSecrets: true }
+  const preview = async (mode: Mode): Promise<Previewed> => {
+    if (!project.isYaml && mode.runsProgram) await run(file, place, ['install', '--no-plugins'])
+    const verb = isDestroy
+      ? ['destroy', '--preview-only']
+      : ['preview', '--refresh', `--save-plan=${join(scratch, 'plan')}`]
+    const events = await run(file, place, [...verb, '--json', configFlag(place)], { mode })
+    await writeFile(modeFileOf(place), JSON.stringify(mode))
+    return planIn(events.split('\n'))
+  }
+  const { outputNames, notes, ...shown } = isDestroy
+    ? await previewDestroy(preview)
+    : await preview({ flags: replaceFlags(place.flags.replace ?? [], state), runsProgram: true })
+  const interrupted = pendingIn(before).map(({ action, address }): PlanNote => ({
+    kind: 'warning',
+    address,
+    text: `An apply was interrupted during "${action} ${address}". This plan assumes that the step did not happen.`,
+  }))
+  return {
+    ...shown,
+    notes: [...interrupted, ...notes],
+    ...(!isDestroy && outputNames && { outputNames }),
+    // A plan without changes is applied too: only that brings new outputs, and what the refresh found, into the state.
+    isEmpty: false,
+    secrets,
+    makesSecrets: true,
+  }
+}
+
+/** A program that no longer runs must not keep a deployment from being deleted. */
+async function previewDestroy(preview: (mode: Mode) => Promise<Previewed>): Promise<Previewed> {
+  try {
+    return await preview({ flags: [], runsProgram: true })
+  } catch (thrown) {
+    if (!(thrown instanceof EngineFailure)) throw thrown
+    const planned = await preview(WITHOUT_PROGRAM).catch(() => Promise.reject(thrown))
+    const errors = thrown.diagnostics.map(diagnosticText).join('; ')
+    const text = `The program failed, so the deletion uses the provider settings in the state: ${errors}`
+    return { ...planned, notes: [{ kind: 'warning', text }, ...planned.notes] }
+  }
+}
+
+function modeFileOf({ scratch }: Workplace): string {
+  return join(scratch, 'mode.json')
+}
+
+/** An older agent saved no mode with its plan. */
+function savedMode(place: Workplace): Mode {
+  const file = modeFileOf(place)
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Mode) : WITHOUT_PROGRAM
 }
 
 /** Writes the config of the stack, and returns its secrets. Pulumi takes those only if it has encrypted them itself. */
@@ -128,7 +177,7 @@ async function configure(file: string, place: Workplace, project: Project, { che
     const given = spelled(project, key, value)
     // Pulumi takes one line end off its input.
     await writeFile(input, `${typeof given === 'string' ? given : JSON.stringify(given)}\n`, { mode: 0o600 })
-    await run(file, place, ['config', 'set', '--secret', configFlag(place), key], input)
+    await run(file, place, ['config', 'set', '--secret', configFlag(place), key], { input })
   }
   return secrets.map(([, value]) => value)
 }
@@ -169,9 +218,14 @@ async function layOutHome({ scratch }: Workplace): Promise<void> {
 }
 
 /** On the copy of the state. Returns its standard output. */
-async function run(file: string, place: Workplace, args: readonly string[], input?: string): Promise<string> {
+async function run(
+  file: string,
+  place: Workplace,
+  args: readonly string[],
+  { input, mode }: RunOptions = {},
+): Promise<string> {
   const { code, stdout, stderr } = await place.run({
-    ...program(file, place, backendsOf(place).copy, args),
+    ...program(file, place, backendsOf(place).copy, args, mode),
     ...(input && { input }),
   })
   if (code === 0) return stdout
@@ -185,16 +239,19 @@ function program(
   { module, scratch, path }: Workplace,
   backend: string,
   args: readonly string[],
+  { flags, runsProgram }: Mode = WITHOUT_PROGRAM,
 ): Program {
   const steering = Object.keys(process.env).filter(name => STEERING.test(name))
   const env = {
     ...Object.fromEntries(steering.map(name => [name, undefined])),
     ...STEADY,
+    // Older versions of Pulumi ignore the variable, and would refuse the flag `--run-program`.
+    PULUMI_RUN_PROGRAM: String(runsProgram),
     PULUMI_HOME: join(scratch, 'home'),
     PULUMI_BACKEND_URL: `file://${backend}`,
   }
   const stack = args[0] === 'install' ? [] : [`--stack=${stackOf(path)}`]
-  return { file, args: [...args, ...stack, '--non-interactive', '--color=never'], cwd: module, env }
+  return { file, args: [...args, ...flags, ...stack, '--non-interactive', '--color=never'], cwd: module, env }
 }
 
 function configFlag({ scratch }: Workplace): string {
