@@ -1,6 +1,7 @@
 import { type EngineName, ENGINES } from '../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import { ansibleOn } from './engines/ansible/ansible.ts'
+import { type ArgoRule, parseArgoRule } from './engines/deliver/argo-allow.ts'
 import { delivering } from './engines/deliver/delivering.ts'
 import { renderChart, renderFolder } from './engines/deliver/render.ts'
 import { findOnPath } from './engines/engine-process.ts'
@@ -12,26 +13,32 @@ import { pulumiOn } from './engines/pulumi/pulumi.ts'
 import { scriptEngine } from './engines/script.ts'
 import { findTerraform, terraformEngine } from './engines/terraform/terraform.ts'
 
-const MAKERS: Readonly<Record<EngineName, EngineMaker>> = {
+const makersWith = (rules: readonly ArgoRule[]): Readonly<Record<EngineName, EngineMaker>> => ({
   terraform: ({ refuse }) =>
     terraformEngine(findTerraform() ?? refuse('neither tofu nor terraform is on the PATH')),
   script: () => scriptEngine,
   helm: inPackage(({ need }) =>
-    delivering(helmEngine(need('helm'), need('kubectl')), need('kubectl'), renderChart(need('helm'))),
+    delivering(helmEngine(need('helm'), need('kubectl')), need('kubectl'), renderChart(need('helm')), rules),
   ),
   kubernetes: inPackage(({ need }) =>
-    delivering(kubernetesEngine(need('kubectl')), need('kubectl'), renderFolder),
+    delivering(kubernetesEngine(need('kubectl')), need('kubectl'), renderFolder, rules),
   ),
   crossplane: inPackage(({ need }) => crossplaneEngine(need('kubectl'))),
   pulumi: pulumiOn,
   ansible: ansibleOn,
-}
+})
 
 /** The engines of these names. Throws `KONOR_CLI_USAGE` for one that is unknown, or not installed. */
-export function enginesNamed(names: readonly string[]): ReadonlyMap<EngineName, Engine> {
+export function enginesNamed(
+  names: readonly string[],
+  argoRules: readonly string[] = [],
+): ReadonlyMap<EngineName, Engine> {
+  const makers = makersWith(argoRules.map(parseArgoRule))
   const engines = names.map((given): [EngineName, Engine] => {
     const name = ENGINES.find(one => one === given)
-    if (name !== undefined) return [name, MAKERS[name](machineFor(name))]
+    if (name !== undefined && argoRules.length > 0 && name !== 'helm' && name !== 'kubernetes')
+      machineFor(name).refuse('it could create any Application past --argocd-allow; run it on another agent')
+    if (name !== undefined) return [name, makers[name](machineFor(name))]
     const message = `--engine: expected one of ${ENGINES.join(', ')}, got ${JSON.stringify(given)}`
     throw new KonorError('KONOR_CLI_USAGE', message)
   })

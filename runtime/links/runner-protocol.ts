@@ -99,6 +99,8 @@ export interface Target {
   readonly job: string
   /** A person has asked for a retry: the plan may offer to overwrite what others have changed. */
   readonly isRepair: boolean
+  /** An upgrade or a changed output has placed the order, not a person. */
+  readonly isAutomatic?: true
 }
 
 export interface PlanResult {

@@ -55,6 +55,7 @@ withCluster('the Application is where the offer says, stays there, and is delete
     return ended(await apply('Deployment', { path: DB }, { uses: 'web', version, with: { size: 'small' } }))
   }
   await api.call('POST', '/api/v1/namespaces', { metadata: { name: argocd.namespace } })
+  argo.namespaces.add(argocd.namespace)
   await apply('Offer', { name: 'web' }, offerOf(argocd))
   t.like(await ended(await order('small')), { state: 'succeeded' })
   t.like(await upgrade(3, { project: 'other' }), { state: 'succeeded' })

@@ -114,7 +114,7 @@ withCluster('an old success is none, a stuck sync gives way, and abort and retry
   await waitsFor(/its sync is Running/)
   const sick = await order('sick')
   t.like(await ended(retried), { state: 'cancelled' })
-  await waitsFor(/it is Degraded: its pods crash/)
+  await waitsFor(/it is Degraded/)
   t.deepEqual(argo.syncs.slice(1), [terminated, terminated, `Succeeded ${repository.head()}`])
   await order('refused')
   t.like(await ended(sick), { state: 'cancelled' })

@@ -13,18 +13,22 @@ export const REFRESH_ANNOTATION = 'argocd.argoproj.io/refresh'
 export const REFRESH_TIME_ANNOTATION = 'argocd.argoproj.io/refresh-timestamp'
 /** With it, an Application goes only after its objects. */
 export const FINALIZER = 'resources-finalizer.argocd.argoproj.io'
-const OWN_CLUSTER = 'https://kubernetes.default.svc'
+export const SYNC_OPTIONS_ANNOTATION = 'argocd.argoproj.io/sync-options'
+export const PROJECT_DEFAULT = 'default'
+export const OWN_CLUSTER = 'https://kubernetes.default.svc'
 const STEP_INFO = 'konor-step'
 /** The second keeps a sync from taking the objects of another Application. */
 const SYNC_OPTIONS = ['CreateNamespace=true', 'FailOnSharedResource=true']
 const RESOURCES_NAMED_MAX = 5
+/** The controller's message for a sync that it holds until a sync window allows it. */
+const BLOCKED = 'Sync operation blocked by sync window'
 
 export interface Operation {
   readonly info?: readonly { readonly name: string; readonly value: string }[]
   readonly sync?: { readonly revision?: string }
 }
 
-interface Resource {
+export interface Resource {
   readonly kind: string
   readonly name: string
   readonly status?: string
@@ -36,6 +40,9 @@ interface Resource {
 export interface Application extends KubeObject {
   /** Is there from the request of a sync to its end. */
   readonly operation?: Operation
+  /** This field and the next are not Argo CD's. `withHealthDetails` adds them. */
+  readonly unhealthy?: readonly Resource[]
+  readonly isSuspendedAsOrdered?: true
   readonly status?: NonNullable<KubeObject['status']> & {
     readonly sync?: { readonly status?: string; readonly revision?: string }
     readonly health?: Resource['health']
@@ -51,7 +58,7 @@ export interface Application extends KubeObject {
 
 /** It has no automated sync: nothing is mended unasked. */
 export function applicationOf(options: ArgoOptions, { delivery }: Ground, names: Names): KubeObject {
-  const { namespace = ARGO_NAMESPACE_DEFAULT, project = 'default', destination = OWN_CLUSTER } = options
+  const { namespace = ARGO_NAMESPACE_DEFAULT, project = PROJECT_DEFAULT, destination = OWN_CLUSTER } = options
   return {
     apiVersion: 'argoproj.io/v1alpha1',
     kind: 'Application',
@@ -82,9 +89,10 @@ export function pinnedTo(application: KubeObject, commit: string): KubeObject {
   }
 }
 
-export function syncOf(commit: string, step: string): object {
+/** A sync window with `manualSync` holds only automated syncs. */
+export function syncOf(commit: string, step: string, isAutomated: boolean): object {
   return {
-    initiatedBy: { username: 'konor' },
+    initiatedBy: { username: 'konor', ...(isAutomated && { automated: true }) },
     info: [{ name: STEP_INFO, value: step }],
     sync: { revision: commit, prune: true, syncOptions: SYNC_OPTIONS },
   }
@@ -92,6 +100,17 @@ export function syncOf(commit: string, step: string): object {
 
 export function stepOf(operation: Operation | undefined): string | undefined {
   return operation?.info?.find(({ name }) => name === STEP_INFO)?.value
+}
+
+export function isBlockedByWindow({ status }: Application): boolean {
+  return status?.operationState?.message?.startsWith(BLOCKED) === true
+}
+
+/** No controller has written to the Application, so none has created an object for it. */
+export function isUnprocessed({ status = {} }: Application): boolean {
+  return [status.sync?.status, status.health?.status, status.operationState, status.conditions].every(
+    one => !one,
+  )
 }
 
 export interface Unsynced extends Omit<Wait, 'address'> {
@@ -110,7 +129,8 @@ export function unsynced(application: Application, commit: string): Unsynced | u
   if (operation !== undefined)
     return last.phase === 'Running' || last.phase === 'Terminating'
       ? saying(`its sync is ${last.phase}`, last.message)
-      : saying('Argo CD has not begun its sync yet')
+      : saying('Argo CD has not begun its sync yet', unprocessedText(application))
+  if (isUnprocessed(application)) return saying(unprocessedText(application))
   const isOfCommit = (last.operation?.sync?.revision ?? last.syncResult?.revision) === commit
   if (isOfCommit && (last.phase === 'Failed' || last.phase === 'Error')) {
     const failed = (last.syncResult?.resources ?? []).filter(
@@ -127,14 +147,26 @@ export function unsynced(application: Application, commit: string): Unsynced | u
       `it is ${sync.status ?? 'Unknown'}`,
       namesOf(resources.filter(one => one.status === 'OutOfSync')),
     )
-  if (health.status === 'Healthy') return undefined
-  const ailing = resources.filter(one => (one.health?.status ?? 'Healthy') !== 'Healthy')
-  const said = saying(`it is ${health.status ?? 'Unknown'}`, health.message, namesOf(ailing))
+  if (health.status === 'Healthy' || application.isSuspendedAsOrdered) return undefined
+  const ailing =
+    application.unhealthy ?? resources.filter(one => (one.health?.status ?? 'Healthy') !== 'Healthy')
+  const unnamed =
+    ailing.length === 0 && !health.message ? "only Argo CD's own UI names the object" : undefined
+  const said = saying(`it is ${health.status ?? 'Unknown'}`, health.message, namesOf(ailing), unnamed)
   return { ...said, isPassing: health.status === 'Progressing' }
 }
 
 export function deletionText(application: Application): string {
-  return ['it is being deleted', ...errorsOf(application)].join(': ')
+  const isHeld = application.operation !== undefined && isBlockedByWindow(application)
+  const held = isHeld ? ['Argo CD ends its sync only when the sync window opens'] : []
+  return ['it is being deleted', ...held, ...errorsOf(application)].join(': ')
+}
+
+function unprocessedText(application: Application): string | undefined {
+  const { namespace } = application.metadata
+  return isUnprocessed(application)
+    ? `no controller has processed it. Check that Argo CD runs in the namespace ${namespace}, or lists it in application.namespaces`
+    : undefined
 }
 
 export function seenOf(application: Application, commit: string | undefined, seenAtMs: number): ArgoSeen {
@@ -155,7 +187,7 @@ export function isKeptByArgo({ kind, metadata: { annotations = {} } }: KubeObjec
   return (
     kind === 'CustomResourceDefinition' ||
     annotations['helm.sh/resource-policy'] === 'keep' ||
-    /\bDelete=false\b/.test(annotations['argocd.argoproj.io/sync-options'] ?? '') ||
+    /\bDelete=false\b/.test(annotations[SYNC_OPTIONS_ANNOTATION] ?? '') ||
     ['helm.sh/hook', 'argocd.argoproj.io/hook'].some(name => name in annotations)
   )
 }

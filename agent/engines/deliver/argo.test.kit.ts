@@ -26,11 +26,24 @@ export const APPLICATION_DEFINITION = {
 
 type Git = (...args: string[]) => string
 
+const BLOCKED = 'Sync operation blocked by sync window'
+const HEALTH_ORDER = ['Healthy', 'Suspended', 'Degraded']
+const PLURALS = {
+  ConfigMap: 'api/v1/configmaps',
+  Job: 'apis/batch/v1/jobs',
+  CronJob: 'apis/batch/v1/cronjobs',
+}
+
 /**
- * Plays the controller of Argo CD for ConfigMaps: it reads them from the commit in Git, makes them in the cluster, and
- * writes what it finds. With `size: stuck` a sync never ends, with `refused` it fails, and `sick` is Degraded.
+ * A stand-in for the controller of Argo CD, written after `controller/appcontroller.go`, `sync.go` and `health.go`.
+ * It reads ConfigMaps, Jobs and CronJobs from the commit in Git, creates them in the cluster, and writes what it finds.
+ * It runs no hooks. With `size: stuck` a sync never ends, with `refused` it fails, and `sick` is Degraded.
  */
 export class PlayedArgo {
+  /** The namespaces whose Applications it processes. */
+  readonly namespaces = new Set(['argocd'])
+  /** A deny window that is active. With `manualSync` it lets manual syncs through. */
+  window: { readonly manualSync: boolean } | undefined
   /** How each sync has ended: `Succeeded COMMIT`. */
   readonly syncs: string[] = []
   /** It does nothing meanwhile, and so its last word stands. */
@@ -45,7 +58,8 @@ export class PlayedArgo {
     let isEnded = false
     const turn = async (): Promise<boolean> => {
       if (isEnded || this.isAsleep) return isEnded
-      for (const one of await this.applications()) await this.#reconcile(one)
+      for (const one of await this.applications())
+        if (this.namespaces.has(one.metadata.namespace ?? '')) await this.#reconcile(one)
       return false
     }
     const running = pollUntil('the test has ended', turn, { timeoutMs: 30 * 60_000 })
@@ -63,7 +77,7 @@ export class PlayedArgo {
         ...change,
         metadata: { resourceVersion: metadata.resourceVersion, ...more },
       })
-    if (metadata.deletionTimestamp !== undefined) {
+    if (operation === undefined && metadata.deletionTimestamp !== undefined) {
       await this.#make(application, [])
       return void (await write({}, { finalizers: null }))
     }
@@ -79,6 +93,12 @@ export class PlayedArgo {
           },
         },
       }))
+    const isAutomated = Object(status?.operationState?.operation).initiatedBy?.automated === true
+    if (operation !== undefined && this.window !== undefined && (isAutomated || !this.window.manualSync)) {
+      if (phase === 'Running' && status?.operationState?.message !== BLOCKED)
+        await write({ status: { operationState: { message: BLOCKED, syncResult: operation.sync } } })
+      return
+    }
     const ended = operation && (await this.#sync(application))
     if (ended !== undefined) {
       await write({ operation: null, status: { operationState: ended } })
@@ -93,11 +113,14 @@ export class PlayedArgo {
   async #sync(application: Application) {
     if (application.status?.operationState?.phase === 'Terminating')
       return { phase: 'Failed', message: 'Operation terminated' }
-    const revision = application.operation?.sync?.revision ?? ''
+    // An operation in progress is resumed from the status, whatever the field `operation` has now.
+    const revision = application.status?.operationState?.operation?.sync?.revision ?? ''
     const wanted = this.#objectsAt(application, revision)
     if (hasSize(wanted, 'stuck')) return undefined
     if (hasSize(wanted, 'refused'))
       return { phase: 'Failed', message: 'no room in eu-1', syncResult: { revision } }
+    if (wanted.some(isTooLargeToApply))
+      return { phase: 'Failed', message: 'metadata.annotations: Too long', syncResult: { revision } }
     await this.#make(application, wanted)
     return { phase: 'Succeeded', message: 'successfully synced', syncResult: { revision } }
   }
@@ -106,13 +129,14 @@ export class PlayedArgo {
     const revision = String(Object(application.spec?.['source']).targetRevision)
     const [wanted, live] = [this.#objectsAt(application, revision), await this.#live(application)]
     const contents = (all: readonly KubeObject[]) => new Map(all.map(one => [one.metadata.name, one.data]))
-    const isSick = hasSize(live, 'sick')
+    const healths = live.map(healthOf)
     return {
       sync: {
         revision,
         status: isDeepStrictEqual(contents(wanted), contents(live)) ? 'Synced' : 'OutOfSync',
       },
-      health: { status: isSick ? 'Degraded' : 'Healthy', message: isSick ? 'its pods crash' : '' },
+      // Argo CD 3.0 to 3.5 writes neither a message nor the health of each object.
+      health: { status: HEALTH_ORDER.findLast(one => healths.includes(one)) ?? 'Healthy' },
     }
   }
 
@@ -123,30 +147,57 @@ export class PlayedArgo {
       this.#git('ls-tree', '--name-only', tree)
         .split('\n')
         .flatMap(name => documentsIn(this.#git('show', `${tree}/${name}`), name) as KubeObject[])
+        .filter(({ metadata }) => metadata.annotations?.['helm.sh/hook'] === undefined)
     this.#read.set(tree, objects)
     return objects
   }
 
   async #live(application: Application): Promise<readonly KubeObject[]> {
-    const at = `${mapsOf(application)}?labelSelector=tracked-by%3D${application.metadata.name}`
-    return (await this.#api.call<{ items: KubeObject[] }>('GET', at))?.items ?? []
+    const all: KubeObject[] = []
+    for (const kind of Object.keys(PLURALS)) {
+      const at = `${listOf(application, kind)}?labelSelector=tracked-by%3D${application.metadata.name}`
+      const { items = [] } = (await this.#api.call<{ items: KubeObject[] }>('GET', at)) ?? {}
+      all.push(...items.map(one => ({ ...one, kind })))
+    }
+    return all
   }
 
   async #make(application: Application, wanted: readonly KubeObject[]): Promise<void> {
-    const at = mapsOf(application)
     const name = String(Object(application.spec?.['destination']).namespace)
     if ((await this.#api.call('GET', `/api/v1/namespaces/${name}`)) === undefined)
       await this.#api.call('POST', '/api/v1/namespaces', { metadata: { name } })
-    for (const { metadata } of await this.#live(application))
-      await this.#api.call('DELETE', `${at}/${metadata.name}`)
+    for (const { kind, metadata } of await this.#live(application))
+      await this.#api.call(
+        'DELETE',
+        `${listOf(application, kind)}/${metadata.name}?propagationPolicy=Background`,
+      )
     const labels = { 'tracked-by': application.metadata.name }
     for (const one of wanted)
-      await this.#api.call('POST', at, { ...one, metadata: { ...one.metadata, labels } })
+      await this.#api.call('POST', listOf(application, one.kind), {
+        ...one,
+        metadata: { ...one.metadata, labels },
+      })
   }
 }
 
-function mapsOf({ spec }: Application): string {
-  return `/api/v1/namespaces/${Object(spec?.['destination']).namespace}/configmaps`
+function listOf({ spec }: Application, kind: string): string {
+  const namespace = String(Object(spec?.['destination']).namespace)
+  return `/${String(Reflect.get(PLURALS, kind)).replace(/\w+$/, `namespaces/${namespace}/$&`)}`
+}
+
+function healthOf(object: KubeObject): string {
+  const { kind, metadata, spec, status = {} } = object
+  if (metadata.annotations?.['argocd.argoproj.io/ignore-healthcheck'] === 'true') return 'Healthy'
+  const hasFailedRun = String(status['lastSuccessfulTime'] ?? '~') < String(status['lastScheduleTime'] ?? '')
+  const hasFailed = status.conditions?.some(({ type }) => type === 'Failed') === true
+  if (hasFailedRun || hasFailed || hasSize([object], 'sick')) return 'Degraded'
+  return kind === 'Job' && spec?.['suspend'] === true ? 'Suspended' : 'Healthy'
+}
+
+/** A client-side apply stores the object in an annotation, and annotations are limited to 256 KiB. */
+function isTooLargeToApply(object: KubeObject): boolean {
+  const options = object.metadata.annotations?.['argocd.argoproj.io/sync-options'] ?? ''
+  return JSON.stringify(object).length > 256 * 1024 && !options.includes('ServerSideApply=true')
 }
 
 function hasSize(objects: readonly KubeObject[], size: string): boolean {

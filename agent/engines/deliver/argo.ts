@@ -6,11 +6,18 @@ import { conflictsText } from '../kubernetes/refusals.ts'
 import {
   type Application,
   FINALIZER,
+  isBlockedByWindow,
+  isUnprocessed,
   pinnedTo,
   REFRESH_ANNOTATION,
   REFRESH_TIME_ANNOTATION,
   syncOf,
 } from './application.ts'
+import { type FieldPath, patchWithout } from './foreign-fields.ts'
+import { withHealthDetails } from './health.ts'
+import type { ArgoWork } from './work.ts'
+
+const WITHDRAWN = 'Konorkestra withdrew the sync, which a sync window had blocked'
 
 /** One Application, steered by the Kubernetes API alone, with the writes that Argo CD's own server makes. */
 export class Argo {
@@ -18,8 +25,11 @@ export class Argo {
   readonly #cluster: Cluster
   readonly #owner: Owner
   readonly #application: KubeObject
+  readonly #work: ArgoWork
 
-  constructor(cluster: Cluster, owner: Owner, application: KubeObject) {
+  constructor(cluster: Cluster, owner: Owner, work: ArgoWork) {
+    const { application } = work
+    this.#work = work
     this.address = addressOf(application, '')
     this.#cluster = cluster
     this.#owner = owner
@@ -29,7 +39,13 @@ export class Argo {
   /** Undefined also for one of that name which is not the deployment's. */
   async get(): Promise<Application | undefined> {
     const [live]: Iterable<Application> = (await this.#cluster.get([this.#application])).values()
-    return live && owns(this.#owner, live) ? live : undefined
+    return live && owns(this.#owner, live)
+      ? withHealthDetails(this.#cluster, live, this.#work.health)
+      : undefined
+  }
+
+  async removeFields(fields: readonly FieldPath[]): Promise<void> {
+    if (fields.length > 0 && (await this.get()) !== undefined) await this.#patch(patchWithout(fields))
   }
 
   async pointAt(commit: string, isForced: boolean): Promise<void> {
@@ -49,15 +65,24 @@ export class Argo {
 
   /** The end of the sync before is cleared, so that it cannot pass for the end of this one. */
   sync(seen: Application, commit: string, step: string): Promise<boolean> {
-    return this.#patch({ operation: syncOf(commit, step), status: { operationState: null } }, seen)
+    const operation = syncOf(commit, step, this.#work.isAutomated === true)
+    return this.#patch({ operation, status: { operationState: null } }, seen)
   }
 
-  /** A sync that Argo CD has not begun is taken back; it ends one that runs by itself. */
+  /**
+   * A sync that Argo CD has not begun is withdrawn. Argo CD itself ends one that runs, but not in a closed sync window.
+   * So a blocked sync that has applied nothing is withdrawn too. It is marked as ended, or the controller would resume
+   * it in place of the next one.
+   */
   async terminate(seen: Application): Promise<void> {
-    const phase = seen.status?.operationState?.phase
-    if (seen.operation === undefined || phase === 'Terminating') return
-    const terminating = { status: { operationState: { phase: 'Terminating' } } }
-    await this.#patch(phase === 'Running' ? terminating : { operation: null }, seen)
+    if (seen.operation === undefined) return
+    const { phase, syncResult } = seen.status?.operationState ?? {}
+    if (phase !== 'Running' && phase !== 'Terminating') await this.#patch({ operation: null }, seen)
+    else if (isBlockedByWindow(seen) && (syncResult?.resources ?? []).length === 0) {
+      const operationState = { phase: 'Failed', message: WITHDRAWN, finishedAt: isoTime(Date.now()) }
+      await this.#patch({ operation: null, status: { operationState } }, seen)
+    } else if (phase === 'Running')
+      await this.#patch({ status: { operationState: { phase: 'Terminating' } } }, seen)
   }
 
   async refresh(nowMs: number): Promise<void> {
@@ -71,6 +96,13 @@ export class Argo {
     if (finalizers.some(one => one.startsWith(FINALIZER)))
       await this.#cluster.must(['delete', '--wait=false', '--ignore-not-found'], [refOf(seen)])
     else await this.#patch({ metadata: { finalizers: [...finalizers, FINALIZER] } }, seen)
+  }
+
+  /** No controller would remove the finalizer of an Application that none processes. */
+  async releaseUnprocessed(seen: Application): Promise<void> {
+    if (seen.operation !== undefined || !isUnprocessed(seen)) return
+    const finalizers = (seen.metadata.finalizers ?? []).filter(one => !one.startsWith(FINALIZER))
+    await this.#patch({ metadata: { finalizers } }, seen)
   }
 
   /** With `seen`, false where the Application has changed since. */

@@ -1,4 +1,6 @@
+import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Author } from '../../../runtime/git/branch-folder.ts'
+import { EngineFailure } from '../engine.ts'
 import type { ApplyProcess } from '../kubernetes/apply-process.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
 import { owns } from '../kubernetes/compare.ts'
@@ -9,6 +11,7 @@ import { look } from '../kubernetes/work.ts'
 import {
   type Application,
   deletionText,
+  isBlockedByWindow,
   REFRESH_ANNOTATION,
   seenOf,
   stepOf,
@@ -18,7 +21,7 @@ import { Argo } from './argo.ts'
 import { pushFiles } from './push.ts'
 import { type ArgoWork, noteSeen, readJson, short, type State, type Work, writeJson } from './work.ts'
 
-/** How long a delivery that was stopped waits for the end of its sync. The runner kills it after a minute. */
+/** How long a failed or stopped delivery waits for its sync to end. The runner kills a stopped one after a minute. */
 const STOPPING_MS = 20_000
 
 export interface Surroundings extends Omit<ApplyProcess, 'saved'> {
@@ -41,10 +44,16 @@ export class Deliver {
   }
 
   /** False where it has failed. */
-  async run(): Promise<boolean> {
-    const isThrough = await this.#waiting.reported(() => this.#carryOut())
-    if (!isThrough && this.#around.stop.aborted) await this.#stopSync()
-    return isThrough
+  run(): Promise<boolean> {
+    return this.#waiting.reported(async () => {
+      try {
+        await this.#carryOut()
+      } catch (thrown) {
+        // A sync that outlived its order would change the cluster later, also during a freeze.
+        const ended = await this.#stopSync()
+        throw thrown instanceof EngineFailure ? failure(...thrown.diagnostics, ...ended) : thrown
+      }
+    })
   }
 
   async #carryOut(): Promise<void> {
@@ -52,7 +61,7 @@ export class Deliver {
     if (conflicts.length > 0) throw failure(...conflicts)
     const before = await readJson<State>(stateFile)
     this.#commit = before?.commit
-    const steered = argo && new Argo(this.#cluster, owner, argo.application)
+    const steered = argo && new Argo(this.#cluster, owner, argo)
     // Argo CD may need the files to take the objects away.
     if (isDestroy && steered) await this.#remove(steered)
     await this.#push(before)
@@ -85,10 +94,15 @@ export class Deliver {
     if (this.#commit !== before?.commit || this.#work.isDestroy) await noteSeen(this.#work, this.#commit)
   }
 
-  async #follow(argo: Argo, { isSyncNeeded, isForced }: ArgoWork, commit: string): Promise<void> {
+  async #follow(
+    argo: Argo,
+    { isSyncNeeded, isForced, foreignFields = [] }: ArgoWork,
+    commit: string,
+  ): Promise<void> {
     const gone = { why: 'somebody has deleted it', isFinal: true }
     if (isSyncNeeded) {
       await this.#until(argo, live => (live?.metadata.deletionTimestamp ? unsynced(live, commit) : undefined))
+      await argo.removeFields(foreignFields)
       await argo.pointAt(commit, isForced)
       await this.#until(argo, async live => (live ? this.#begin(argo, live, commit) : gone))
       await this.#until(argo, live => (live?.operation ? unsynced(live, commit) : undefined))
@@ -101,7 +115,7 @@ export class Deliver {
       const isOld = live.metadata.annotations?.[REFRESH_ANNOTATION] !== undefined
       return isOld && wait?.isFinal !== true ? { why: 'Argo CD has not looked again yet' } : wait
     })
-    this.#waiting.say(`${argo.address} is Synced at ${short(commit)} and Healthy`)
+    this.#waiting.say(`${argo.address} is Synced at ${short(commit)} and ready`)
   }
 
   /** A sync of this very job is from before a kill, and goes on. Any other is ended: it may be stuck for ever. */
@@ -110,7 +124,8 @@ export class Deliver {
     if (stepOf(live.operation ?? live.status?.operationState?.operation) === step) return undefined
     if (live.operation !== undefined) {
       await argo.terminate(live)
-      return { why: 'an earlier sync is being ended' }
+      const blocked = isBlockedByWindow(live) ? ', and a sync window blocks it' : ''
+      return { why: `an earlier sync is being ended${blocked}` }
     }
     return (await argo.sync(live, commit, step)) ? undefined : { why: 'it has just changed' }
   }
@@ -121,6 +136,7 @@ export class Deliver {
       if (live === undefined) return undefined
       await argo.terminate(live)
       if (live.metadata.deletionTimestamp === undefined) await argo.delete(live)
+      else await argo.releaseUnprocessed(live)
       return { why: deletionText(live) }
     })
     if (home.destination !== '') return
@@ -138,21 +154,31 @@ export class Deliver {
     })
   }
 
-  /** After a stop no program runs under its signal any more, so this has a signal of its own. */
-  async #stopSync(): Promise<void> {
+  /** Ends the sync of this order, and returns what it did. It has its own signal: the order's may have aborted. */
+  async #stopSync(): Promise<readonly Diagnostic[]> {
     const { argo: planned, owner, kubectl, isDestroy } = this.#work
-    if (planned === undefined || isDestroy) return
+    if (planned === undefined || isDestroy) return []
     const late = AbortSignal.timeout(STOPPING_MS)
-    const argo = new Argo(new Cluster(kubectl, this.#around.runUntil(late)), owner, planned.application)
+    const argo = new Argo(new Cluster(kubectl, this.#around.runUntil(late)), owner, planned)
     const waiting = new Waiting(STOPPING_MS, late, this.#around.print)
-    const ended = async (live: Application | undefined) => {
+    let summary: string | undefined
+    const ended = async (live: Application | undefined): Promise<Found> => {
       if (live === undefined || stepOf(live.operation) !== this.#step()) return undefined
+      const isBlocked = isBlockedByWindow(live)
+      summary = isBlocked
+        ? 'its sync was cancelled, and will not run when the sync window opens. Retry the order in an open window'
+        : 'its sync was cancelled'
+      // In a closed window the controller keeps this phase, and applies nothing more afterwards.
+      const hasApplied = (live.status?.operationState?.syncResult?.resources ?? []).length > 0
+      if (isBlocked && hasApplied && live.status?.operationState?.phase === 'Terminating') return undefined
       await argo.terminate(live)
       return { why: 'its sync is being ended' }
     }
-    await this.#until(argo, ended, waiting).catch(() =>
-      waiting.say(`the sync of ${argo.address} may still run`),
-    )
+    await this.#until(argo, ended, waiting).catch(() => {
+      summary = 'its sync could not be cancelled, and may still run'
+      waiting.say(`the sync of ${argo.address} may still run`)
+    })
+    return summary === undefined ? [] : [{ address: argo.address, summary }]
   }
 
   #until(

@@ -6,6 +6,7 @@ import { runIn } from '../kubernetes/cluster-engine.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
 import { failure } from '../kubernetes/objects.ts'
 import { look } from '../kubernetes/work.ts'
+import { type ArgoRule, refuseDisallowed } from './argo-allow.ts'
 import { planDelivery } from './plan.ts'
 import type { Render } from './render.ts'
 import { readJson, seenFileOf, type Work, workFileOf } from './work.ts'
@@ -13,11 +14,20 @@ import { readJson, seenFileOf, type Work, workFileOf } from './work.ts'
 const PROGRAM = fileURLToPath(new URL('./deliver-main.js', import.meta.url))
 
 /** An engine for Kubernetes that commits what it renders, where the offer has `deliver`. */
-export function delivering(plain: Engine, kubectl: string, render: Render): Engine {
+export function delivering(
+  plain: Engine,
+  kubectl: string,
+  render: Render,
+  rules: readonly ArgoRule[] = [],
+): Engine {
   return {
     ...plain,
-    plan(place, isDestroy) {
+    async plan(place, isDestroy) {
       const { deliver } = place.options
+      if (!isDestroy) refuseDisallowed(rules, place.path, deliver)
+      const flag = (['replace', 'adopt'] as const).find(name => (place.flags[name]?.length ?? 0) > 0)
+      if (deliver && flag)
+        throw failure({ summary: `--${flag} does not work with deliver, which only commits files` })
       return deliver
         ? planDelivery(place, deliver, isDestroy, { kubectl, render })
         : plain.plan(place, isDestroy)

@@ -5,6 +5,7 @@ import { changedFields, conflictsOf, type Owner, owns, refuseForeign } from '../
 import { addressOf, failure, groupOf, type KubeObject } from '../kubernetes/objects.ts'
 import { conflictsText } from '../kubernetes/refusals.ts'
 import { type Application, pinnedTo, unsynced } from './application.ts'
+import { foreignFieldsOf } from './foreign-fields.ts'
 import type { ArgoWork } from './work.ts'
 
 /** Stands in a dry run for the commit that is not made yet. */
@@ -41,16 +42,27 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
   const ran = edits.length > 0 ? await cluster.dryRun(wanted, owner.manager, true) : first
   if (ran.code !== 0) throw refusalOf('kubectl apply', ran, address)
   const plan = { application, isSyncNeeded: true, isForced: false, changes: [], conflicts: [], waits: [] }
-  if (live === undefined) return { ...plan, changes: [{ address, action: 'add' }] }
-  const fields = changedFields(live.spec, printed(ran)[0]?.spec, true, '.spec').filter(
+  if (live === undefined) {
+    const { project, destination } = application.spec ?? {}
+    const shown = changedFields({}, { project, destination }, true, '.spec')
+    return { ...plan, changes: [{ address, action: 'add', fields: shown }] }
+  }
+  const [applied] = printed(ran)
+  const foreignFields = foreignFieldsOf(applied, wanted[0])
+  const fields = changedFields(live.spec, applied?.spec, true, '.spec').filter(
     field => !field.includes(COMING_COMMIT),
   )
-  if (edits.length > 0) {
-    const why = conflictsText(edits)
+  if (edits.length + foreignFields.length > 0) {
+    const added = `somebody has set ${foreignFields.map(path => `.${path.join('.')}`).join(', ')}`
+    const why = [
+      ...(edits.length > 0 ? [conflictsText(edits)] : []),
+      ...(foreignFields.length > 0 ? [added] : []),
+    ].join('; ')
     return isRepair
       ? {
           ...plan,
           isForced: true,
+          foreignFields,
           changes: [{ address, action: 'replace', why: `${why}; only that is set back`, fields }],
         }
       : {

@@ -14,6 +14,8 @@ export interface FilePlanning {
   readonly names: Names
   readonly state: State | undefined
   readonly wanted: ReadonlyMap<string, ManifestFile>
+  /** The same files without the annotations for Argo CD, as an older agent delivered them. */
+  readonly unannotated: ReadonlyMap<string, ManifestFile>
   readonly isDestroy: boolean
   readonly isRepair: boolean
 }
@@ -36,9 +38,10 @@ interface Compared {
 }
 
 /** Compares three ways, so that an edit by somebody else is told from a change of the order. */
-export async function planFiles(planning: FilePlanning): Promise<FilePlan> {
+export async function planFiles(given: FilePlanning): Promise<FilePlan> {
+  const at = await given.branch.look()
+  const planning = lacksOnlyAnnotations(given, at) ? { ...given, wanted: given.unannotated } : given
   const { ground, branch, state, wanted, isDestroy, isRepair } = planning
-  const at = await branch.look()
   const all = await compared(planning, at)
   const isSame = all.every(({ now, want }) => now === want)
   const isNoted = state?.commit !== undefined && all.every(({ own, want }) => own.every(id => id === want))
@@ -65,6 +68,17 @@ export async function planFiles(planning: FilePlanning): Promise<FilePlan> {
     conflicts,
     isNoted,
   }
+}
+
+/** Missing annotations alone are no drift. The next change or retry adds them. */
+function lacksOnlyAnnotations({ unannotated, state, isRepair }: FilePlanning, at: FolderAt): boolean {
+  const noted = state?.files ?? {}
+  return (
+    !isRepair &&
+    state?.home.argoNamespace !== undefined &&
+    Object.keys(noted).length === unannotated.size &&
+    [...unannotated].every(([name, { text }]) => noted[name]?.ids.join() === idOfText(at, text))
+  )
 }
 
 async function compared(planning: FilePlanning, at: FolderAt): Promise<readonly Compared[]> {

@@ -1,24 +1,28 @@
 import { join } from 'node:path'
 import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import { partsOf } from '../../../runtime/git/commit-files.ts'
 import type { Target } from '../../../runtime/links/runner-protocol.ts'
 import type { EnginePlan, Workplace } from '../engine.ts'
 import { changeLines, runIn, type ShownChange } from '../kubernetes/cluster-engine.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
-import { owns } from '../kubernetes/compare.ts'
+import { type Owner, owns } from '../kubernetes/compare.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
-import { failure, groupOf, type KubeObject, type Names, namesOf, refOf } from '../kubernetes/objects.ts'
+import { failure, groupOf, idOf, type KubeObject, type Names, namesOf, refOf } from '../kubernetes/objects.ts'
 import { sourcesOf } from '../kubernetes/outputs.ts'
 import { awaitedOf } from '../kubernetes/readiness.ts'
 import { look } from '../kubernetes/work.ts'
 import { type Application, applicationOf, ARGO_NAMESPACE_DEFAULT, seenOf } from './application.ts'
-import { planApplication, planRemoval } from './plan-application.ts'
+import { isSuspended, readableOf, withHealthDetails } from './health.ts'
+import { mayLoseData, syncNotesOf } from './hooks.ts'
+import { type ArgoPlan, planApplication, planRemoval } from './plan-application.ts'
 import { planFiles } from './plan-files.ts'
 import { filesOf, type ManifestFile, type Render } from './render.ts'
 import {
   branchOf,
   type Ground,
+  type HealthBasis,
   noteSeen,
   readJson,
   seenFileOf,
@@ -54,22 +58,20 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
   const cluster = new Cluster(tools.kubectl, runIn(place))
   const annotations = { [PATH_ANNOTATION]: path }
   const owner = { home: names.namespace, manager: `konor-${names.name}`, annotations, labels: {} }
-  const wanted = isDestroy
-    ? new Map<string, ManifestFile>()
-    : filesOf(await tools.render(place, names), names)
-  const { job, isRepair } = target
-  const branch = branchOf(ground, place.stop)
-  const inGit = await planFiles({ ground, branch, names, state, wanted, isDestroy, isRepair })
-  const argoOptions = argoOf(deliver)
-  const application =
-    argoOptions &&
-    applicationOf({ ...argoOptions, namespace: home.argoNamespace ?? ARGO_NAMESPACE_DEFAULT }, ground, names)
-  const [live]: Iterable<Application> = (await cluster.get(application ? [application] : [])).values()
-  const planning = application && { cluster, owner, application, live, commit: inGit.commit, isRepair }
-  const argo = planning && (isDestroy ? planRemoval(planning) : await planApplication(planning))
-  const commit = inGit.commit ?? state?.commit
-  await noteSeen(ground, commit, live && owns(owner, live) ? seenOf(live, commit, Date.now()) : undefined)
+  const rendered = isDestroy ? undefined : await tools.render(place, names)
+  const filesFor = (isForArgo: boolean): ReadonlyMap<string, ManifestFile> =>
+    rendered === undefined ? new Map() : filesOf(rendered, names, isForArgo)
+  const wanted = filesFor(argoOf(deliver) !== undefined)
   const objects = [...wanted.values()].map(({ object }) => object)
+  const { job } = target
+  const isRepair = target.isRepair || place.flags.forceConflicts === true
+  const branch = branchOf(ground, place.stop)
+  const unannotated = filesFor(false)
+  const inGit = await planFiles({ ground, branch, names, state, wanted, unannotated, isDestroy, isRepair })
+  const commit = inGit.commit ?? state?.commit
+  const context = { cluster, owner, ground, names, home, state, objects, isDestroy, isRepair }
+  const { argo, live, notes } = await planInArgo(context, deliver, inGit.commit)
+  await noteSeen(ground, commit, live && owns(owner, live) ? seenOf(live, commit, Date.now()) : undefined)
   const work: Work = {
     ...ground,
     ...inGit,
@@ -83,13 +85,60 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
     job,
     isDestroy,
     home,
-    argo,
+    argo: argo && { ...argo, isAutomated: target.isAutomatic === true },
   }
   await writeJson(workFileOf(place), work)
   const changes = [...inGit.changes, ...(argo?.changes ?? [])]
   const shown = await shownPlan(cluster, work, changes, argo?.waits ?? [])
   // A kill may have come between the push and the note of it.
-  return { ...shown, isEmpty: shown.isEmpty && inGit.isNoted && commit === state?.commit && !isDestroy }
+  const isEmpty = shown.isEmpty && inGit.isNoted && commit === state?.commit && !isDestroy
+  return { ...shown, isEmpty, notes, ...(!isDestroy && { outputNames: Object.keys(options.outputs ?? {}) }) }
+}
+
+interface ArgoContext {
+  readonly cluster: Cluster
+  readonly owner: Owner
+  readonly ground: Ground
+  readonly names: Names
+  readonly home: State['home']
+  readonly state: State | undefined
+  readonly objects: readonly KubeObject[]
+  readonly isDestroy: boolean
+  readonly isRepair: boolean
+}
+
+interface PlannedInArgo {
+  readonly argo?: ArgoPlan
+  readonly live?: Application | undefined
+  readonly notes: readonly PlanNote[]
+}
+
+async function planInArgo(
+  context: ArgoContext,
+  deliver: Deliver,
+  commit: string | undefined,
+): Promise<PlannedInArgo> {
+  const { cluster, owner, ground, names, home, state, objects, isDestroy, isRepair } = context
+  const options = argoOf(deliver)
+  if (options === undefined) return { notes: [] }
+  const namespace = home.argoNamespace ?? ARGO_NAMESPACE_DEFAULT
+  const application = applicationOf({ ...options, namespace }, ground, names)
+  const local = home.destination === '' ? objects : []
+  const health: HealthBasis = {
+    objects: local.filter(one => one.spec !== undefined).map(refOf),
+    hasSuspended: objects.some(one => isSuspended(one) && one.kind !== 'CronJob'),
+  }
+  const [found]: Iterable<Application> = (await cluster.get([application])).values()
+  const live = found && (await withHealthDetails(cluster, found, health))
+  const planning = { cluster, owner, application, live, commit, isRepair }
+  if (isDestroy) return { argo: planRemoval(planning), live, notes: [] }
+  const argo = { ...(await planApplication(planning)), health }
+  if (!argo.isSyncNeeded) return { argo, live, notes: [] }
+  const delivered = Object.values(state?.files ?? {}).map(({ object }) => object)
+  const existing = new Set(
+    [...delivered, ...(await readableOf(cluster, local.filter(mayLoseData)))].map(idOf),
+  )
+  return { argo, live, notes: syncNotesOf(objects, names.namespace, one => existing.has(idOf(one))) }
 }
 
 /** A deletion takes away what the state says, wherever the offer or the source would put it by now. */

@@ -8,6 +8,7 @@ import { objectsOf } from '../kubernetes/helm-release.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import { filesIn, manifestsOf } from '../kubernetes/manifests.ts'
 import { addressOf, failure, groupOf, isSecret, type KubeObject, type Names } from '../kubernetes/objects.ts'
+import { annotatedForArgo } from './argo-annotations.ts'
 import { manifestText } from './manifest-text.ts'
 
 const FILE_NAME_LENGTH_MAX = 180
@@ -47,7 +48,11 @@ export function renderChart(helm: string): Render {
 }
 
 /** One file for each object, by its name in the folder. */
-export function filesOf(objects: readonly KubeObject[], names: Names): ReadonlyMap<string, ManifestFile> {
+export function filesOf(
+  objects: readonly KubeObject[],
+  names: Names,
+  isForArgo = false,
+): ReadonlyMap<string, ManifestFile> {
   if (objects.length === 0 || objects.length > FOLDER_FILES_MAX)
     throw failure({ summary: `the offer has ${objects.length} objects: expected 1 to ${FOLDER_FILES_MAX}` })
   const files = new Map<string, ManifestFile>()
@@ -59,7 +64,8 @@ export function filesOf(objects: readonly KubeObject[], names: Names): ReadonlyM
       namespace: WITHOUT_NAMESPACE.test(kind) ? undefined : given.namespace || names.namespace,
       annotations: { ...given.annotations, [PATH_ANNOTATION]: names.path },
     }
-    const object = { apiVersion, kind, metadata, ...rest }
+    const plain = { apiVersion, kind, metadata, ...rest }
+    const object = isForArgo ? annotatedForArgo(plain) : plain
     const name = fileNameOf(object, names.namespace)
     if (files.has(name))
       throw failure({ address: addressOf(object, names.namespace), summary: 'the offer has it twice' })

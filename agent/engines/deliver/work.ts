@@ -7,6 +7,7 @@ import { readIfThere } from '../engine-process.ts'
 import type { Workplace } from '../engine.ts'
 import type { KubeObject } from '../kubernetes/objects.ts'
 import type { Work as ClusterWork } from '../kubernetes/work.ts'
+import type { FieldPath } from './foreign-fields.ts'
 
 /** All that outlives a runner. Git and the cluster know the rest, and so a kill leaves nothing unknown. */
 export interface State {
@@ -47,6 +48,14 @@ export interface FileWork {
   readonly noted: State['files']
 }
 
+/** What the manifests of an order say about its health. */
+export interface HealthBasis {
+  /** The objects that can be read to explain the health. Empty for another destination. */
+  readonly objects: readonly KubeObject[]
+  /** A manifest asks for a suspended or paused object. */
+  readonly hasSuspended: boolean
+}
+
 /** What a plan has for Argo CD. */
 export interface ArgoWork {
   /** Without its `targetRevision`. */
@@ -54,6 +63,11 @@ export interface ArgoWork {
   readonly isSyncNeeded: boolean
   /** A publisher has agreed to take fields back that somebody else has set. */
   readonly isForced: boolean
+  /** Fields that somebody else has added, and whose removal is approved. */
+  readonly foreignFields?: readonly FieldPath[]
+  /** No person has placed the order. */
+  readonly isAutomated?: boolean
+  readonly health?: HealthBasis
 }
 
 /** A plan as it is saved for the program that carries it out. */

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { manifest, output, playedPlatform, thing } from './played-platform.test.kit.ts'
+import { playedUpgrades } from './played-upgrades.test.kit.ts'
 
 const TEAM = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
 const DELIVER = { git: 'team', path: 'staging/{name}' }
@@ -56,4 +57,19 @@ test('a runner from before deliver gets no such task, and a sealed output fails 
   t.regex(condition('/web')?.waitsFor ?? '', /of a release that has deliver/)
   await apply(thing('/db', { password: 'hunter2' }) + web({ url: output('/db#password') }))
   t.regex(condition('/web')?.waitsFor ?? '', /\/db#password is sealed, and web would commit it to Git/)
+})
+
+test("the target of an upgrade is automatic, and that of a person's order is not", async t => {
+  const { apply, tasks } = await playedUpgrades(t, { waves: ['100%'] })
+  const release = (timeout: string): string => {
+    const engines = [{ kubernetes: 'web', deliver: { ...DELIVER, argocd: true }, timeout }]
+    return manifest('Offer', { name: 'web' }, { engines, upgrade: { policy: 'waves' } })
+  }
+  await apply(TEAM + release('1m') + web())
+  await apply(release('2m'))
+  const applies = tasks.filter(task => task.do === 'apply')
+  t.deepEqual(
+    applies.map(({ target }) => target?.isAutomatic),
+    [undefined, true],
+  )
 })

@@ -15,15 +15,15 @@ import { factsInput } from './record-progress.ts'
 /** The field `target` of a task. No more of the source leaves central: a runner has keys of its own. */
 export function targetField(
   view: StateView,
-  { options, jobs, to }: Order,
+  { options, jobs, to, isUpgrade, follows }: Order,
   what: Task['do'],
 ): Pick<Task, 'target'> {
   const source = options?.deliver && declaredDocument(view, 'source', options.deliver.git)
   if (source === undefined) return {}
   const { url, branch = BRANCH_DEFAULT, path = '' } = source.spec as unknown as SourceSpec
-  return {
-    target: { url, branch, path, job: jobs[0] ?? '', isRepair: to === 'repair' && what !== 'preview' },
-  }
+  const isRepair = to === 'repair' && what !== 'preview'
+  const isAutomatic = to === 'change' && (isUpgrade === true || follows !== undefined)
+  return { target: { url, branch, path, job: jobs[0] ?? '', isRepair, ...(isAutomatic && { isAutomatic }) } }
 }
 
 /**

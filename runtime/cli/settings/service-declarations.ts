@@ -1,3 +1,4 @@
+import { ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Setting } from './setting.ts'
 
 /** Where a central keeps what it knows, and what it shares with others that keep it there, too. */
@@ -210,5 +211,23 @@ export const ALERT_SETTINGS: readonly Setting[] = [
     type: 'text',
     value: 'file',
     help: 'A file with the secret that webhooks are signed with, 16 characters or more; needed with --alert-webhook. Several lines are several secrets, and all of them sign. Without one, what namespaces send is signed with `webhook.secret` of the data directory.',
+  },
+]
+
+/** What an agent may do as a runner of deployments. */
+export const RUNNER_SETTINGS: readonly Setting[] = [
+  {
+    name: 'engine',
+    section: 'agent',
+    type: 'list',
+    value: 'name',
+    help: `One of ${ENGINES.join(', ')}: this agent plans and applies deployments with it, and has the keys of the cloud for that.`,
+  },
+  {
+    name: 'argocd-allow',
+    section: 'agent',
+    type: 'list',
+    value: 'rule',
+    help: 'Such as "project=shop path=/shop", also with namespace= and destination=: this runner creates only the Argo CD Applications that a rule allows, and takes only offers with deliver. Without a rule an offer may name any project.',
   },
 ]

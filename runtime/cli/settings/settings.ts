@@ -1,9 +1,9 @@
-import { ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import {
   ALERT_SETTINGS,
   CHECK_SETTINGS,
   IDENTITY_SETTINGS,
   JOURNAL_SETTINGS,
+  RUNNER_SETTINGS,
   TRACE_SETTINGS,
 } from './service-declarations.ts'
 import type { Setting } from './setting.ts'
@@ -350,13 +350,7 @@ export const SETTINGS: readonly Setting[] = [
     value: 'host:port',
     help: 'Where Prometheus can ask for /metrics, and probes for /health and /health/ready, without a key: names of groups and programs, never values. Off unless given.',
   },
-  {
-    name: 'engine',
-    section: 'agent',
-    type: 'list',
-    value: 'name',
-    help: `One of ${ENGINES.join(', ')}: this agent plans and applies deployments with it, and has the keys of the cloud for that.`,
-  },
+  ...RUNNER_SETTINGS,
   {
     name: 'apps',
     section: 'agent',

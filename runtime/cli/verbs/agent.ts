@@ -146,7 +146,8 @@ async function runnerOf(settings: Settings, dataDir: string, logger: Logger) {
   if (names.length === 0) return undefined
   const { enginesNamed } = await import('../../../agent/engines-named.ts')
   const { Runner } = await import('../../../agent/engines/runner.ts')
-  return new Runner({ folder: resolve(dataDir, 'engines'), engines: enginesNamed(names), logger })
+  const engines = enginesNamed(names, settings.list('argocd-allow'))
+  return new Runner({ folder: resolve(dataDir, 'engines'), engines, logger })
 }
 
 async function keptApps(settings: Settings, socket: string, logger: Logger, reloads: Reloads) {

@@ -1,0 +1,108 @@
+import { join } from 'node:path'
+import test from 'ava'
+import type { ArgoOptions } from '../../../actors/vocabulary/delivery.ts'
+import { BranchFolder } from '../../../runtime/git/branch-folder.ts'
+import { enginesNamed } from '../../engines-named.ts'
+import { runnerOf } from '../conformance.ts'
+import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
+import type { KubeObject } from '../kubernetes/objects.ts'
+import { parseArgoRule, refuseDisallowed } from './argo-allow.ts'
+import { annotatedForArgo } from './argo-annotations.ts'
+import { errorOf, NAMES, startDelivering } from './deliver.test.kit.ts'
+import { delivering } from './delivering.ts'
+import { syncNotesOf } from './hooks.ts'
+import { planFiles } from './plan-files.ts'
+import { filesOf, renderFolder } from './render.ts'
+import { readJson, type State } from './work.ts'
+
+const OPTIONS = 'argocd.argoproj.io/sync-options'
+
+function objectOf(type: string, annotations: Record<string, string>): KubeObject {
+  const [apiVersion = '', kind = ''] = type.split(' ')
+  return { apiVersion, kind, metadata: { name: 'x', annotations } }
+}
+
+test('a rule of the runner limits project, namespace, destination and path, also by their defaults', t => {
+  const rules = ['project=shop-* path=/shop', 'project=bank,namespace=bank,destination=in-cluster'].map(
+    parseArgoRule,
+  )
+  const check = (path: string, argocd: ArgoOptions | boolean) => () =>
+    refuseDisallowed(rules, path, { git: 'team', path: '{name}', argocd })
+  const bank = { project: 'bank', namespace: 'bank' }
+  t.notThrows(check('/shop/web', { project: 'shop-web', destination: 'prod' }))
+  t.notThrows(check('/any', { ...bank, destination: 'https://kubernetes.default.svc' }))
+  t.notThrows(check('/any', bank))
+  t.notThrows(check('/any', false))
+  t.throws(check('/shop/web', true), { message: /does not allow the Argo CD project default/ })
+  t.throws(check('/shopping/web', { project: 'shop-web' }))
+  t.throws(check('/any', { project: 'bank' }))
+  t.throws(check('/any', { ...bank, destination: 'prod' }))
+  for (const text of [
+    '',
+    'shop',
+    'path=/shop',
+    'project=a project=b',
+    'project=a cluster=b',
+    'project=a path=b',
+  ])
+    t.throws(() => parseArgoRule(text), { message: /--argocd-allow: expected/ })
+})
+
+test('a runner with rules has no other way to create an Application', async t => {
+  const rules = [parseArgoRule('project=shop')]
+  const engine = delivering(kubernetesEngine('/nowhere'), '/nowhere', renderFolder, rules)
+  t.regex(errorOf(await runnerOf(t, 'kubernetes', engine).plan()), /takes only offers with deliver/)
+  t.throws(() => enginesNamed(['script'], ['project=shop']), { message: /past --argocd-allow/ })
+})
+
+test('--replace is refused, and not ignored', async t => {
+  const planned = await startDelivering(t).plan('small', { flags: { replace: ['ConfigMap/a'] } })
+  t.regex(errorOf(planned), /--replace does not work with deliver/)
+})
+
+test('what a sync recreates is a note, and needs approval unless its kind holds no data', t => {
+  const noteOf = (type: string, annotations: Record<string, string>) =>
+    syncNotesOf([objectOf(type, annotations)], '', () => true)[0]
+  t.deepEqual(noteOf('batch/v1 Job', { 'helm.sh/hook': 'post-install' }), {
+    kind: 'hook',
+    address: 'Job/x',
+    text: 'Job/x is a PostSync hook: Argo CD runs it at every sync, not only at the install, and deletes it and creates it again.',
+  })
+  const held = { kind: 'hook', needsApproval: true }
+  t.like(noteOf('apps/v1 StatefulSet', { 'argocd.argoproj.io/hook': 'Sync' }), held)
+  t.like(noteOf('db.example/v1 Job', { 'helm.sh/hook': 'test, pre-upgrade' }), held)
+  t.like(noteOf('v1 PersistentVolumeClaim', { [OPTIONS]: 'Force=true,Replace=true' }), held)
+  t.is(noteOf('v1 Secret', { 'helm.sh/hook': 'pre-rollback' }), undefined)
+  t.is(noteOf('v1 Secret', { 'argocd.argoproj.io/hook': 'Skip' }), undefined)
+})
+
+test("a large object gets a server-side apply, beside the author's sync options", t => {
+  const optionsOf = (text: string, given: string) =>
+    annotatedForArgo({ ...objectOf('v1 ConfigMap', { [OPTIONS]: given }), data: { text } }).metadata
+      .annotations?.[OPTIONS]
+  t.is(optionsOf('a'.repeat(50_000), 'Prune=false'), 'Prune=false')
+  t.is(optionsOf('<'.repeat(50_000), 'Prune=false'), 'Prune=false,ServerSideApply=true')
+  t.is(optionsOf('<'.repeat(50_000), 'ServerSideApply=false'), 'ServerSideApply=false')
+})
+
+test('files that were delivered without the annotations are no drift, and a retry adds them', async t => {
+  const { plan, apply, site, home, url } = startDelivering(t)
+  const size = 'x'.repeat(250_000)
+  await plan(size)
+  await apply()
+  const noted = await readJson<State>(join(site(), 'state'))
+  const state = noted && { ...noted, home: { ...noted.home, argoNamespace: 'argocd' } }
+  const objects = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: NAMES.name }, data: { size } }]
+  const delivery = { source: 'team', url, branch: 'main', folder: `apps/${NAMES.name}` }
+  const planning = {
+    ground: { delivery, copyFolder: '', seenFile: '' },
+    branch: new BranchFolder(join(home, 'copy.git'), delivery, delivery.folder),
+    names: NAMES,
+    state,
+    wanted: filesOf(objects, NAMES, true),
+    unannotated: filesOf(objects, NAMES),
+    isDestroy: false,
+  }
+  t.deepEqual((await planFiles({ ...planning, isRepair: false })).changes, [])
+  t.like((await planFiles({ ...planning, isRepair: true })).changes, [{ action: 'change' }])
+})

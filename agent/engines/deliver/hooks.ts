@@ -1,0 +1,71 @@
+// What Argo CD does at every sync, whether or not a file has changed. Its sources for this are
+// `gitops-engine/pkg/sync/hook` and `sync_context.go`.
+
+import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import { addressOf, groupOf, type KubeObject } from '../kubernetes/objects.ts'
+import { SYNC_OPTIONS_ANNOTATION } from './application.ts'
+
+const ARGO_PHASES: ReadonlySet<string> = new Set(['PreSync', 'Sync', 'PostSync', 'SyncFail'])
+const HELM_PHASES: Readonly<Record<string, string>> = {
+  'pre-install': 'PreSync',
+  'pre-upgrade': 'PreSync',
+  'post-install': 'PostSync',
+  'post-upgrade': 'PostSync',
+}
+/** Each delete policy as Argo CD and Helm spell it, and what it does. The first is the default. */
+const DELETE_POLICIES = [
+  ['BeforeHookCreation', 'before-hook-creation', 'deletes it and creates it again'],
+  ['HookSucceeded', 'hook-succeeded', 'deletes it after a successful sync'],
+  ['HookFailed', 'hook-failed', 'deletes it after a failed sync'],
+] as const
+/** Kinds that lose nothing when they are created again from their manifest. Any other kind may hold data. */
+const STATELESS =
+  /^(\/(ConfigMap|Pod|Service|ServiceAccount)|apps\/(DaemonSet|Deployment)|argoproj\.io\/Workflow|bitnami\.com\/SealedSecret|external-secrets\.io\/ExternalSecret|(batch|policy|(admissionregistration|networking|rbac\.authorization)\.k8s\.io)\/\w+)$/
+
+/** `exists` tells whether a sync may find the object in the cluster, and so may delete its data. */
+export function syncNotesOf(
+  objects: readonly KubeObject[],
+  home: string,
+  exists: (object: KubeObject) => boolean,
+): readonly PlanNote[] {
+  return objects.flatMap((object): PlanNote[] => {
+    const effect = effectOf(object)
+    if (effect === undefined) return []
+    const address = addressOf(object, home)
+    const note = { kind: 'hook', address, text: `${address} ${effect}.` } as const
+    return mayLoseData(object) && exists(object)
+      ? [{ ...note, text: `${note.text} Any data in it is lost.`, needsApproval: true }]
+      : [note]
+  })
+}
+
+export function mayLoseData(object: KubeObject): boolean {
+  return effectOf(object) !== undefined && !STATELESS.test(`${groupOf(object)}/${object.kind}`)
+}
+
+function effectOf(object: KubeObject): string | undefined {
+  const own = listOf(object, 'argocd.argoproj.io/hook')
+  // Argo CD ignores the hook annotation of Helm on an object that has its own.
+  const helm = own.length > 0 ? [] : listOf(object, 'helm.sh/hook')
+  const phases = new Set([
+    ...own.filter(one => ARGO_PHASES.has(one)),
+    ...helm.flatMap(one => HELM_PHASES[one] ?? []),
+  ])
+  if (phases.size === 0) {
+    const options = listOf(object, SYNC_OPTIONS_ANNOTATION)
+    const isRecreated = options.includes('Replace=true') && options.includes('Force=true')
+    return isRecreated ? 'is deleted and created again at every sync (Replace=true, Force=true)' : undefined
+  }
+  const given = ['argocd.argoproj.io', 'helm.sh'].flatMap(of => listOf(object, `${of}/hook-delete-policy`))
+  const policies = DELETE_POLICIES.filter(([argo, inHelm]) => given.includes(argo) || given.includes(inHelm))
+  const deletions = (policies.length > 0 ? policies : [DELETE_POLICIES[0]]).map(([, , what]) => what)
+  const isInstallOnly = helm.length > 0 && !helm.some(one => one.endsWith('-upgrade'))
+  const when = `at every sync${isInstallOnly ? ', not only at the install' : ''}`
+  return `is a ${[...phases].join(' and ')} hook: Argo CD runs it ${when}, and ${deletions.join(', and ')}`
+}
+
+function listOf({ metadata }: KubeObject, annotation: string): readonly string[] {
+  // Nothing has checked that a rendered annotation is a string.
+  const value: unknown = metadata.annotations?.[annotation]
+  return (typeof value === 'string' ? value : '').match(/[^,\s]+/g) ?? []
+}
