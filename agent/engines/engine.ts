@@ -65,6 +65,8 @@ export interface Workplace {
   readonly module: string
   /** Identifies the offer version and module. It is set during a plan. */
   readonly version: string
+  /** The absolute paths of the offer's files, without those that runs wrote. It is set during a plan. */
+  readonly offered: readonly string[]
   /** For an engine with `keeps`: files here stay, and central gets a copy after each apply. */
   readonly kept: string
   /** Shared by all deployments of this runner. It may be lost. */

@@ -38,6 +38,8 @@ export class ModuleTree {
   readonly kept: string
   /** Identifies the code that `layOut` wrote. */
   version = ''
+  /** The absolute paths of the offer's files that `layOut` wrote. */
+  offered: readonly string[] = []
   readonly #top: string
   /** The manifest's folder. It is so deep that every `..` of a file stays below `#top`. */
   readonly #root: string
@@ -77,6 +79,7 @@ export class ModuleTree {
     }
     const programs = engine === 'script' ? SCRIPT_PROGRAMS.map(name => join(this.module, name)) : []
     for (const file of programs.filter(one => existsSync(one))) await chmod(file, 0o755)
+    this.offered = names
     this.version = digestOf([offerDigest ?? digestOfBytes(encodeCanonical(files)), module, local])
   }
 

@@ -147,6 +147,7 @@ export class Site {
       stop,
       module: this.tree.module,
       version: this.tree.version,
+      offered: this.tree.offered,
       kept: this.tree.kept,
       shared: join(dirname(this.folder), SHARED_FOLDER),
       scratch,

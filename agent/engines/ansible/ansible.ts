@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { basename, join, relative } from 'node:path'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { type Program, readIfThere } from '../engine-process.ts'
 import {
@@ -19,6 +19,7 @@ import { allSaid, diagnosticsIn, logLineOf, openTasks, planIn, warningsIn } from
 
 /** From here on a shell says that a signal ended the program. */
 const SIGNALLED = 128
+const CALLBACK_FILE = 'konor.py'
 const INVENTORIES = ['inventory', 'inventory.yml', 'inventory.yaml', 'inventory.ini']
 
 /** The same run whatever the shell of the agent and `ansible.cfg` say. Debugging would print what `no_log` hides. */
@@ -89,7 +90,7 @@ export function ansibleEngine(file: string): Engine {
     outputs: async ({ stateFile }) => (await resultIn(stateFile))?.outputs ?? {},
     // An apply that fails leaves no outputs, but the check before it may have known them.
     secrets: async ({ scratch }) => secretsIn(await resultIn(join(scratch, 'result'))),
-    keeps: () => true,
+    keeps: name => name !== CALLBACK_FILE,
     isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
   }
 }
@@ -101,9 +102,9 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
     const names = missing.map(name => `${name}.yml`).join(' and ')
     throw new EngineFailure([{ summary: `the folder of the offer lacks ${names}` }])
   }
-  const order = await digestOfOrder(place)
+  const order = await digestOfOrder(place, place.offered)
   await mkdir(join(module, 'callback_plugins'), { recursive: true })
-  await writeFile(join(module, 'callback_plugins', 'konor.py'), CALLBACK)
+  await writeFile(join(module, 'callback_plugins', CALLBACK_FILE), CALLBACK)
   await writeFile(join(scratch, 'variables.yml'), plainVariables(place))
   await writeFile(join(scratch, 'order.json'), JSON.stringify({ order }))
   await writeFile(join(scratch, 'losses'), '')
@@ -117,7 +118,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   const checked = await resultIn(join(scratch, 'result'))
   if (code !== 0 || checked === undefined) throw new EngineFailure(diagnosticsIn(module, lines, code))
   const applied = await resultIn(place.stateFile)
-  const isAsApplied = !isDestroy && applied?.order === order
+  const isAsApplied = !isDestroy && (await isApplied(place, applied, order))
   const action = isDestroy ? 'destroy' : applied === undefined ? 'add' : 'change'
   const { changes, notes, risks, ...shown } = planIn(lines, {
     action,
@@ -163,13 +164,21 @@ function playbookOf(module: string, name: string): string | undefined {
   return [`${name}.yml`, `${name}.yaml`].find(playbook => existsSync(join(module, playbook)))
 }
 
-async function digestOfOrder({ module, values }: Workplace): Promise<string> {
+/** Files that runs have written do not count, or a generated password would make an applied order a new one. */
+async function digestOfOrder({ module, values }: Workplace, files: readonly string[]): Promise<string> {
   const hash = createHash('sha256').update(digestOf(values))
-  for (const name of (await readdir(module, { recursive: true })).sort()) {
-    const found = await stat(join(module, name))
-    if (found.isFile()) hash.update(`${name}\0${found.size}\0`).update(await readFile(join(module, name)))
+  for (const name of files.map(file => relative(module, file)).sort()) {
+    const bytes = await readFile(join(module, name))
+    hash.update(`${name}\0${bytes.length}\0`).update(bytes)
   }
   return hash.digest('hex')
+}
+
+/** An older agent recorded no approvals, and its digest covers only the module's own folder. */
+async function isApplied(place: Workplace, applied: Result | undefined, order: string): Promise<boolean> {
+  if (applied === undefined || applied.approved !== undefined) return applied?.order === order
+  const inModule = place.offered.filter(file => file.startsWith(join(place.module, '/')))
+  return applied.order === (await digestOfOrder(place, inModule))
 }
 
 async function resultIn(file: string): Promise<Result | undefined> {

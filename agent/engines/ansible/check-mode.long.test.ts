@@ -141,3 +141,15 @@ withAnsible('warnings of Ansible and of modules are notes that need no approval'
   t.regex(texts.join('\n'), /duplicate (dict|mapping) key.*\n.*none.* is not a directory/)
   t.deepEqual(held(), [])
 })
+
+withAnsible('a file that a run keeps does not make an applied order a new one', async t => {
+  const { plan, apply, lastPlan } = start(
+    t,
+    playbook(`- { copy: { dest: "{{ W }}/key", content: "{{ lookup('password', 'credentials/db') }}" }, no_log: true }
+- command: date`),
+  )
+  await plan()
+  t.like(await apply(), { result: { is: 'done' } })
+  await plan()
+  t.like(lastPlan(), { isEmpty: true, changes: [] })
+})
