@@ -190,11 +190,7 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
       text: `The API server warns: ${text}`,
     })),
   ]
-  const all = [
-    ...lines,
-    ...waits.map(({ address, why }) => `wait for ${address}: ${why}`),
-    ...notes.map(({ text }) => text),
-  ]
+  const all = [...lines, ...waits.map(({ address, why }) => `wait for ${address}: ${why}`)]
   return {
     changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
     isEmpty: changes.length === 0 && waits.length === 0,
