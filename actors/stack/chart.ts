@@ -229,6 +229,7 @@ export const stackChart = defineChart<Context>({
     takeNext: context => ({
       task: null,
       ...(context.next !== null && { order: context.next, next: null, cuts: 0 }),
+      ...(context.next?.flags?.adopt !== undefined && { hasAdopted: true as const }),
       ...(context.next?.to === 'change' && replacedState(context, context.next)),
     }),
     dropOrder: () => ({ order: null }),

@@ -173,6 +173,8 @@ export interface StackContext {
   readonly state: SealedCopy | null
   /** The node with a newer state, which was too large to copy. */
   readonly newerStateOn?: string | null
+  /** An order had `--adopt`. Its state then holds a release name that an older runner would ignore. */
+  readonly hasAdopted?: true
   /** Central's copy of the files that runs have written beside the module. */
   readonly kept?: SealedCopy | null
   /** Outputs in use that the last apply did not return, although its plan did not announce that. */

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type DeploymentView, overriddenText } from '../control/deployment-views.ts'
+import { advisesFlag, type DeploymentView, overriddenText } from '../control/deployment-views.ts'
 import { hasEnded, isCausedBy } from '../control/job-end.ts'
 import type { GroupOutcome, GroupView, JobView } from '../control/views.ts'
 import { spreadOf } from '../kinds/group/spread.ts'
@@ -103,7 +103,10 @@ function failureOf(job: JobView, lead = ''): KonorError {
   // The reason of a job sums up what its groups say one by one, if they say anything.
   const reason = [...failed, ...orders].every(one => one.reason === undefined) ? because(job.reason) : ''
   const path = orders[0]?.path
-  const help = `\`konor describe deployment ${path}\` and \`konor job log ${job.id}\` say more. \`konor rollout retry ${path}\` plans anew; the same order again mends no drift and no conflict.`
+  const retry = advisesFlag(orders[0]?.reason ?? '')
+    ? ''
+    : ` \`konor rollout retry ${path}\` plans anew; the same order again mends no drift and no conflict.`
+  const help = `\`konor describe deployment ${path}\` and \`konor job log ${job.id}\` say more.${retry}`
   const message = `${lead}job ${job.id} ended ${job.state}${reason}`
   const advice = path === undefined ? hungProcessHelp([message, ...failed.map(outcomeText)]) : { help }
   return new KonorError('KONOR_CLI_JOB_FAILED', message, { errors, ...advice })

@@ -173,6 +173,11 @@ export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
   return `programs of ${group} get ${keys.join(', ')} from ${by}, not from this deployment: remove that there, or order with a prefix`
 }
 
+/** Whether an engine's error asks for an order with a flag. A retry has no flags, so it would fail in the same way. */
+export function advisesFlag(reason: string): boolean {
+  return /--(force-conflicts|replace|adopt|state)\b/.test(reason)
+}
+
 export function forgettingText(path: string): string {
   return `to forget ${path} destroys nothing: what it made may live on, and cost money, until somebody removes it by hand`
 }

@@ -119,6 +119,12 @@ function invalid(message: string): KonorError {
 }
 
 /** An older runner would ignore these parts of an order, and do something else. */
-export function featuresFor({ flags, options, to }: Order): readonly RunnerFeature[] {
-  return [...(flags || to === 'push' ? ['flags' as const] : []), ...(options?.binary ? [options.binary] : [])]
+export function featuresFor(
+  { flags, options, to }: Order,
+  stack: StackContext | undefined,
+): readonly RunnerFeature[] {
+  return [
+    ...(flags || to === 'push' || stack?.hasAdopted ? ['flags' as const] : []),
+    ...(options?.binary ? [options.binary] : []),
+  ]
 }

@@ -60,11 +60,11 @@ interface RunnerLink {
   readonly told: Map<string, string>
 }
 
-function canDo({ engines, delivers, features }: RunnerLink, order: Order): boolean {
+function canDo({ engines, delivers, features }: RunnerLink, order: Order, stack?: StackContext): boolean {
   return (
     engines.includes(order.engine) &&
     (delivers || order.options?.deliver === undefined) &&
-    featuresFor(order).every(feature => features.includes(feature))
+    featuresFor(order, stack).every(feature => features.includes(feature))
   )
 }
 
@@ -287,7 +287,7 @@ export class Dispatcher {
     const linked = this.#runners.get(node)
     // An apply stays with the name of its runner, and another machine may have taken that name.
     const isAllowed = mayRun(leader.view, runnerAccess(leader.view, path, order), node)
-    if (linked !== undefined && canDo(linked, order) && isAllowed) return this.#tell(linked, stack)
+    if (linked !== undefined && canDo(linked, order, stack) && isAllowed) return this.#tell(linked, stack)
     return task.isLost || !this.#isGone(node) ? undefined : record({ type: 'LOST' })
   }
 
@@ -316,7 +316,7 @@ export class Dispatcher {
     const isHeld = own !== null && stack?.touched !== null
     const able = [...this.#runners].filter(([node, linked]) => {
       const groups = this.#groupsOf(node)
-      if (!canDo(linked, order) || (runners !== null && !groups.includes(runners))) return false
+      if (!canDo(linked, order, stack) || (runners !== null && !groups.includes(runners))) return false
       if (!mayRun(view, access, node)) return false
       // Any node can say that it has an engine, but only a token brings it into a group.
       return (

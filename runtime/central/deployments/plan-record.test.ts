@@ -110,7 +110,7 @@ test('--replace waits for approval, is not drift, and applies to one order', asy
 })
 
 test('an adoption lasts until it succeeds, and waits if it would change something', async t => {
-  const { apply, order, tasks, waitsFor, steer } = await withGroup(t)
+  const { apply, order, tasks, waitsFor, steer, runner, leadAnew } = await withGroup(t)
   await apply(offer({ helm: '/chart' }))
   await order(thing(DB, { fail: 'plan' }), { adopt: 'legacy' })
   await apply(thing(DB))
@@ -118,6 +118,10 @@ test('an adoption lasts until it succeeds, and waits if it would change somethin
   t.regex(waitsFor(), /changes the infrastructure that it adopts/)
   await steer('promote', DB)
   await t.throwsAsync(order(thing(DB), { adopt: 'other' }), { message: /has a Helm release already/ })
+  runner.features = []
+  leadAnew()
+  await apply(thing(DB, { count: 1 }))
+  t.regex(waitsFor(), /0\.3\.0 or later/, 'an older runner would install a second release')
 })
 
 test('a first state survives a failed order, and is never installed over a newer one', async t => {
@@ -219,4 +223,13 @@ test('an automatic change of outputs that reach a protected group waits for an o
   await t.throwsAsync(steer('promote', DB, shop), { code: 'KONOR_REQUEST_NEEDED' })
   await steer('promote', DB, FIRST)
   t.is(condition(DB)?.state, 'ready')
+})
+
+test('an error that asks for a flag does not also advise a retry', async t => {
+  const { apply, runner, waitsFor } = await withGroup(t)
+  runner.amend = () => ({
+    result: { is: 'failed', diagnostics: [{ summary: 'Order with --force-conflicts' }] },
+  })
+  await apply(thing(DB))
+  t.regex(waitsFor(), /--force-conflicts$/)
 })

@@ -13,6 +13,7 @@ import {
   decodeToRunner,
   encodeRunnerMessage,
   type Progress,
+  type RunnerFeature,
   type Task,
   type TaskResult,
 } from '../../links/runner-protocol.ts'
@@ -65,7 +66,10 @@ export async function playedPlatform(
   const tasks: Task[] = []
   const stops: string[] = []
   const stalled = new Map<string, Promise<void>>()
-  const runner: { amend?: (task: Task, result: TaskResult) => Partial<Progress> | undefined } = {}
+  const runner: {
+    features?: readonly RunnerFeature[]
+    amend?: (task: Task, result: TaskResult) => Partial<Progress> | undefined
+  } = {}
   let dispatcher: Dispatcher
   const link = {
     send(_: string, make: () => Uint8Array) {
@@ -99,7 +103,7 @@ export async function playedPlatform(
     dispatcher.heard(
       'r1',
       link,
-      encodeRunnerMessage({ t: 'engines', engines, delivers, features: ['flags'] }),
+      encodeRunnerMessage({ t: 'engines', engines, delivers, features: runner.features ?? ['flags'] }),
     )
   }
   const settle = async (): Promise<void> => {

@@ -8,6 +8,7 @@ import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/ad
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { changesText, isLoss } from '../../../actors/vocabulary/engine-plan.ts'
 import {
+  advisesFlag,
   type DeploymentAction,
   type DeploymentOutcome,
   type DeploymentState,
@@ -176,7 +177,8 @@ export function conditionOf(
   const next = { drifted: mends, conflict: PAST_CONFLICT, failed: 'plans anew', stopped: 'plans anew' }[
     trouble.is
   ]
-  const waitsFor = `a person: ${trouble.reason}; konor rollout retry ${path} ${next}`
+  const retry = advisesFlag(trouble.reason) ? '' : `; konor rollout retry ${path} ${next}`
+  const waitsFor = `a person: ${trouble.reason}${retry}`
   return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
 }
 

@@ -8,7 +8,7 @@ import type { RunnerFeature } from '../../links/runner-protocol.ts'
 import { featuresFor } from '../../engine/order-flags.ts'
 
 const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
-  flags: '. This order needs an agent newer than 0.2.0',
+  flags: '. This order needs an agent of version 0.3.0 or later',
   tofu: '. The offer needs tofu on the PATH of the agent',
   terraform: '. The offer needs terraform on the PATH of the agent',
 }
@@ -34,7 +34,8 @@ export function runnerWait(
   return { text: `${usual.text}. ${hint}`, needsPerson: false }
 }
 
-function runnerText(view: StateView, { order, task, runner, touched }: StackContext): string {
+function runnerText(view: StateView, stack: StackContext): string {
+  const { order, task, runner, touched } = stack
   const engine = order?.engine
   const node = runner === null ? undefined : view.get(nodeAddress(runner.node))
   const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
@@ -45,7 +46,7 @@ function runnerText(view: StateView, { order, task, runner, touched }: StackCont
   const needs =
     order === null
       ? ''
-      : featuresFor(order)
+      : featuresFor(order, stack)
           .map(feature => FEATURE_TEXTS[feature])
           .join('')
   if (touched !== null && liveness !== 'removed')

@@ -55,6 +55,10 @@ export function declareState(program: Command): void {
     examples: [['konor state push /shop/orders-db terraform.tfstate', 'after terraform import or state mv']],
     next: 'konor diff deployment PATH.',
   })
+  teach(state, {
+    examples: [['konor state pull /shop/orders-db > terraform.tfstate', 'save a copy']],
+    next: 'konor state push PATH FILE.',
+  })
 }
 
 /** Returns the file in base64. */
