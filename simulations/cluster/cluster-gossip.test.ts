@@ -57,6 +57,7 @@ test('a node whose datagrams reach central alone is declared dead by nobody', as
   const lost = { loss: 1, copies: 0, spreadMs: 0 }
   for (const other of ['n1', 'n2', 'n4']) network.datagrams.setConditions('n3', other, lost)
   await world.run(30_000)
+  t.deepEqual([...network.datagrams.dropped.keys()].sort(), ['n3>n1', 'n3>n2', 'n3>n4'])
   t.deepEqual(
     cluster.gossip.sightings.filter(({ type }) => type === 'MEMBER_DEAD'),
     [],

@@ -25,6 +25,8 @@ export type DatagramHandler = (datagram: Uint8Array, from: string) => void
 
 /** UDP between the machines of a network: each datagram arrives by itself, once, twice or never. */
 export class Datagrams {
+  /** How many datagrams `loss` has dropped, by `FROM>TO`. */
+  readonly dropped = new Map<string, number>()
   readonly #network: Network
   readonly #bound = new Map<string, { readonly program: Program; readonly handle: DatagramHandler }>()
   readonly #paths = new Map<string, { conditions: DatagramConditions; readonly random: SeededRandom }>()
@@ -64,7 +66,8 @@ export class Datagrams {
     if (echoMs > 0) again(datagram.slice(), random.fraction() * echoMs)
     if (garbled > 0 && random.fraction() < garbled)
       again(garble(datagram, random), random.fraction() * ODD_MS)
-    if (loss > 0 && random.fraction() < loss) return
+    if (loss > 0 && random.fraction() < loss)
+      return void this.dropped.set(`${near}>${far}`, (this.dropped.get(`${near}>${far}`) ?? 0) + 1)
     const times = copies > 0 && random.fraction() < copies ? 2 : 1
     for (let time = 0; time < times; time++) {
       const delayMs = this.#network.datagramDelayMs(near, far)
