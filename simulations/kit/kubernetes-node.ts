@@ -33,7 +33,7 @@ export function missingForKubernetesNode(): string | undefined {
   if (!existsSync('/sys/fs/cgroup/memory')) return 'The tests with pods need cgroup v1.'
   const missing = [...PROGRAMS.filter(name => !findProgram(name)), ...FILES.filter(file => !existsSync(file))]
   if (missing.length === 0) return missingForKubernetes()
-  return `The tests with pods need ${missing.join(', ')}: docs/contributing.md explains how to install them.`
+  return `The tests with pods need ${missing.join(', ')}: docs/CONTRIBUTING.md explains how to install them.`
 }
 
 /** Resolves when a pod has reached a Service by its name. The node has the image `busybox:1.37` and eight volumes. */

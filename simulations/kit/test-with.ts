@@ -20,12 +20,11 @@ export async function testWith(name: SystemProgramName): Promise<(title: string,
 }
 
 /**
- * Declares tests that a machine cannot run for the reason `missing`: it is printed and they are reported as skipped;
+ * Declares tests that a machine cannot run for the reason `missing`: each is reported as skipped, with that reason;
  * under `CI=true` the whole test file fails instead, because a test that does not run must not look like one that
  * passed.
  */
 export function testWithout(missing: string): (title: string, body: unknown) => void {
   if (process.env['CI'] === 'true') throw new Error(missing)
-  console.error(missing)
-  return title => test.skip(title, () => {})
+  return title => test.skip(`${title} [skipped: ${missing}]`, () => {})
 }

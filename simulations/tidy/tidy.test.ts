@@ -15,7 +15,7 @@ test('the project is found: a tidy test that reads nothing would always pass', t
 })
 
 test('sources keep the house rules', t => {
-  expectNone(t, 'House rules (docs/contributing.md):', checkSources(sources))
+  expectNone(t, 'House rules (docs/CONTRIBUTING.md):', checkSources(sources))
 })
 
 test('cores touch the world through ports only', t => {
@@ -35,7 +35,7 @@ test('the top level is as agreed', t => {
 })
 
 test('names are in kebab-case and say what is inside', t => {
-  expectNone(t, 'Names (docs/contributing.md):', checkNames(files))
+  expectNone(t, 'Names (docs/CONTRIBUTING.md):', checkNames(files))
 })
 
 test('every actor says what it is', t => {

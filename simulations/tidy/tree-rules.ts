@@ -7,7 +7,16 @@ const TOP_FILES = new Set(['package.json', 'package-lock.json', 'tsconfig.json',
 /** Folders that would hold anything, so that nobody finds anything in them. */
 const DRAWERS = new Set(['utils', 'util', 'helpers', 'helper', 'common', 'types', 'misc', 'shared', 'lib'])
 /** Names that tools look for. */
-const GIVEN_NAMES = new Set(['README.md', 'LICENSE', 'Dockerfile', 'Chart.yaml', 'NOTES.txt', '_helpers.tpl'])
+const GIVEN_NAMES = new Set([
+  'README.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'LICENSE',
+  'Dockerfile',
+  'Chart.yaml',
+  'NOTES.txt',
+  '_helpers.tpl',
+])
 /** SDKs and clients of other languages are named as their tools and users expect. */
 const OWN_MANNERS = /^(agent\/(java|python)|runtime\/go)\//
 const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/
