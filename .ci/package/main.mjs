@@ -1,29 +1,64 @@
-// Builds what people install without npm, into dist/: the single file, Debian and RPM packages, two images, checksums.
-// For the architecture of this machine, which is a Debian or an Ubuntu with `binutils` and `rpm`; needs no root, no Docker.
+// Builds the release artifacts and their checksums into dist/, for the architecture of this machine.
+// It runs on Debian or Ubuntu, and needs neither root nor Docker. docs/guides/install.md lists the kinds.
 //
-//   npm run package [-- file deb rpm image] [--out NEW_FOLDER]
+//   npm run package [-- KIND...] [--out NEW_FOLDER]
 import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import {
+  packNpm,
+  writeChart,
+  writeJava,
+  writeNodeSdk,
+  writeProvider,
+  writePython,
+} from './ecosystem-packages.mjs'
 import { writeImages } from './images.mjs'
 import { writeDeb, writeRpm } from './linux-packages.mjs'
 import { agentTree, wholeTree } from './package-trees.mjs'
 import { buildSingleFile, fetchNode, writeDownload } from './single-file.mjs'
 import { mustHave } from './tools.mjs'
 
-/** What can be asked for, with the programs that it takes. */
-const KINDS = { file: [], deb: ['dpkg-deb'], rpm: ['rpmbuild'], image: ['apt-get', 'dpkg-deb'] }
+/** The programs that each kind needs. A kind without `write` is built by `writeLinuxKinds`. */
+const KINDS = {
+  npm: { needs: [], write: ({ out }) => packNpm(out) },
+  'node-sdk': { needs: [], write: writeNodeSdk },
+  python: { needs: ['python3'], write: writePython },
+  java: { needs: ['mvn', 'javac'], write: writeJava },
+  chart: { needs: ['helm'], write: writeChart },
+  provider: { needs: ['go', 'zip'], write: writeProvider },
+  file: { needs: ['strip'] },
+  deb: { needs: ['strip', 'tar', 'dpkg-deb'] },
+  rpm: { needs: ['strip', 'tar', 'rpmbuild'] },
+  image: { needs: ['strip', 'tar', 'apt-get', 'dpkg-deb'] },
+}
+
+/** These kinds share the downloaded Node and the single file. */
+async function writeLinuxKinds(build, kinds) {
+  const node = fetchNode(build)
+  const single = await buildSingleFile(build, node)
+  const made = kinds.includes('file') ? [writeDownload(build, single)] : []
+  if (kinds.some(kind => kind !== 'file')) {
+    const trees = [agentTree(build, single), wholeTree(build, node)]
+    if (kinds.includes('deb')) made.push(...trees.map(tree => writeDeb(build, tree)))
+    if (kinds.includes('rpm')) made.push(...trees.map(tree => writeRpm(build, tree)))
+    if (kinds.includes('image')) made.push(writeImages(build, trees))
+  }
+  // All writers must finish before the caller removes their work folder.
+  const failed = (await Promise.allSettled(made)).find(({ status }) => status === 'rejected')
+  if (failed !== undefined) throw failed.reason
+}
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { out: { type: 'string' } } })
-const asked = positionals.length > 0 ? positionals : Object.keys(KINDS)
+const asked = positionals.length > 0 ? [...new Set(positionals)] : Object.keys(KINDS)
 const unknown = asked.find(kind => !Object.hasOwn(KINDS, kind))
 if (unknown !== undefined || process.platform !== 'linux') {
   console.error(`npm run package builds on Linux, and takes any of: ${Object.keys(KINDS).join(' ')}`)
   process.exit(2)
 }
-mustHave(['strip', 'tar', ...asked.flatMap(kind => KINDS[kind])])
+mustHave(asked.flatMap(kind => KINDS[kind].needs))
 
 if (values.out === undefined) rmSync('dist', { recursive: true, force: true })
 const out = resolve(values.out ?? 'dist')
@@ -38,18 +73,9 @@ const build = {
   version: JSON.parse(readFileSync('build/version.json', 'utf8')).version,
 }
 try {
-  const node = fetchNode(build)
-  const single = await buildSingleFile(build, node)
-  const made = asked.includes('file') ? [writeDownload(build, single)] : []
-  if (asked.some(kind => kind !== 'file')) {
-    const trees = [agentTree(build, single), wholeTree(build, node)]
-    if (asked.includes('deb')) made.push(...trees.map(tree => writeDeb(build, tree)))
-    if (asked.includes('rpm')) made.push(...trees.map(tree => writeRpm(build, tree)))
-    if (asked.includes('image')) made.push(writeImages(build, trees))
-  }
-  // All have ended before their folder goes.
-  const failed = (await Promise.allSettled(made)).find(({ status }) => status === 'rejected')
-  if (failed !== undefined) throw failed.reason
+  for (const kind of asked) KINDS[kind].write?.(build)
+  const linuxKinds = asked.filter(kind => KINDS[kind].write === undefined)
+  if (linuxKinds.length > 0) await writeLinuxKinds(build, linuxKinds)
 } finally {
   rmSync(build.work, { recursive: true, force: true })
 }

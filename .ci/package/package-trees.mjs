@@ -1,6 +1,7 @@
 // The files of the two packages, each in a folder as they lie on a machine. Debian, RPM and images are made of these.
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { packNpm } from './ecosystem-packages.mjs'
 import { copy, link, put, run } from './tools.mjs'
 
 const HOME = '/usr/lib/konorkestra'
@@ -24,8 +25,7 @@ export function wholeTree({ work }, node) {
   const tree = treeOf(work, about, `${readFileSync('LICENSE', 'utf8')}\n${node.license}`)
   const home = join(tree.root, HOME)
   mkdirSync(home, { recursive: true })
-  const packed = run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', work]).trim()
-  run('tar', ['-xf', join(work, packed.split('\n').at(-1)), '--no-same-owner', '--strip-components=1'], home)
+  run('tar', ['-xf', packNpm(work), '--no-same-owner', '--strip-components=1'], home)
   copy('package-lock.json', join(home, 'package-lock.json'))
   run('npm', ['ci', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'], home)
   removeOtherPlatforms(join(home, 'node_modules'))

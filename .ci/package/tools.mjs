@@ -4,17 +4,34 @@ import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 
-const DEBIAN_PACKAGES = { strip: 'binutils', rpmbuild: 'rpm', 'dpkg-deb': 'dpkg', 'apt-get': 'apt' }
+const SOURCES = {
+  strip: 'the Debian package binutils',
+  rpmbuild: 'the Debian package rpm',
+  'dpkg-deb': 'the Debian package dpkg',
+  'apt-get': 'the Debian package apt',
+  python3: 'the Debian package python3-venv',
+  mvn: 'the Debian package maven',
+  javac: 'a JDK 17 or later',
+  helm: 'Helm 3 or 4',
+  go: 'Go 1.26',
+}
+/** Debian's python3 cannot create a virtual environment without a further package. */
+const PROBES = { python3: ['-c', 'import ensurepip'], go: ['version'], helm: ['version'] }
 
 /** The architecture as Debian and images name it. */
 export const ARCH = process.arch === 'x64' ? 'amd64' : process.arch
 
-/** Ends the program when one of these is missing, before minutes were spent. */
+/** Exits with a list of the programs that are missing, before the build starts. */
 export function mustHave(programs) {
-  const missing = [...new Set(programs)].filter(name => spawnSync(name, ['--version']).error !== undefined)
+  const fails = name => spawnSync(name, PROBES[name] ?? ['--version']).status !== 0
+  const missing = [...new Set(programs)].filter(fails)
+  if (missing.length === 0) return
   for (const name of missing)
-    console.error(`${name} is not on the PATH; Debian has it in the package ${DEBIAN_PACKAGES[name] ?? name}`)
-  if (missing.length > 0) process.exit(1)
+    console.error(
+      `${name} is missing or does not work. Install ${SOURCES[name] ?? `the Debian package ${name}`}.`,
+    )
+  console.error('To build only some kinds, name them: npm run package -- npm node-sdk')
+  process.exit(1)
 }
 
 /** Answers what the program printed; throws with what it said when it fails. */

@@ -21,7 +21,7 @@ spec:
       initContainers:
         # A sidecar: it starts before the program and ends after it.
         - name: konor-agent
-          image: konorkestra-agent:0.2.0
+          image: konorkestra-agent:0.3.0
           restartPolicy: Always
           args:
             - agent
@@ -50,7 +50,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
         # Puts konor where the program's container finds it. That image needs glibc and libstdc++: not Alpine.
         - name: konor-copy
-          image: konorkestra-agent:0.2.0
+          image: konorkestra-agent:0.3.0
           args: [agent, copy, /konor/konor]
           securityContext: *restricted
           volumeMounts:

@@ -20,7 +20,7 @@ spec:
       initContainers:
         # A sidecar: it starts before the program and ends after it.
         - name: konor-agent
-          image: konorkestra-agent:0.2.0
+          image: konorkestra-agent:0.3.0
           restartPolicy: Always
           args:
             - agent

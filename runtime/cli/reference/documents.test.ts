@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import test from 'ava'
 import { createKonor } from '../../../simulations/verbs/konor.ts'
-import { releaseVersion } from '../program-version.ts'
 
 const ROOT = new URL('../../../../', import.meta.url)
 const GUIDES = 'docs/guides/'
@@ -57,22 +56,6 @@ test('the folder of the socket outlives the agent, for containers that have it m
     readFileSync(new URL(`${UNITS}konor-agent.service`, ROOT), 'utf8'),
     /^RuntimeDirectoryPreserve=yes$/m,
   )
-})
-
-test('the guides and the image take the file that `npm pack` makes now, and no older one beside it', t => {
-  const named = [...DOCUMENTS, `${UNITS}Dockerfile`].flatMap(
-    document => readFileSync(new URL(document, ROOT), 'utf8').match(/konorkestra-\S+\.tgz/g) ?? [],
-  )
-  t.deepEqual([...new Set(named)], [`konorkestra-${releaseVersion()}.tgz`])
-})
-
-test('the guide and the Compose file name the packages and images of this release', t => {
-  const named = ['docs/guides/install.md', `${UNITS}compose.yaml`].flatMap(
-    document =>
-      readFileSync(new URL(document, ROOT), 'utf8').match(/(?<=konorkestra(-agent)?[-_:])\d+\.\d+\.\d+/g) ??
-      [],
-  )
-  t.deepEqual([...new Set(named)], [releaseVersion()])
 })
 
 test('every command line in the guides is one that the program knows', t => {

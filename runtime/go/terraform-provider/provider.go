@@ -34,6 +34,7 @@ type cluster struct {
 
 func (konorProvider) Metadata(_ context.Context, _ provider.MetadataRequest, response *provider.MetadataResponse) {
 	response.TypeName = "konorkestra"
+	response.Version = version
 }
 
 func (konorProvider) Schema(_ context.Context, _ provider.SchemaRequest, response *provider.SchemaResponse) {

@@ -1,0 +1,62 @@
+// The artifacts for npm, pip, Maven, Helm and Terraform. Each function writes its files to `build.out`.
+import { cpSync, readdirSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { ARCH, copy, run } from './tools.mjs'
+
+/** Returns the path of the tarball. The caller has compiled the project already. */
+export function packNpm(destination) {
+  const output = run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', destination])
+  return join(destination, output.trim().split('\n').at(-1))
+}
+
+export function writeNodeSdk({ out }) {
+  // Called directly, because a user's `ignore-scripts` setting would skip `prepack`.
+  run(process.execPath, ['.ci/gather-sdk.mjs'])
+  run('npm', ['pack', './agent/sdk', '--silent', '--ignore-scripts', '--pack-destination', out])
+}
+
+export function writePython({ work, out }) {
+  const venv = join(work, 'venv')
+  run('python3', ['-m', 'venv', venv])
+  run(join(venv, 'bin/pip'), ['install', '--quiet', 'build'])
+  run(join(venv, 'bin/pyproject-build'), ['--outdir', out, cleanCopy('agent/python', work)])
+}
+
+/** Writes the POMs too, because a Maven repository needs them beside the jars. */
+export function writeJava({ work, out, release }) {
+  const source = cleanCopy('agent/java', work)
+  run('mvn', ['--batch-mode', '--quiet', '-Dmaven.test.skip=true', 'package'], source)
+  copy(join(source, 'pom.xml'), join(out, `konorkestra-parent-${release}.pom`))
+  for (const module of ['core', 'openfeature', 'spring-boot']) {
+    const target = join(source, module, 'target')
+    for (const jar of readdirSync(target).filter(name => name.endsWith('.jar'))) {
+      copy(join(target, jar), join(out, jar))
+      if (jar.endsWith(`-${release}.jar`))
+        copy(join(source, module, 'pom.xml'), join(out, jar.replace(/jar$/, 'pom')))
+    }
+  }
+}
+
+/** Renames the archive, because Helm gives it the same name as the npm package. */
+export function writeChart({ work, out, release }) {
+  const folder = join(work, 'chart')
+  run('helm', ['package', 'docs/install/helm/konorkestra', '--destination', folder])
+  copy(join(folder, `konorkestra-${release}.tgz`), join(out, `konorkestra-chart-${release}.tgz`))
+}
+
+/** The archive and the executable have the names that Terraform's registries and mirrors require. */
+export function writeProvider({ work, out, release }) {
+  const name = 'terraform-provider-konorkestra'
+  const program = join(work, `${name}_v${release}`)
+  const build = ['go', 'build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', program]
+  run('env', ['CGO_ENABLED=0', 'GOOS=linux', `GOARCH=${ARCH}`, ...build], 'runtime/go/terraform-provider')
+  run('zip', ['--junk-paths', join(out, `${name}_${release}_linux_${ARCH}.zip`), program, 'LICENSE'])
+}
+
+/** Copies a source folder without the output of earlier builds, which could end up in an artifact. */
+function cleanCopy(folder, work) {
+  const target = join(work, basename(folder))
+  const filter = path => !/^(target|build|dist|__pycache__|.*\.egg-info)$/.test(basename(path))
+  cpSync(folder, target, { recursive: true, filter })
+  return target
+}
