@@ -152,6 +152,10 @@ class CallbackModule(CallbackBase):
         self.unknown_variables = set()
         self.unchecked_modules = set()
         self.planned_handlers = set()
+        self.temporary_paths = set()
+        # The tasks whose failure the check passes over although their author did not ask for that.
+        self.tolerated = set()
+        self.has_passed_failure = False
 
     def say(self, what, **fields):
         sys.stdout.write(json.dumps({'is': what, **fields}, separators=(',', ':'), default=str) + '\n')
@@ -165,6 +169,8 @@ class CallbackModule(CallbackBase):
         parts = [part for part in parts_of(result) if part.get('failed') or part.get('unreachable')]
         part = (parts or [result._result])[0]
         summary = HIDDEN if 'censored' in part else str(part.get('msg') or 'it has failed')
+        # Older versions go on to quote the playbook, whose lines may hold a secret.
+        summary = summary.split('The error appears to be in')[0].strip()
         detail = part.get('stderr') or part.get('module_stderr') or part.get('stdout') or ''
         return dict(seen(result._host, result._task), summary=summary, detail=str(detail), at=result._task.get_path())
 
@@ -213,6 +219,8 @@ class CallbackModule(CallbackBase):
 
     def track(self, written, is_changed, gap):
         module, registered = module_of(written), as_list(written.register)
+        if module == 'tempfile':
+            self.temporary_paths.update('{{%s.path}}' % name for name in registered)
         if gap:
             self.unchecked_modules.add(module)
             self.mark_unknown([*registered, *(written.args if module == 'set_fact' else [])])
@@ -222,7 +230,9 @@ class CallbackModule(CallbackBase):
             self.has_pending_effect = True
 
     def plan_task(self, host, written, all_args, gap, is_certain, about, error):
-        loss = loss_of(written, all_args)
+        path = str(written.args.get('path')).replace(' ', '')
+        is_temporary = module_of(written) == 'file' and path in self.temporary_paths
+        loss = None if is_temporary else loss_of(written, all_args)
         risk = risk_of(host, written, all_args, gap) if self.is_check and not loss else None
         why = written.vars.get('konor_why')
         self.say('changed' if is_certain else 'unchecked', loss=loss, why=why, risk=risk, error=error, **about)
@@ -251,8 +261,12 @@ class CallbackModule(CallbackBase):
         self.written[task._uuid] = task
         # A task may fail only because check mode did not make an earlier change. The check goes on, so that the plan
         # has the later tasks. Ansible starts the worker for the task after this call.
-        if self.has_pending_effect:
+        if self.has_pending_effect and task.ignore_errors is not True:
+            self.tolerated.add(task._uuid)
             task.ignore_errors = True
+        # The failed task may be a guard, so no later task may really run.
+        if self.has_passed_failure:
+            task.check_mode = True
         if module_of(task) not in HARMLESS:
             self.say('begun', **seen(host, task))
 
@@ -293,6 +307,7 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_failed(self, result, ignore_errors=False):
         # A rescue may follow, so only the sums at the end tell whether the run has failed.
         if ignore_errors:
+            self.has_passed_failure |= result._task._uuid in self.tolerated
             self.ended(result, 'failed')
         else:
             self.turns.pop(seen(result._host, result._task)['id'], None)

@@ -40,31 +40,49 @@ withAnsible('a removal is found in a loop, and behind no_log, templates and chan
   )
 })
 
-withAnsible('a command needs approval when it is new, and always when it looks like a deletion', async t => {
-  const text = playbook(`- { name: migrate, shell: "echo {{ note }} >>{{ W }}/effects" }
-- { name: script, script: job.sh }
-- { name: read, command: date, changed_when: false }
-- { name: make, command: "touch {{ W }}/made", args: { creates: "{{ W }}/made" } }
-- { name: tidy, shell: "rm -f {{ W }}/tmp", tags: [konor_safe] }
-- { name: wipe, shell: "{{ 'r' + 'm' }} -rf {{ W }}/data", when: note == 'c', changed_when: false }`)
-  const { plan, apply, held, lastPlan, files } = start(t, text, { 'db/job.sh': '#!/bin/sh\ntrue\n' })
+withAnsible('a command needs approval when it is new, and not for other values', async t => {
+  const { plan, apply, held } = start(t, playbook('- { name: migrate, raw: "echo {{ note }}" }'))
   await plan({ note: 'a' })
-  t.deepEqual(held(), ['here: migrate', 'here: script'])
   await plan({ note: 'a' })
-  t.is(held().length, 2, 'a plan alone approves nothing')
+  t.deepEqual(held(), ['here: migrate'], 'a plan alone approves nothing')
   t.like(await apply(), { result: { is: 'done' } })
   await plan({ note: 'b' })
   t.deepEqual(held(), [])
-  await plan({ note: 'b' }, { files: { ...files, 'db/job.sh': Buffer.from('#!/bin/sh\nfalse\n') } })
-  t.deepEqual(held(), ['here: script'])
-  await plan({ note: 'c' })
-  t.like(await apply(), { result: { is: 'done' } })
-  await plan({ note: 'c' })
-  t.like(lastPlan(), { isEmpty: true, changes: [] })
-  t.deepEqual(held(), [], 'a drift check is quiet')
-  await plan({ note: 'c', size: 'large' })
-  t.deepEqual(held(), ['here: wipe'])
 })
+
+withAnsible('a script needs approval again when its file changes', async t => {
+  const text = playbook('- { name: job, script: job.sh }')
+  const { plan, apply, held, files } = start(t, text, { 'db/job.sh': '#!/bin/sh\ntrue\n' })
+  await plan()
+  t.like(await apply(), { result: { is: 'done' } })
+  await plan({ note: 'b' })
+  t.deepEqual(held(), [])
+  await plan({}, { files: { ...files, 'db/job.sh': Buffer.from('#!/bin/sh\nfalse\n') } })
+  t.deepEqual(held(), ['here: job'])
+})
+
+withAnsible('a command that is declared to read, to create or to be safe needs no approval', async t => {
+  const text = playbook(`- { command: date, changed_when: false }
+- { command: "touch {{ W }}/made", args: { creates: "{{ W }}/made" } }
+- { shell: "rm -f {{ W }}/tmp", tags: [konor_safe] }`)
+  const { plan, held } = start(t, text)
+  await plan()
+  t.deepEqual(held(), [])
+})
+
+withAnsible(
+  'a command that looks like a deletion needs approval in every order, and is no drift',
+  async t => {
+    const text = playbook(`- { name: data, shell: "{{ 'r' + 'm' }} -rf {{ W }}/data", changed_when: false }`)
+    const { plan, apply, held, lastPlan } = start(t, text)
+    await plan()
+    t.like(await apply(), { result: { is: 'done' } })
+    await plan()
+    t.deepEqual([lastPlan().isEmpty, lastPlan().changes, held()], [true, [], []])
+    await plan({ size: 'large' })
+    t.deepEqual(held(), ['here: data'])
+  },
+)
 
 withAnsible('a removal that depends on a command is a loss of a new order, and no drift', async t => {
   const tasks = `- { name: ask, command: echo old, register: asked, notify: clean, tags: [konor_safe] }
@@ -152,4 +170,26 @@ withAnsible('a file that a run keeps does not make an applied order a new one', 
   t.like(await apply(), { result: { is: 'done' } })
   await plan()
   t.like(lastPlan(), { isEmpty: true, changes: [] })
+})
+
+withAnsible('after a guard has failed in the check, a task with check_mode: false does not run', async t => {
+  const { plan, world, held } = start(
+    t,
+    playbook(`- copy: { dest: "{{ W }}/a", content: a }
+- { name: guard, fail: { msg: not on this host } }
+- { name: real, shell: "echo ran >>{{ W }}/effects", check_mode: false }`),
+  )
+  await plan()
+  t.deepEqual([held(), world.effects()], [['here: guard', 'here: real'], []])
+})
+
+withAnsible('removing a file that tempfile has created is no loss', async t => {
+  const { plan, losses, lastPlan } = start(
+    t,
+    playbook(`- { tempfile: {}, register: scratch }
+- { file: { path: "{{ scratch.path }}", state: absent }, vars: { key: not-for-logs } }`),
+  )
+  await plan()
+  t.deepEqual(losses(), [])
+  t.false(JSON.stringify(lastPlan()).includes('not-for-logs'))
 })
