@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { readIfThere } from '../engine-process.ts'
 import { EngineFailure, jsonIn, type Workplace } from '../engine.ts'
@@ -36,7 +36,8 @@ export async function layOutCopy(place: Workplace, project: string, state: Check
 export async function layOutReal(place: Workplace, project: string): Promise<void> {
   const folder = await stacksOf(backendsOf(place).real, project)
   await rm(folder, { force: true })
-  await symlink(dirname(place.stateFile), folder)
+  // A relative link still works when the runner's data directory is moved.
+  await symlink(relative(dirname(folder), dirname(place.stateFile)), folder)
 }
 
 /**
