@@ -218,11 +218,11 @@ export const stackChart = defineChart<Context>({
     isLostAndAborted: context => context.task?.isLost === true && isAborted(context),
   },
   updates: {
-    queue: ({ declared }, { order }: Event<'ORDER'>) => ({
+    queue: ({ declared, isDeleting }, { order }: Event<'ORDER'>) => ({
       next: order,
       job: order.jobs[0] ?? '',
       declared: order.to === 'destroy' || order.to === 'push' ? declared : order,
-      isDeleting: order.to === 'destroy',
+      isDeleting: order.to === 'push' ? isDeleting : order.to === 'destroy',
     }),
     joinOrder: ({ order }, event: Event<'ORDER'>) => ({ order: joined(order, event.order) }),
     joinNext: ({ next }, { order }: Event<'ORDER'>) => ({ next: joined(next, order) }),
@@ -233,10 +233,10 @@ export const stackChart = defineChart<Context>({
       ...(context.next?.to === 'change' && replacedState(context, context.next)),
     }),
     dropOrder: () => ({ order: null }),
-    giveUp: ({ trouble, touched }, { by }: Event<'ABORT'>) => ({
+    giveUp: ({ trouble, touched, order, isDeleting }, { by }: Event<'ABORT'>) => ({
       order: null,
       plan: null,
-      isDeleting: false,
+      isDeleting: order?.to === 'push' && isDeleting,
       trouble: trouble ?? (touched === null ? failure(`${by} aborted it before anything was made`) : null),
     }),
     askForPlan: context => ({ ...newTask(context, 'plan'), plan: null }),
@@ -271,7 +271,7 @@ export const stackChart = defineChart<Context>({
     noteDone: ({ order, applied, previous, ...rest }, { outputs, at }: Event<'DONE'>) => ({
       ...answered(rest),
       ...(rest.missingOutputs && { missingOutputs: [] }),
-      ...(rest.newerStateOn && { newerStateOn: null }),
+      ...(rest.newerState && { newerState: null }),
       ...(rest.kept && order?.to === 'destroy' && { kept: null }),
       ...(order?.to === 'destroy'
         ? { applied: null, previous: null, touched: null, state: null }

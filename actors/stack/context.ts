@@ -171,8 +171,8 @@ export interface StackContext {
   readonly cuts: number
   /** Central's copy of the engine's state. */
   readonly state: SealedCopy | null
-  /** The node with a newer state, which was too large to copy. */
-  readonly newerStateOn?: string | null
+  /** The node and lease of a newer state, which was too large to copy. */
+  readonly newerState?: { readonly on: string; readonly lease: number } | null
   /** An order had `--adopt`. Its state then holds a release name that an older runner would ignore. */
   readonly hasAdopted?: true
   /** Central's copy of the files that runs have written beside the module. */

@@ -12,16 +12,16 @@ export const inEveryState = {
 }
 
 export const stateUpdates = {
-  noteState: ({ newerStateOn, runner }: StackContext, { state }: Event<'MIRRORED'>) => ({
+  noteState: ({ newerState, lease }: StackContext, { state }: Event<'MIRRORED'>) => ({
     state,
-    ...(newerStateOn === runner?.node && newerStateOn !== undefined && { newerStateOn: null }),
+    ...(newerState?.lease === lease && { newerState: null }),
   }),
   noteKept: (_: StackContext, { kept }: Event<'KEPT'>) => ({ kept }),
-  noteUnmirrored: ({ runner }: StackContext) => ({ newerStateOn: runner?.node ?? null }),
+  noteUnmirrored: ({ runner, lease }: StackContext) => ({ newerState: runner && { on: runner.node, lease } }),
   notePushed: (context: StackContext) => ({ ...replacedState(context, context.order), plan: null }),
 }
 
 /** Installs the state of an order. The new lease makes the runner set its own state file aside. */
 export function replacedState({ lease }: StackContext, order: Order | null): Partial<StackContext> {
-  return order?.state === undefined ? {} : { state: order.state, lease: lease + 1, newerStateOn: null }
+  return order?.state === undefined ? {} : { state: order.state, lease: lease + 1, newerState: null }
 }

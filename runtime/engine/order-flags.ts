@@ -87,7 +87,7 @@ export function openedState(
   return openPart(seals.keysOf(stateScope(path)), 'state', Buffer.from(blob(copy.digest)).toString())
 }
 
-/** The two cases in which `terraform state push` demands `-force`. */
+/** The cases in which `terraform state push` demands `-force`. */
 export function whyPushIsRisky(preparation: Preparation, stack: StackContext): string | undefined {
   const { path, order, state } = stack
   if (order?.engine !== 'terraform' || order.state === undefined || state === null) return undefined
@@ -96,15 +96,20 @@ export function whyPushIsRisky(preparation: Preparation, stack: StackContext): s
   )
   if (before === undefined || after === undefined) return undefined
   if (before.lineage !== after.lineage) return 'The new state has a different lineage than the current state.'
-  if (after.serial >= before.serial) return undefined
+  if (after.serial > before.serial || after.json === before.json) return undefined
+  if (after.serial === before.serial)
+    return `The new state differs from the current state, but has the same serial ${after.serial}. An apply may have run since the pull.`
   return `The new state (serial ${after.serial}) is older than the current state (serial ${before.serial}).`
 }
 
 /** An encrypted OpenTofu state has these two fields in clear text, too. */
-function terraformHeader(bytes: Uint8Array): { lineage: string; serial: number } | undefined {
+function terraformHeader(bytes: Uint8Array): { lineage: string; serial: number; json: string } | undefined {
   try {
-    const { lineage, serial } = JSON.parse(Buffer.from(bytes).toString()) as Record<string, unknown>
-    return typeof lineage === 'string' && typeof serial === 'number' ? { lineage, serial } : undefined
+    const state = JSON.parse(Buffer.from(bytes).toString()) as Record<string, unknown>
+    const { lineage, serial } = state
+    return typeof lineage === 'string' && typeof serial === 'number'
+      ? { lineage, serial, json: JSON.stringify(state) }
+      : undefined
   } catch {
     return undefined
   }
@@ -120,11 +125,9 @@ function invalid(message: string): KonorError {
 
 /** An older runner would ignore these parts of an order, and do something else. */
 export function featuresFor(
-  { flags, options, to }: Order,
+  { flags, options, state }: Order,
   stack: StackContext | undefined,
 ): readonly RunnerFeature[] {
-  return [
-    ...(flags || to === 'push' || stack?.hasAdopted ? ['flags' as const] : []),
-    ...(options?.binary ? [options.binary] : []),
-  ]
+  const isNew = Boolean(flags ?? state ?? stack?.hasAdopted ?? stack?.kept)
+  return [...(isNew ? ['flags' as const] : []), ...(options?.binary ? [options.binary] : [])]
 }

@@ -65,7 +65,7 @@ export function denialsOf(
     'with',
     ...at.map(String),
   ])
-  const plan = planOf?.()
+  const plan = planOf && withForgotten(planOf())
   const answers = answersTo(evaluate, {
     expressions: rules.map(({ expression }) => expression),
     facts: factsOf(view, placed, together),
@@ -78,6 +78,20 @@ export function denialsOf(
     return answer === true ? [] : [{ rule, message, ...(answer !== false && answer) }]
   })
   return [...missing, ...denials]
+}
+
+/** A rule that protects a resource from a destroy also keeps it in the state. */
+function withForgotten({ counts, changes, notes = [] }: PlanToJudge): PlanToJudge {
+  const forgotten = notes.flatMap(({ kind, needsApproval, address }) =>
+    kind === 'forget' && needsApproval && address !== undefined
+      ? [{ address, action: 'destroy', why: 'it leaves the state, and is not destroyed' } as const]
+      : [],
+  )
+  return {
+    counts: { ...counts, destroy: counts.destroy + forgotten.length },
+    changes: [...forgotten, ...changes],
+    notes,
+  }
 }
 
 /** If the rules exceed a limit together, each is evaluated alone to find the rule at fault. */

@@ -45,7 +45,7 @@ const TEXT_LENGTH_MAX = 2_048
 /** The last time that a `Date` holds. */
 const TIME_MS_MAX = 8.64e15
 
-/** `flags`: the runner obeys `Task.flags`. The others are programs that the runner has installed. */
+/** `flags`: the runner obeys `Task.flags` and `Task.kept`. The others are programs that the runner has installed. */
 export const RUNNER_FEATURES = ['flags', ...TERRAFORM_BINARIES] as const
 export type RunnerFeature = (typeof RUNNER_FEATURES)[number]
 

@@ -6,6 +6,7 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import type { Task } from '../../links/runner-protocol.ts'
 import { openPart, sealPart } from '../../sealing/engine-state.ts'
 import { manifest, output, playedPlatform, runnerGroup, thing } from './played-platform.test.kit.ts'
+import { factsInput } from './record-progress.ts'
 
 const DB = '/shop/db'
 const forWeb = { for: ['web'] }
@@ -125,12 +126,14 @@ test('an adoption lasts until it succeeds, and waits if it would change somethin
 })
 
 test('a first state survives a failed order, and is never installed over a newer one', async t => {
-  const { apply, order, tasks, runner, retry, steer } = await withGroup(t)
+  const { apply, order, tasks, runner, retry, steer, waitsFor } = await withGroup(t)
   await apply(offer({ terraform: '/m' }))
   await t.throwsAsync(order(thing(DB), { state: Buffer.from('{}') }), { message: /not a Terraform state/ })
   await order(thing(DB, { fail: 'plan' }), { state: Buffer.from(tfstate(1)) })
   await apply(thing(DB, { fail: 'plan', count: 1 }))
   t.is(stateOf(tasks.at(-1)), tfstate(1))
+  await apply(thing(DB))
+  t.regex(waitsFor(), /changes the infrastructure that it adopts/)
   runner.amend = task =>
     task.do === 'apply' ? { state: sealPart(task.stateKeys, 'state', Buffer.from(tfstate(3))) } : {}
   await order(thing(DB, { fail: 'apply' }), { state: Buffer.from(tfstate(2)) })
@@ -170,6 +173,8 @@ test('a state that the engine cannot read is not pushed, and an older one waits'
   const before = stack(DB)?.state
   await push(DB, tfstate(4))
   t.regex(waitsFor(), /serial 4\) is older/)
+  await push(DB, JSON.stringify({ serial: 5, lineage: 'one', resources: [] }))
+  t.regex(waitsFor(), /same serial/)
   await push(DB, tfstate(6, 'other'))
   t.regex(waitsFor(), /different lineage/)
   await steer('abort', DB)
@@ -232,4 +237,56 @@ test('an error that asks for a flag does not also advise a retry', async t => {
   })
   await apply(thing(DB))
   t.regex(waitsFor(), /--force-conflicts$/)
+})
+
+test('after a push, a retry continues a failed deletion', async t => {
+  const { apply, remove, steer, push, retry, runner, stack } = await withGroup(t)
+  await apply(thing(DB))
+  runner.amend = task =>
+    task.do === 'apply' ? { result: { is: 'failed', diagnostics: [{ summary: 'locked' }] } } : {}
+  await remove(DB)
+  await steer('promote', DB)
+  await push(DB, 'edited')
+  await retry(DB)
+  t.is(stack(DB)?.order?.to, 'destroy')
+})
+
+test('an output that is predicted and then missing is not planned in a loop', async t => {
+  const { apply, runner, waitsFor, applied } = await withGroup(t)
+  await apply(thing(DB, { host: 'a' }, forWeb))
+  runner.amend = (_, result) =>
+    result.is === 'planned' ? { result: { ...result, outputNames: ['host'] } } : {}
+  await apply(thing(DB, {}, forWeb))
+  t.regex(waitsFor(), /removes outputs/)
+  t.is(applied.length, 2)
+})
+
+test('a rule against destroys also keeps a resource in the state', async t => {
+  const { apply, runner, stack } = await withGroup(t)
+  await apply(
+    manifest('Rule', { path: '/rules/keep' }, { expression: 'plan.destroy == 0', message: 'It stays.' }) +
+      manifest('Namespace', { path: '/shop' }, { approvals: 0, rules: ['/rules/keep'] }),
+  )
+  const notes = [{ kind: 'forget', address: 'db', text: '', needsApproval: true }] as const
+  runner.amend = (_, result) => (result.is === 'planned' ? { result: { ...result, notes } } : {})
+  await apply(thing(DB))
+  t.regex(stack(DB)?.trouble?.reason ?? '', /It stays/)
+})
+
+test('a plan under a later lease waits while the newest state is on a runner only', async t => {
+  const { apply, runner, waitsFor, engine, stack, stall } = await withGroup(t)
+  runner.amend = task =>
+    task.do === 'apply'
+      ? { isStateTooLarge: true, result: { is: 'failed', diagnostics: [{ summary: 'large' }] } }
+      : {}
+  await apply(thing(DB))
+  runner.amend = () => ({})
+  const resume = stall(DB)
+  await apply(thing(DB, { count: 1 }))
+  const events = ['r2', 'r1'].map(node => ({ type: 'ASSIGN', node, groups: ['runners'] }) as const)
+  await engine.leader.submit(() => ({
+    input: factsInput({ path: DB, task: stack(DB)?.task?.id ?? null, events }),
+  }))
+  await resume()
+  t.regex(waitsFor(), /outdated state.*state\.lease-1/)
 })

@@ -29,17 +29,20 @@ export function reviewedPlan(
   const withdraws = stack === undefined ? [] : withdrawnBy(view, stack, order, result)
   const names = withdraws.slice(0, NAMES_SHOWN_MAX).join(', ')
   const isAutomatic = order.isUpgrade === true || order.follows !== undefined
+  // An adopted state stays for later orders, until one of them is applied.
+  const isAdoption = Boolean(order.state ?? order.flags?.adopt ?? (stack?.touched === null && stack.state))
+  const newer = stack?.newerState
   const notes = [
     withdraws.length > 0 && hold(`The change removes outputs that a group uses: ${names}.`),
     order.flags?.replace && hold(`The order has --replace ${order.flags.replace.slice(0, 3).join(', ')}.`),
     order.flags?.forceConflicts && hold('The order has --force-conflicts.'),
-    (order.state ?? order.flags?.adopt) !== undefined &&
-      totalOf(result.counts) > 0 &&
-      hold('The plan changes the infrastructure that it adopts.'),
-    stack?.newerStateOn &&
+    isAdoption && totalOf(result.counts) > 0 && hold('The plan changes the infrastructure that it adopts.'),
+    newer &&
       order.to !== 'push' &&
-      stack.newerStateOn !== stack.runner?.node &&
-      hold(`The plan uses an outdated state. The newest was too large to copy from ${stack.newerStateOn}.`),
+      newer.lease !== stack?.lease &&
+      hold(
+        `The plan uses an outdated state. The newest was too large to copy from ${newer.on}, where it is the file state or state.lease-${newer.lease}.`,
+      ),
     isAutomatic &&
       stack?.unlooked &&
       warning(
@@ -109,13 +112,16 @@ export function missingOutputs(
   return isUsed ? outputs.keys.filter(key => !kept.has(key)) : []
 }
 
-/** An engine that cannot predict its outputs reveals a missing one after the apply. The next plan then names it. */
+/** An output that the engine could not predict turns out missing only after the apply. The next plan then names it. */
 function withdrawnBy(view: StateView, stack: StackContext, order: Order, { outputNames }: PlanResult) {
   const missing = stack.touched?.inputs === order.inputs ? stack.missingOutputs : undefined
-  const names =
-    outputNames?.map(name => `${order.spec.prefix ?? ''}${name}`) ??
-    stack.outputs.keys.filter(key => !missing?.includes(key))
-  return missingOutputs(view, stack, order, names)
+  const names = outputNames?.map(name => `${order.spec.prefix ?? ''}${name}`) ?? stack.outputs.keys
+  return missingOutputs(
+    view,
+    stack,
+    order,
+    names.filter(key => !missing?.includes(key)),
+  )
 }
 
 /** An order that changes no resource may still change the state, the outputs or the groups that get them. */

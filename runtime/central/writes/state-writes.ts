@@ -17,12 +17,12 @@ export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pul
       // The state holds secrets. The access check and the audit entry come before anything is read.
       await submitPlain(context, caller, 'pull-state', { path })
       return withBlobs(context.leader, preparation => {
-        const { state, newerStateOn, task } = stackNamed(preparation.view, { caller }, path)
+        const { state, newerState, task } = stackNamed(preparation.view, { caller }, path)
         if (task?.do === 'apply' && task.isAssigned && !task.isLost)
           throw notPossible(`an apply is changing the state of ${path}. Pull the state after that apply`)
-        if (newerStateOn)
+        if (newerState)
           throw notPossible(
-            `the state of ${path} is too large for central. Copy it from engines/ in the data directory of ${newerStateOn}`,
+            `the state of ${path} is too large for central. Copy it from engines/ in the data directory of ${newerState.on}`,
           )
         if (state === null) throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${path} has no engine state`)
         const opened = openedState(preparation, path, state)
