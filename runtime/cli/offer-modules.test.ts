@@ -82,6 +82,10 @@ test('an offer brings what its module reads or includes, a linked Terraform file
   d = "\${path.module}/../.secrets/key"
   e = "\${path.module}/../.."
   output_path = "\${path.module}/../build/code.zip"
+  f = "\${path.module}/../keys/\${var.name}.pem"
+}
+resource "local_sensitive_file" "key" {
+  filename = "\${path.module}/../keys/own.pem"
 }`,
     'modules/rds/bootstrap': 'exec app',
     ...Object.fromEntries(
@@ -91,6 +95,7 @@ test('an offer brings what its module reads or includes, a linked Terraform file
         'templates/a.tpl',
         '.secrets/key',
         'build/code.zip',
+        'keys/own.pem',
         'versions.tf',
       ].map(name => [`modules/${name}`, '']),
     ),

@@ -10,10 +10,11 @@ const BLOCK_BEGINS = /^(?=[ \t]*(?:module|resource|data)[ \t]+["\w])/m
 const TOP_LEVEL_BLOCK =
   /^(?=[ \t]*(?:terraform|module|resource|data|provider|locals|variable|output)\b[^\n=]*\{)/m
 const LOCAL_SOURCE = /\bsource"?\s*[=:]\s*"(\.\.?\/[^"]*)"/g
-/** `"${path.module}/../x"`, `file("../x")` and `fileset(path.module, "../x/*")`, up to the first variable part. */
+/** `"${path.module}/../x"`, `file("../x")` and `fileset(path.module, "../x/*")`, up to the first computed part. */
 const READ_ABOVE =
-  /(?:\$\{path\.(module|root|cwd)\}\/|\b(?:file\w*|templatefile)\((?:\s*path\.(module|root|cwd)\s*,)?\s*\\?")(\.\.\/[^"\\$*{\n]*)([$*{]?)/g
+  /(\b(?:file\w*|templatefile)\((?:\s*path\.(\w+)\s*,)?\s*\\?")?(?:\$\{path\.(\w+)\}\/)?(\.\.\/[^"\\$*{\s]*)([$*{]?)/g
 const WRITTEN_PATH = /\boutput_path"?\s*[=:].*/g
+const WRITES_FILE = /^\s*resource\s+"?local_(sensitive_)?file\b/
 const BACKEND = /(?:^|[{\s])(?:backend\s+"?([\w-]+)"?|(cloud))\s*\{|"backend"\s*:\s*\[?\s*\{\s*"([\w-]+)"/
 
 export interface TerraformFile {
@@ -42,12 +43,19 @@ export function modulesCalledBy({ file, text }: TerraformFile): readonly string[
 
 /** The paths above the module that it reads. Each is relative to the module itself or to the root module. */
 export function pathsReadBy({ text }: TerraformFile): readonly { path: string; from: 'module' | 'root' }[] {
-  return [...text.replaceAll(WRITTEN_PATH, '').matchAll(READ_ABOVE)].map(
-    ([, one, other, path = '', open]) => ({
-      path: posix.join(open === '' ? path : path.slice(0, path.lastIndexOf('/')), '.'),
-      from: (one ?? other) === 'module' ? 'module' : 'root',
-    }),
-  )
+  const blocks = text
+    .split(BLOCK_BEGINS)
+    .map(block => (WRITES_FILE.test(block) ? block.replace(/\bfilename\s*=.*/, '') : block))
+  const found = blocks.join('').replaceAll(WRITTEN_PATH, '').matchAll(READ_ABOVE)
+  return [...found].flatMap(([, reader, argument, interpolated, path = '', computed]) => {
+    // A computed path stands for a whole folder. Only a function that reads files justifies that.
+    if (reader === undefined && (interpolated === undefined || computed !== '')) return []
+    const literal = computed === '' ? path : path.slice(0, path.lastIndexOf('/'))
+    return {
+      path: posix.join(literal, '.'),
+      from: (argument ?? interpolated) === 'module' ? 'module' : 'root',
+    } as const
+  })
 }
 
 /** The type of the backend that the file configures. `cloud` stands for HCP Terraform. */

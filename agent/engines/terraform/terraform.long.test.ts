@@ -122,9 +122,12 @@ output "url" { value = "x:\${var.login.password}" }`
 
   since(binary === 'tofu' ? 11 : 10)(`${binary}: an ephemeral variable reaches the apply`, async t => {
     const { plan, apply } = start(t)
-    await plan(`variable "ticket" {\n type = string\n ephemeral = true\n}\n${DB}`, {
-      values: { ticket: 'once' },
-    })
+    await plan(
+      `variable "ticket" {\n type = string\n ephemeral = true\n}\nvariable "pw" {\n default = null\n ephemeral = true\n}\n${DB}`,
+      {
+        values: { ticket: 'once', pw: 'twice' },
+      },
+    )
     t.like(await apply(), { result: { is: 'done' } })
   })
 

@@ -17,6 +17,8 @@ type ShownOutputs = Readonly<Record<string, { readonly value: CborValue; readonl
 /** Terraform names only the first two such values. `unusedValues` names all of them. */
 const UNDECLARED_VALUE = /^Values? for undeclared variable/
 
+const EPHEMERAL = /\bvariable\b(?:(?!\n\})[^])*?\bephemeral"?\s*[=:]\s*true/
+
 /** OpenTofu if it is installed, otherwise Terraform. */
 export function findTerraform(): string | undefined {
   return TERRAFORM_BINARIES.map(findOnPath).find(Boolean)
@@ -105,11 +107,12 @@ function refuseUnknownAddresses(replace: readonly string[], { resource_changes: 
 
 /** A saved plan has no ephemeral variables. OpenTofu also needs the variables that decrypt the plan. */
 async function saveValuesForApply(cli: TerraformCli, place: Workplace, shown: ShownPlan): Promise<void> {
-  const needsAll = await cli.isTofuSince(place, 11)
+  // Older versions refuse any value at the apply. They also refuse a module with an ephemeral variable.
+  const hasEphemeral = terraformFilesIn(place.module).some(({ text }) => EPHEMERAL.test(text))
+  const isRefused = (await cli.isTofuSince(place, 0)) ? !(await cli.isTofuSince(place, 11)) : !hasEphemeral
+  if (isRefused) return
   const declared = shown.configuration?.root_module?.variables ?? {}
-  const needed = Object.entries(place.values).filter(
-    ([name]) => Object.hasOwn(declared, name) && (needsAll || !Object.hasOwn(shown.variables ?? {}, name)),
-  )
+  const needed = Object.entries(place.values).filter(([name]) => Object.hasOwn(declared, name))
   if (needed.length > 0) await writeFile(applyValuesFile(place), JSON.stringify(Object.fromEntries(needed)))
 }
 
