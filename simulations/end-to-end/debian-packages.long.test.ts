@@ -1,0 +1,76 @@
+// The Debian packages on a machine with real systemd.
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import test, { type ExecutionContext } from 'ava'
+import { pollUntil } from '../kit/poll-until.ts'
+import { findProgram } from '../kit/system-program.ts'
+import { bootSystemdMachine, missingForSystemdMachine } from '../kit/systemd-machine.ts'
+import { tempDir } from '../kit/temp-dir.ts'
+import { testWithout } from '../kit/test-with.ts'
+
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+const TEST_TIMEOUT_MS = 20 * 60_000
+const START_TIMEOUT_MS = 120_000
+const GROUP =
+  '{ apiVersion: konorkestra/v1, kind: Group, metadata: { name: shop }, spec: { sets: [/shop], policy: eventual } }'
+const READ = 'konor read shop greeting --socket /run/konor/konor.sock'
+
+const missing =
+  missingForSystemdMachine() ??
+  (findProgram('strip') ? undefined : 'Building the packages needs the Debian package binutils.')
+const withSystemd = missing === undefined ? test : testWithout(missing)
+
+withSystemd(
+  'services keep their data when a package is reinstalled or replaced',
+  async (t: ExecutionContext) => {
+    t.timeout(TEST_TIMEOUT_MS)
+    const folder = tempDir(t)
+    const build = ['.ci/package/main.mjs', 'deb', '--out', join(folder, 'dist')]
+    await promisify(execFile)(process.execPath, build, { cwd: ROOT })
+    const { shell } = await bootSystemdMachine(t, folder)
+    const install = (name: string): Promise<string> =>
+      shell(`apt-get install --yes --reinstall /mnt/dist/${name}_*.deb`)
+    const until = (line: string): Promise<string> =>
+      pollUntil(`\`${line}\` succeeds`, () => shell(`${line} || { sleep 1; false; }`), {
+        timeoutMs: START_TIMEOUT_MS,
+      })
+    const pidOf = (unit: string): Promise<string> =>
+      shell(`systemctl show --value --property=MainPID ${unit}`)
+
+    await install('konorkestra')
+    t.is(await pidOf('konor'), '0\n', 'the package starts nothing')
+    await shell('systemctl enable --now konor')
+    await until('konor get nodes')
+    await shell(`konor config set /shop greeting=hello; echo '${GROUP}' | konor apply --wait -f -`)
+    await shell(
+      'konor token create shop >token; konor agent install --token-file token --name n1 --timeout 2m',
+    )
+    t.is(await until(READ), 'hello\n')
+    t.is(await shell('stat --format=%U /var/lib/konor /var/lib/konor-agent'), 'konor\nkonor-agent\n')
+    // Without the token, the agent can only reconnect with the identity in its data directory.
+    await shell('rm token /etc/konor/token')
+
+    const [central, agent] = [await pidOf('konor'), await pidOf('konor-agent')]
+    await install('konorkestra')
+    t.is(await until('konor config get /shop/greeting'), 'hello\n')
+    t.is(await until(READ), 'hello\n')
+    t.not(await pidOf('konor'), central)
+    t.not(await pidOf('konor-agent'), agent)
+    await shell('konor config set /shop greeting=hi --wait')
+    await until(`${READ} | grep -x hi`)
+
+    // The packages conflict, so the agent package removes central. The agent serves the value from its own data.
+    await install('konorkestra-agent')
+    t.is(await pidOf('konor'), '0\n')
+    t.is(await until(READ), 'hi\n')
+    t.is(await shell('systemctl is-enabled konor-agent'), 'enabled\n')
+
+    await install('konorkestra')
+    await shell('systemctl enable --now konor')
+    t.is(await until('konor config get /shop/greeting'), 'hi\n')
+    await shell('konor config set /shop greeting=welcome --wait')
+    await until(`${READ} | grep -x welcome`)
+  },
+)
