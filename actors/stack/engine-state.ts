@@ -18,7 +18,11 @@ export const stateUpdates = {
   }),
   noteKept: (_: StackContext, { kept }: Event<'KEPT'>) => ({ kept }),
   noteUnmirrored: ({ runner, lease }: StackContext) => ({ newerState: runner && { on: runner.node, lease } }),
-  notePushed: (context: StackContext) => ({ ...replacedState(context, context.order), plan: null }),
+  notePushed: (context: StackContext) => ({
+    ...replacedState(context, context.order),
+    // For a drifted deployment, the plan would be shown as the repair.
+    plan: context.trouble === null ? context.plan : null,
+  }),
 }
 
 /** Installs the state of an order. The new lease makes the runner set its own state file aside. */

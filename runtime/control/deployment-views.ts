@@ -175,7 +175,7 @@ export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
 
 /** Whether an engine's error asks for an order with a flag. A retry has no flags, so it would fail in the same way. */
 export function advisesFlag(reason: string): boolean {
-  return /--(force-conflicts|replace|adopt|state)\b/.test(reason)
+  return /--(force-conflicts|replace|adopt|state)\b|force-replace address/.test(reason)
 }
 
 export function forgettingText(path: string): string {

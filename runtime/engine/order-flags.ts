@@ -35,7 +35,9 @@ export function withOrderOptions(
   const flags: OrderFlags = { ...(pending !== undefined && { adopt: pending }), ...given }
   for (const name of Object.keys(flags)) refuseUnfitFlag(order, name as keyof OrderFlags)
   if (given.adopt !== undefined && stack?.applied)
-    throw notPossible(`${path} has a Helm release already. --adopt is for a new deployment`)
+    throw notPossible(
+      `${path} has a Helm release already. Adopt at another path, or first run: konor delete deployment ${path}`,
+    )
   const flagged = Object.keys(flags).length === 0 ? order : { ...order, flags }
   if (bytes === undefined) return { path, order: flagged }
   if (stack?.touched)

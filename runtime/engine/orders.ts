@@ -110,7 +110,7 @@ function madeOf(
   const fixed = overriddenChoice(spec.with ?? {}, options?.values ?? {})
   if (fixed !== undefined)
     throw invalid(
-      `the offer ${spec.uses} has a fixed value for ${fixed.join('.')} at ${path}`,
+      `the offer ${spec.uses} has a fixed value for ${fixed.join('.')} at ${path}. Leave that field out`,
       pointerOf(['spec', 'with', ...fixed]),
     )
   const { form = {} } = offer.spec

@@ -24,13 +24,6 @@ output "password" {
   sensitive = true
 }
 `
-const OFFER = `apiVersion: konorkestra/v1
-kind: Offer
-metadata: { name: db }
-spec:
-  form: { properties: { size: { type: string } } }
-  engines: [{ terraform: db, runners: payments }]
-`
 
 withTerraform('a Terraform state is adopted without a change, edited by hand, and handed back', async t => {
   t.timeout(10 * 60_000)
@@ -52,7 +45,7 @@ withTerraform('a Terraform state is adopted without a change, edited by hand, an
   const id = byHand('output -raw id')
   writeFileSync(at('saved.tfstate'), `\uFEFF${byHand('state pull')}`, 'utf16le')
   await cluster.up()
-  await konor(0, 'apply -f payments.yaml -f -', OFFER)
+  await konor(0, 'apply -f payments.yaml -f -', (await konor(0, 'offer init db')).out)
   const answer = await cluster.call('/api/v1/groups/payments/tokens', { method: 'POST' })
   await cluster.agent('r1', ((await answer.json()) as { token: string }).token, ['--engine', 'terraform'])
 
@@ -64,7 +57,10 @@ withTerraform('a Terraform state is adopted without a change, edited by hand, an
 
   await pull()
   byHand('state rm terraform_data.cache')
-  await konor(0, `state push ${DB} db/by-hand.tfstate`)
+  t.regex(
+    (await konor(0, `state push ${DB} db/by-hand.tfstate`)).err,
+    /next order would add terraform_data\.cache/,
+  )
   t.is((await konor(0, `state pull ${DB}`)).out, readFileSync(at('db/by-hand.tfstate'), 'utf8'))
   t.regex((await konor(1, `diff deployment ${DB}`)).out, /terraform_data\.cache will be created/)
   await konor(0, `rollout retry ${DB} --wait`)

@@ -67,7 +67,7 @@ export function pushPlan(preparation: Preparation, stack: StackContext, result: 
     is: 'planned',
     counts: countChanges([]),
     changes: [],
-    text,
+    text: `The push only replaces the state. With the new state, the engine plans this for the next order:\n\n${text}`,
     notes: risk ? [hold(risk), note] : [note],
   }
 }

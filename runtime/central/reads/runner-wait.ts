@@ -8,7 +8,7 @@ import type { RunnerFeature } from '../../links/runner-protocol.ts'
 import { featuresFor } from '../../engine/order-flags.ts'
 
 const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
-  flags: '. This order needs an agent of version 0.3.0 or later',
+  flags: '. The agent has to be of version 0.3.0 or later',
   tofu: '. The offer needs tofu on the PATH of the agent',
   terraform: '. The offer needs terraform on the PATH of the agent',
 }
