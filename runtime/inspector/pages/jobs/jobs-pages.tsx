@@ -13,7 +13,7 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { LongTable, Table } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
-import { ContinueDeployment, Steer } from '../../parts/steer.tsx'
+import { ContinueDeployment, ContinueRollout, Steer } from '../../parts/steer.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressHref, deploymentHref, namesText } from '../../parts/words.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
@@ -43,9 +43,10 @@ export function JobsPage() {
               { title: 'Kind', cell: ({ kind }) => kind },
               {
                 title: 'State',
-                cell: ({ state, reason }) => (
+                cell: job => (
                   <span>
-                    <Status is={state} /> <Reason text={reason} />
+                    <Status is={job.state} /> <Reason text={job.reason} />
+                    {job.needsPerson === true && <ContinueJob job={job} />}
                   </span>
                 ),
               },
@@ -58,6 +59,18 @@ export function JobsPage() {
       </Loaded>
     </>
   )
+}
+
+/** The button of a job that waits at exactly one group or deployment. The job's own page has those of several. */
+function ContinueJob({ job: { groups, deployments = [] } }: { readonly job: JobView }) {
+  const [pending, other] = [...groups, ...deployments].filter(({ outcome }) => outcome === 'pending')
+  if (pending === undefined || other !== undefined) return null
+  return 'path' in pending ? <PendingDeployment path={pending.path} /> : <PendingGroup name={pending.group} />
+}
+
+function PendingGroup({ name }: { readonly name: string }) {
+  const { data } = useResource<GroupView>(`/groups/${encodeURIComponent(name)}`)
+  return data === undefined ? null : <ContinueRollout group={data} />
 }
 
 /** The groups and the deployments that a job is about. */
