@@ -82,6 +82,8 @@ export interface Workplace {
   readonly values: Readonly<Record<string, CborValue>>
   readonly options: EngineOptions
   readonly flags: OrderFlags
+  /** As in `Task`. */
+  readonly isOfferUnused: boolean
   readonly target?: Target | undefined
   /** Aborts when the task is to end. */
   readonly stop: AbortSignal

@@ -143,6 +143,7 @@ export class Site {
       values,
       options,
       flags,
+      isOfferUnused: this.#task.isOfferUnused === true,
       target: this.#task.target,
       stop,
       module: this.tree.module,

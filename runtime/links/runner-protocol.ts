@@ -63,6 +63,8 @@ export interface Task {
   /** Of `apply`: the task that made the plan. */
   readonly planTask: string | null
   readonly isDestroy: boolean
+  /** No deployment of the offer has been applied. Its module may have been run by hand until now. */
+  readonly isOfferUnused?: true
   readonly engine: EngineName
   /** The folder of the module among `files`, or an absolute one on the runner. */
   readonly module: string

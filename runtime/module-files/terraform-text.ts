@@ -15,7 +15,8 @@ const READ_ABOVE =
   /(\b(?:file\w*|templatefile)\((?:\s*path\.(\w+)\s*,)?\s*\\?")?(?:\$\{path\.(\w+)\}\/)?(\.\.\/[^"\\$*{\s]*)([$*{]?)/g
 const WRITTEN_PATH = /\boutput_path"?\s*[=:].*/g
 const WRITES_FILE = /^\s*resource\s+"?local_(sensitive_)?file\b/
-const BACKEND = /(?:^|[{\s])(?:backend\s+"?([\w-]+)"?|(cloud))\s*\{|"backend"\s*:\s*\[?\s*\{\s*"([\w-]+)"/
+const BACKEND =
+  /(?:(?:^|[{\s])(?:backend\s+"?([\w-]+)"?|(cloud))|"backend"\s*:\s*\[?\s*\{\s*"([\w-]+)"\s*:\s*\[?)\s*\{\s*(\}?)/
 
 export interface TerraformFile {
   readonly file: string
@@ -58,10 +59,12 @@ export function pathsReadBy({ text }: TerraformFile): readonly { path: string; f
   })
 }
 
-/** The type of the backend that the file configures. `cloud` stands for HCP Terraform. */
-export function backendIn({ file, text }: TerraformFile): string | undefined {
+/** The backend that the file configures. The type of HCP Terraform is `cloud`. */
+export function backendIn({ file, text }: TerraformFile): { type: string; hasSettings: boolean } | undefined {
   const blocks = file.endsWith('.json')
     ? [text].filter(() => text.includes('"terraform"'))
     : text.split(TOP_LEVEL_BLOCK).filter(block => /^\s*terraform\b/.test(block))
-  return blocks.map(block => BACKEND.exec(block)?.slice(1).find(Boolean)).find(Boolean)
+  const [, hcl, cloud, json, end] = blocks.map(block => BACKEND.exec(block)).find(Boolean) ?? []
+  const type = hcl ?? cloud ?? json
+  return type === undefined ? undefined : { type, hasSettings: end === '' }
 }

@@ -61,12 +61,23 @@ output "nothing" { value = null }`
       t.regex(notesOf(planned), expected)
   })
 
-  since(5)(`${binary}: an ignored backend needs approval only while the state is empty`, async t => {
+  since(5)(`${binary}: an ignored backend needs approval only at the first use of an offer`, async t => {
     const { plan, apply } = start(t)
-    const code = `terraform {\n  backend "s3" {}\n}\n${DB}`
-    t.regex(notesOf(await plan(code)), /needs approval.*s3 backend is ignored.*--state FILE/)
-    await apply()
+    const code = `terraform {\n  backend "s3" { key = "db" }\n}\n${DB}`
+    t.regex(
+      notesOf(await plan(code.replace('key = "db"', ''), { isOfferUnused: true })),
+      /^warning: The module's s3/,
+    )
     t.regex(notesOf(await plan(code)), /^warning: The module's s3 backend is ignored/)
+    t.regex(
+      notesOf(await plan(code, { isOfferUnused: true })),
+      /needs approval.*s3 backend is ignored.*--state FILE/,
+    )
+    await apply()
+    t.regex(
+      notesOf(await plan(code, { isOfferUnused: true })),
+      /^warning: The module's s3 backend is ignored/,
+    )
   })
 
   since(5)(`${binary}: --replace replaces a resource, and refuses an unknown address`, async t => {

@@ -122,7 +122,10 @@ function unusedValues({ values }: Workplace, { configuration }: ShownPlan): read
     .map(name => warning(`The module has no variable ${name}, so that value has no effect.`))
 }
 
-function moduleNotes({ module, stateFile }: Workplace, hasChanges: boolean): readonly PlanNote[] {
+function moduleNotes(
+  { module, stateFile, isOfferUnused }: Workplace,
+  hasChanges: boolean,
+): readonly PlanNote[] {
   const files = terraformFilesIn(module).filter(({ file }) => relative(module, file) !== OVERRIDE_FILE)
   const missing = new Set(
     files.flatMap(pathsReadBy).flatMap(({ path }) => (existsSync(join(module, path)) ? [] : path)),
@@ -132,8 +135,9 @@ function moduleNotes({ module, stateFile }: Workplace, hasChanges: boolean): rea
   )
   const backend = files.map(backendIn).find(Boolean)
   if (backend === undefined) return notes
-  const ignored = `The module's ${backend} backend is ignored, because the deployment has its own state.`
-  if (existsSync(stateFile) || !hasChanges) return [warning(ignored), ...notes]
+  const ignored = `The module's ${backend.type} backend is ignored, because the deployment has its own state.`
+  if (!isOfferUnused || !backend.hasSettings || existsSync(stateFile) || !hasChanges)
+    return [warning(ignored), ...notes]
   const text = `${ignored} That state is empty. If these resources exist already, order again with --state FILE.`
   return [{ ...warning(text), needsApproval: true }, ...notes]
 }

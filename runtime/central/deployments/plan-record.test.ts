@@ -290,3 +290,13 @@ test('a plan under a later lease waits while the newest state is on a runner onl
   await resume()
   t.regex(waitsFor(), /outdated state.*state\.lease-1/)
 })
+
+test('a runner learns whether the offer has an applied deployment', async t => {
+  const { apply, tasks } = await withGroup(t)
+  await apply(thing(DB))
+  await apply(thing('/shop/second'))
+  t.deepEqual(
+    tasks.filter(task => task.do === 'plan').map(task => task.isOfferUnused),
+    [true, undefined],
+  )
+})

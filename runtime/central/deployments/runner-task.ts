@@ -11,6 +11,7 @@ import { stateScope } from '../../sealing/seals.ts'
 import { withBlobs } from '../writes/preview.ts'
 import { targetField } from './deliveries.ts'
 import type { Undeclared } from '../writes/writes-context.ts'
+import { contextOf } from '../../kernel/actor-record.ts'
 
 interface TaskRequest extends Pick<Task, 'id' | 'do' | 'path'>, Undeclared {
   readonly order: Order
@@ -43,6 +44,9 @@ function build(preparation: Preparation, request: TaskRequest): Task {
     request.isDriftCheck && stack
       ? appliedValues(preparation, order, stack)
       : openedValues(preparation, order, stack?.sealed)
+  const isOfferUnused =
+    !stack?.touched &&
+    !view.list('stack').some(record => contextOf(record).applied?.spec.uses === order.spec.uses)
   const kept = textOf(stack?.kept)
   return {
     id,
@@ -52,6 +56,7 @@ function build(preparation: Preparation, request: TaskRequest): Task {
     do: what,
     planTask: what === 'apply' ? (stack?.plan?.task ?? null) : null,
     isDestroy: order.to === 'destroy',
+    ...(isOfferUnused && { isOfferUnused }),
     engine: order.engine,
     module: order.module,
     offerDigest: order.offer.digest,
