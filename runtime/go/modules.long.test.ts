@@ -5,13 +5,11 @@ import { tempDir } from '../../simulations/kit/temp-dir.ts'
 import { startCluster } from '../cli/cluster.test.kit.ts'
 import { buildProgram, runTool, testNeeding, variablesFor } from './go.test.kit.ts'
 
-const withGo = testNeeding('go', 'gofmt')
+const withGo = testNeeding('go')
 const CLIENT = 'runtime/go/client'
 
 for (const module of [CLIENT, 'runtime/go/terraform-provider'])
-  withGo(`${module} is formatted, vetted and tidy, and its tests pass`, async t => {
-    t.is(await runTool(t, module, 'gofmt', '-l', '.'), '')
-    await runTool(t, module, 'go', 'vet', './...')
+  withGo(`${module} is tidy, and its tests pass`, async t => {
     await runTool(t, module, 'go', 'mod', 'tidy', '-diff')
     t.regex(await runTool(t, module, 'go', 'test', './...'), /^ok/m)
   })

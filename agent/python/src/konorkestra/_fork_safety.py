@@ -1,9 +1,9 @@
 """
 Keeps the SDK's threads away from the interpreter lock while C code forks.
 
-`os.fork` resets the lock in the child. A plain `fork()` does not: if another thread holds the lock or has requested it at
-that moment, the child waits forever for a thread that it does not have. Servers fork right after they load the program,
-so `connect` returns only when the SDK's threads are blocked in system calls.
+`os.fork` resets the lock in the child. A plain `fork()` does not: if another thread holds the lock or has requested it
+at that moment, the child waits forever for a thread that it does not have. Servers fork right after they load the
+program, so `connect` returns only when the SDK's threads are blocked in system calls.
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ WAIT_MAX_S = 1.0
 
 def pauses_until(is_quiet: Callable[[], bool]) -> Iterator[float]:
     """
-    The pauses to sleep until `is_quiet` holds before and after one of them. A thread that has just been woken still looks
-    blocked, and the pause lets it take the lock.
+    The pauses to sleep until `is_quiet` holds before and after one of them. A thread that has just been woken still
+    looks blocked, and the pause lets it take the lock.
     """
     deadline = time.monotonic() + WAIT_MAX_S
     while time.monotonic() < deadline:
@@ -35,8 +35,8 @@ def pauses_until(is_quiet: Callable[[], bool]) -> Iterator[float]:
 
 def is_master_without_threads() -> bool:
     """
-    Whether this is the master of a uWSGI that runs without `--enable-threads`. It never releases the lock after loading the
-    program. A thread that wakes there requests the lock forever, and every worker that is forked afterwards hangs.
+    Whether this is the master of a uWSGI that runs without `--enable-threads`. It never releases the lock after
+    loading the program. A thread that wakes there requests the lock forever, and every worker forked afterwards hangs.
     """
     uwsgi: Any = sys.modules.get("uwsgi")
     return has_idle_threads() and uwsgi.masterpid() == os.getpid()
