@@ -1,0 +1,77 @@
+// The second tier of CI: at least one test of each feature against the real program. `npm run test:full` runs the rest.
+//
+//   source .ci/tools.sh && npm run build && node .ci/end-to-end.mjs [FEATURE…]
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+/** Most of these tests wait for other programs, so three keep two cores busy. */
+const AT_ONCE = 3
+
+/**
+ * Feature, test file without `.long.test.ts`, and title patterns. Without a pattern the whole file runs. The slowest
+ * come first.
+ *
+ * @type {readonly (readonly [string, string, ...string[]])[]}
+ */
+const TESTS = [
+  ['go', 'runtime/go/modules'],
+  ['helm', 'agent/engines/kubernetes/helm'],
+  [
+    'helm',
+    'agent/engines/kubernetes/engines',
+    'helm: makes*',
+    'kubernetes: makes, *',
+    'crossplane: makes*',
+    'an order gets*',
+  ],
+  ['browser', 'simulations/browser/pages'],
+  ['single-file', 'runtime/cli/install/single-file'],
+  ['chart', 'simulations/end-to-end/helm-chart'],
+  ['provider', 'runtime/go/terraform', 'all four are made*'],
+  ['konta', 'runtime/konta/containers', 'only what changed*', 'what does not become healthy*'],
+  ['ansible', 'agent/engines/ansible/ansible', 'ansible: makes*', 'a removal is a loss*'],
+  ['terraform', 'agent/engines/terraform/terraform'],
+  ['terraform', 'simulations/end-to-end/adoption'],
+  ['openapi', 'runtime/cli/documented-answers'],
+]
+
+const asked = process.argv.slice(2)
+const unknown = asked.find(name => !TESTS.some(([feature]) => feature === name))
+if (unknown !== undefined) {
+  console.error(
+    `There is no feature ${unknown}. Choose from: ${[...new Set(TESTS.map(([one]) => one))].join(' ')}`,
+  )
+  process.exit(2)
+}
+const queue = TESTS.filter(([feature]) => asked.length === 0 || asked.includes(feature))
+const logs = mkdtempSync(join(tmpdir(), 'konor-end-to-end-'))
+
+async function runNext() {
+  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+    const [feature, file, ...titles] = next
+    const ava = [
+      'npx',
+      'ava',
+      '--timeout=10m',
+      `build/${file}.long.test.js`,
+      ...titles.map(one => `--match=${one}`),
+    ]
+    const [program, ...args] = file.startsWith('runtime/konta/') ? ['.ci/with-docker', ...ava] : ava
+    // A file and not a pipe, because a process that a broken test leaves behind would keep a pipe open.
+    const log = join(logs, file.replaceAll('/', '-'))
+    const [output, begunMs] = [openSync(log, 'w'), performance.now()]
+    const [code] = await once(spawn(program, args, { stdio: ['ignore', output, output] }), 'exit')
+    closeSync(output)
+    const seconds = Math.round((performance.now() - begunMs) / 1_000)
+    console.log(
+      `== ${feature}: ${file} ${code === 0 ? 'passed' : 'FAILED'} in ${seconds} s\n${readFileSync(log, 'utf8')}`,
+    )
+    if (code !== 0) process.exitCode = 1
+  }
+}
+
+await Promise.all(Array.from({ length: AT_ONCE }, runNext))
+rmSync(logs, { recursive: true })
