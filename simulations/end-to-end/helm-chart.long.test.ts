@@ -11,7 +11,7 @@ import { type LocalPod, LocalPods, type PodSpec } from '../kit/local-pods.ts'
 import { startNats } from '../kit/nats-servers.ts'
 import { pollUntil } from '../kit/poll-until.ts'
 import { spawnKonor } from '../kit/spawn-konor.ts'
-import { findProgram } from '../kit/system-program.ts'
+import { findProgram, needSystemProgram } from '../kit/system-program.ts'
 import { testWithout } from '../kit/test-with.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -23,8 +23,8 @@ const SEVERAL = 'central.replicas=3,central.clusterKeySecret=cluster,central.nat
 
 const missing = missingForKubernetes()
 const withCluster = missing === undefined ? test.serial : testWithout(missing)
-const nats = findProgram('nats-server')
-const withNats = nats === undefined ? testWithout('This test needs nats-server on the PATH.') : withCluster
+const { path: nats, missing: noNats } = await needSystemProgram('nats-server')
+const withNats = noNats === undefined ? withCluster : testWithout(noNats)
 const teardowns: (() => void | Promise<void>)[] = []
 let api: KubernetesApi
 

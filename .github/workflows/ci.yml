@@ -1,0 +1,48 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  # A push or pull request runs .ci/run. The nightly and the manual run add every long test.
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 45 || 240 }}
+    # The tests install Debian's packages, and create namespaces and mounts.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init --volume /tmp
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: |
+          git config --global --add safe.directory "$PWD"
+          apt-get -qq update
+          apt-get -qq install --yes --no-install-recommends default-jdk-headless maven python3-venv
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: runtime/go/terraform-provider/go.mod
+          cache-dependency-path: runtime/go/*/go.sum
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bash .ci/run
+      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        # A hosted runner has neither cgroup v1 nor Pulumi. Without CI, those tests are skipped by name.
+        run: env -u CI npm run test:full
