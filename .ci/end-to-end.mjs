@@ -35,6 +35,17 @@ const TESTS = [
   ['ansible', 'agent/engines/ansible/ansible', 'ansible: makes*', 'a removal is a loss*'],
   ['terraform', 'agent/engines/terraform/terraform'],
   ['terraform', 'simulations/end-to-end/adoption'],
+  ...['overview', 'begin', 'changes', 'rollout', 'on-call', 'deployments', 'platform', 'charts'].map(page => [
+    'browser',
+    `simulations/browser/${page}`,
+  ]),
+  ['login', 'runtime/cli/login/login'],
+  ['gossip', 'simulations/end-to-end/agents-gossip'],
+  ['gossip', 'simulations/end-to-end/peer-last-good'],
+  ['waves', 'simulations/end-to-end/waves'],
+  ['drift', 'simulations/end-to-end/drift'],
+  ['upgrades', 'simulations/end-to-end/upgrades'],
+  ['install', 'runtime/cli/install/install-agent'],
   ['openapi', 'runtime/cli/documented-answers'],
 ]
 

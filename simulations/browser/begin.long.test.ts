@@ -101,7 +101,7 @@ const makesAndRevokesKeys: Story = async (t, { ben, person, page }) => {
 
   await ben('POST', 'apply', manifests('Team devs { members: [ana] }', 'Namespace /pay { owner: devs }'))
   await person.goTo('/keys')
-  await page.getByRole('status').getByText('given with its first key only').waitFor()
+  await page.getByRole('status').getByText('it affects the whole cluster').waitFor()
 }
 
 const asksWhereOthersMustAgree: Story = async (_, { ben, person, page }) => {
