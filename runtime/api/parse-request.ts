@@ -40,7 +40,7 @@ export function rewriteConfigUrl(url: string, others: readonly string[] = []): s
 }
 
 const DEPLOYMENT = /^(\/api\/v1\/(?:deployments|engine-plans|engine-states|quotas)\/)([^?]+?)\/?(\?.*)?$/s
-const STEERING = /\/(rollout\/[a-z]+|rollback)$/
+const STEERING = /\/(rollout\/[a-z]+|rollback|state\/push)$/
 
 /** The same for a deployment. Only a `POST` has a verb behind the path, so a deployment may be called `rollback`. */
 export function rewriteDeploymentUrl(url: string, method = 'GET'): string {

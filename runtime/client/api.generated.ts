@@ -2397,7 +2397,7 @@ export interface GetEngineStatesPathAnswer {
   readonly state: string
 }
 
-export interface PutEngineStatesPathBody {
+export interface PostDeploymentsPathStatePushBody {
   /** the state file in base64; at most 24 MiB */
   readonly state: string
 }
@@ -3966,14 +3966,14 @@ export interface GetEngineStatesPathParameters {
   readonly path: string
 }
 
-export interface PutEngineStatesPathParameters {
+export interface PostDeploymentsPathStatePushParameters {
   /** wait until this replica has folded this TIMELINE-SEQ */
   readonly index?: string | undefined
   /** read behind a fenced barrier: linearizable */
   readonly fresh?: boolean | undefined
   /** with its slashes */
   readonly path: string
-  readonly body: PutEngineStatesPathBody
+  readonly body: PostDeploymentsPathStatePushBody
 }
 
 export interface PostValidateDependenciesParameters {
@@ -4709,8 +4709,8 @@ export interface Operations {
   postDeployPreview(parameters: PostDeployPreviewParameters, options?: WriteOptions): Promise<PostDeployPreviewAnswer>
   /** `GET /api/v1/engine-states/{path}`: Read a deployment's engine state; needs the publisher role, and is audited */
   getEngineStatesPath(parameters: GetEngineStatesPathParameters, options?: CallOptions): Promise<GetEngineStatesPathAnswer>
-  /** `PUT /api/v1/engine-states/{path}`: Replace a deployment's engine state; needs the publisher role, and approvals apply */
-  putEngineStatesPath(parameters: PutEngineStatesPathParameters, options?: WriteOptions): Promise<Job>
+  /** `POST /api/v1/deployments/{path}/state/push`: Replace a deployment's engine state; needs the publisher role, and approvals apply */
+  postDeploymentsPathStatePush(parameters: PostDeploymentsPathStatePushParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/validate-dependencies`: All that would refuse these orders; nothing is changed */
   postValidateDependencies(parameters: PostValidateDependenciesParameters, options?: WriteOptions): Promise<Validation>
   /** `POST /api/v1/teams/{name}/validate`: All that would refuse these orders of a member of this team; nothing is changed */
@@ -4979,7 +4979,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   postDeploy: {"method":"POST","path":"/api/v1/deploy"},
   postDeployPreview: {"method":"POST","path":"/api/v1/deploy/preview"},
   getEngineStatesPath: {"method":"GET","path":"/api/v1/engine-states/{path}","takesIndex":true},
-  putEngineStatesPath: {"method":"PUT","path":"/api/v1/engine-states/{path}"},
+  postDeploymentsPathStatePush: {"method":"POST","path":"/api/v1/deployments/{path}/state/push"},
   postValidateDependencies: {"method":"POST","path":"/api/v1/validate-dependencies"},
   postTeamsNameValidate: {"method":"POST","path":"/api/v1/teams/{name}/validate"},
   getDeployments: {"method":"GET","path":"/api/v1/deployments","takesIndex":true},

@@ -60,7 +60,7 @@ const BODIES: Readonly<Record<string, unknown>> = {
   'POST nodes/{name}/forget': { process: 'app' },
   'POST deploy': order,
   'POST deploy/preview': order,
-  'PUT engine-states/{path}': { state: 'e30=' },
+  'POST deployments/{path}/state/push': { state: 'e30=' },
   'POST validate-dependencies': { deployments: [order] },
   'POST teams/{name}/validate': { deployments: [order] },
   'POST gitops/sync': { source: BANK.source },

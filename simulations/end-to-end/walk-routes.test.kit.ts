@@ -32,7 +32,9 @@ export async function routesThatTell(
   const document = await fetch(`${walk.url}/api/v1/openapi.json`, { headers })
   const { paths } = (await document.json()) as { paths: Record<string, { get?: Operation }> }
   const telling = new Set<string>()
-  for (const [route, { get }] of Object.entries(paths))
+  // A refused pull is audited. It comes last, or the caller would find its own guesses in the audit log.
+  const rank = ([route]: readonly [string, unknown]): number => Number(route.includes('engine-states'))
+  for (const [route, { get }] of Object.entries(paths).sort((one, other) => rank(one) - rank(other)))
     for (const { address, guess } of get === undefined ? [] : questionsOf(route, get, walk)) {
       const response = await fetch(`${walk.url}${address}`, { headers, redirect: 'manual' })
       t.not(response.status, 429, address)

@@ -7,6 +7,8 @@ import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
+import { kept } from '../../governance/reader.ts'
+import { readerOf } from '../consistency.ts'
 
 interface ByPath {
   readonly Params: { readonly path: string }
@@ -49,11 +51,20 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
     body: closed({ state: stateField }),
     answers: jobAnswers,
   })
-  app.put<ByPath & { Body: { readonly state: string } }>(
-    url,
-    { config: { holdsValues: true }, schema: push, bodyLimit: MANIFEST_BODY_BYTES_MAX },
+  app.post<ByPath & { Body: { readonly state: string } }>(
+    '/api/v1/deployments/:path/state/push',
+    {
+      config: { holdsValues: true },
+      schema: push,
+      bodyLimit: MANIFEST_BODY_BYTES_MAX,
+      attachValidation: true,
+    },
     async (request, reply) => {
-      const [path, state] = [assertConfigPath(request.params.path), decodeState(request.body.state)]
+      const path = assertConfigPath(request.params.path)
+      // A caller without a role gets 403, whatever the body is.
+      if (!readerOf(context, request).may('viewer', path)) throw kept(path)
+      if (request.validationError !== undefined) throw request.validationError
+      const state = decodeState(request.body.state)
       return answerJob(
         context,
         request,

@@ -24,7 +24,9 @@ export function declareState(program: Command): void {
     .argument('<path>', 'of the deployment')
     .action(async (path: string, _options: object, command: Command) => {
       const session = await openSession(command)
-      const answer = await session.client().get<{ readonly state: string }>(routeOf(path))
+      const answer = await session
+        .client()
+        .get<{ readonly state: string }>(`/api/v1/engine-states${checked(path)}`)
       const bytes = Buffer.from(answer.state, 'base64')
       if (process.stdout.isTTY) session.io.out(bytes.toString())
       else process.stdout.write(bytes)
@@ -47,9 +49,14 @@ export function declareState(program: Command): void {
       const session = await openSession(command)
       const client = session.client()
       const body = jsonBody({ state: await readState(file) })
-      await finishWrite(session, client, await client.write<JobView>('PUT', routeOf(path), { body }), {
-        wait,
-      })
+      await finishWrite(
+        session,
+        client,
+        await client.write<JobView>('POST', `/api/v1/deployments${checked(path)}/state/push`, { body }),
+        {
+          wait,
+        },
+      )
     })
   teach(push, {
     examples: [['konor state push /shop/orders-db terraform.tfstate', 'after terraform import or state mv']],
@@ -92,7 +99,7 @@ function asUtf8Json(bytes: Buffer): Buffer {
   }
 }
 
-function routeOf(path: string): string {
-  if (isPath(path)) return `/api/v1/engine-states${path}`
+function checked(path: string): string {
+  if (isPath(path)) return path
   throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(path)}: expected a path, as in /shop/orders-db`)
 }

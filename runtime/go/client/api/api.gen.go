@@ -5124,6 +5124,12 @@ type PostDeploymentsPathRolloutPromoteBody struct {
 // PostDeploymentsPathRolloutRetryBody defines model for PostDeploymentsPathRolloutRetryBody.
 type PostDeploymentsPathRolloutRetryBody = map[string]any
 
+// PostDeploymentsPathStatePushBody defines model for PostDeploymentsPathStatePushBody.
+type PostDeploymentsPathStatePushBody struct {
+	// State the state file in base64; at most 24 MiB
+	State string `json:"state"`
+}
+
 // PostFreezeAnswer defines model for PostFreezeAnswer.
 type PostFreezeAnswer struct {
 	Frozen bool `json:"frozen"`
@@ -5585,12 +5591,6 @@ type PutConfigPathKeyBody struct {
 
 	// Value any JSON value
 	Value json.RawMessage `json:"value"`
-}
-
-// PutEngineStatesPathBody defines model for PutEngineStatesPathBody.
-type PutEngineStatesPathBody struct {
-	// State the state file in base64; at most 24 MiB
-	State string `json:"state"`
 }
 
 // PutRequestsIDBody defines model for PutRequestsIdBody.
@@ -7282,6 +7282,24 @@ type PostDeploymentsPathRolloutRetryParams struct {
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
+// PostDeploymentsPathStatePushParams defines parameters for PostDeploymentsPathStatePush.
+type PostDeploymentsPathStatePushParams struct {
+	// Index wait until this replica has folded this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh read behind a fenced barrier: linearizable
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
+	Prefer *string `json:"Prefer,omitempty"`
+
+	// IdempotencyKey makes a repeated write one write, for 24 hours
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
 // PostDiffJSONBody defines body for PostDiff for application/json ContentType.
 type PostDiffJSONBody struct {
 	union json.RawMessage
@@ -7324,24 +7342,6 @@ type GetEngineStatesPathParams struct {
 
 	// Fresh read behind a fenced barrier: linearizable
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
-}
-
-// PutEngineStatesPathParams defines parameters for PutEngineStatesPath.
-type PutEngineStatesPathParams struct {
-	// Index wait until this replica has folded this TIMELINE-SEQ
-	Index *string `form:"index,omitempty" json:"index,omitempty"`
-
-	// Fresh read behind a fenced barrier: linearizable
-	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
-
-	// Prefer `wait=SECONDS`: answer when the job has ended, or when the time is up
-	Prefer *string `json:"Prefer,omitempty"`
-
-	// IdempotencyKey makes a repeated write one write, for 24 hours
-	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
-
-	// KonorMessage why, in one line, percent-encoded: for the job, the audit and the log
-	KonorMessage *string `json:"Konor-Message,omitempty"`
 }
 
 // GetEventsParams defines parameters for GetEvents.
@@ -9189,6 +9189,9 @@ type PostDeploymentsPathRolloutPromoteJSONRequestBody = PostDeploymentsPathRollo
 // PostDeploymentsPathRolloutRetryJSONRequestBody defines body for PostDeploymentsPathRolloutRetry for application/json ContentType.
 type PostDeploymentsPathRolloutRetryJSONRequestBody = PostDeploymentsPathRolloutRetryBody
 
+// PostDeploymentsPathStatePushJSONRequestBody defines body for PostDeploymentsPathStatePush for application/json ContentType.
+type PostDeploymentsPathStatePushJSONRequestBody = PostDeploymentsPathStatePushBody
+
 // PostDiffJSONRequestBody defines body for PostDiff for application/json ContentType.
 type PostDiffJSONRequestBody PostDiffJSONBody
 
@@ -9202,9 +9205,6 @@ func (t *PostDiffJSONRequestBody) UnmarshalJSON(b []byte) error {
 
 // PostDiffApplicationVndKonorSourcesPlusJSONRequestBody defines body for PostDiff for application/vnd.konor.sources+json ContentType.
 type PostDiffApplicationVndKonorSourcesPlusJSONRequestBody = ManifestSources
-
-// PutEngineStatesPathJSONRequestBody defines body for PutEngineStatesPath for application/json ContentType.
-type PutEngineStatesPathJSONRequestBody = PutEngineStatesPathBody
 
 // PostGitopsSyncJSONRequestBody defines body for PostGitopsSync for application/json ContentType.
 type PostGitopsSyncJSONRequestBody = PostGitopsSyncBody
@@ -10827,6 +10827,20 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/retry (the `PostDeploymentsPathRolloutRetry` operationId).
 	PostDeploymentsPathRolloutRetry(ctx context.Context, path string, params *PostDeploymentsPathRolloutRetryParams, body PostDeploymentsPathRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PostDeploymentsPathStatePushWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+	PostDeploymentsPathStatePushWithBody(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostDeploymentsPathStatePush Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+	PostDeploymentsPathStatePush(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// PostDiffWithBody What would change
 	//
 	// Takes any type of body and a specified content type.
@@ -10857,20 +10871,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
 	GetEngineStatesPath(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// PutEngineStatesPathWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-	PutEngineStatesPathWithBody(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// PutEngineStatesPath Replace a deployment's engine state; needs the publisher role, and approvals apply
-	//
-	// Takes a body of the `application/json` content type.
-	//
-	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-	PutEngineStatesPath(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetEvents Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
 	//
@@ -12887,6 +12887,40 @@ func (c *Client) PostDeploymentsPathRolloutRetry(ctx context.Context, path strin
 	return c.Client.Do(req)
 }
 
+// PostDeploymentsPathStatePushWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+func (c *Client) PostDeploymentsPathStatePushWithBody(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostDeploymentsPathStatePushRequestWithBody(c.Server, path, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostDeploymentsPathStatePush Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+func (c *Client) PostDeploymentsPathStatePush(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostDeploymentsPathStatePushRequest(c.Server, path, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // PostDiffWithBody What would change
 //
 // Takes any type of body and a specified content type.
@@ -12958,40 +12992,6 @@ func (c *Client) GetEnginePlansPath(ctx context.Context, path string, params *Ge
 // Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
 func (c *Client) GetEngineStatesPath(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetEngineStatesPathRequest(c.Server, path, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// PutEngineStatesPathWithBody Replace a deployment's engine state; needs the publisher role, and approvals apply
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-func (c *Client) PutEngineStatesPathWithBody(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPutEngineStatesPathRequestWithBody(c.Server, path, params, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// PutEngineStatesPath Replace a deployment's engine state; needs the publisher role, and approvals apply
-//
-// Takes a body of the `application/json` content type.
-//
-// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-func (c *Client) PutEngineStatesPath(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPutEngineStatesPathRequest(c.Server, path, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -21409,6 +21409,129 @@ func NewPostDeploymentsPathRolloutRetryRequestWithBody(server string, path strin
 	return req, nil
 }
 
+// NewPostDeploymentsPathStatePushRequest calls the generic PostDeploymentsPathStatePush builder with application/json body
+func NewPostDeploymentsPathStatePushRequest(server string, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostDeploymentsPathStatePushRequestWithBody(server, path, params, "application/json", bodyReader)
+}
+
+// NewPostDeploymentsPathStatePushRequestWithBody constructs an http.Request for the PostDeploymentsPathStatePush method, with any body, and a specified content type
+func NewPostDeploymentsPathStatePushRequestWithBody(server string, path string, params *PostDeploymentsPathStatePushParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "path", path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/deployments/" + pathParam0 + "/state/push"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.Prefer != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Prefer", headerParam0)
+		}
+
+		if params.IdempotencyKey != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam1)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewPostDiffRequest calls the generic PostDiff builder with application/json body
 func NewPostDiffRequest(server string, params *PostDiffParams, body PostDiffJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -21678,129 +21801,6 @@ func NewGetEngineStatesPathRequest(server string, path string, params *GetEngine
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewPutEngineStatesPathRequest calls the generic PutEngineStatesPath builder with application/json body
-func NewPutEngineStatesPathRequest(server string, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := runtime.JSONMarshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewPutEngineStatesPathRequestWithBody(server, path, params, "application/json", bodyReader)
-}
-
-// NewPutEngineStatesPathRequestWithBody constructs an http.Request for the PutEngineStatesPath method, with any body, and a specified content type
-func NewPutEngineStatesPathRequestWithBody(server string, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = pathSegment("simple", false, "path", path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := "/api/v1/engine-states/" + pathParam0
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Index != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Fresh != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	if params != nil {
-
-		if params.Prefer != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("Prefer", headerParam0)
-		}
-
-		if params.IdempotencyKey != nil {
-			var headerParam1 string
-
-			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("Idempotency-Key", headerParam1)
-		}
-
-		if params.KonorMessage != nil {
-			var headerParam2 string
-
-			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("Konor-Message", headerParam2)
-		}
-
 	}
 
 	return req, nil
@@ -33981,6 +33981,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/deployments/{path}/rollout/retry (the `PostDeploymentsPathRolloutRetry` operationId).
 	PostDeploymentsPathRolloutRetryWithResponse(ctx context.Context, path string, params *PostDeploymentsPathRolloutRetryParams, body PostDeploymentsPathRolloutRetryJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathRolloutRetryResponse, error)
 
+	// PostDeploymentsPathStatePushWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+	PostDeploymentsPathStatePushWithBodyWithResponse(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeploymentsPathStatePushResponse, error)
+
+	// PostDeploymentsPathStatePushWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+	PostDeploymentsPathStatePushWithResponse(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathStatePushResponse, error)
+
 	// PostDiffWithBodyWithResponse What would change
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -34015,20 +34029,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /api/v1/engine-states/{path} (the `GetEngineStatesPath` operationId).
 	GetEngineStatesPathWithResponse(ctx context.Context, path string, params *GetEngineStatesPathParams, reqEditors ...RequestEditorFn) (*GetEngineStatesPathResponse, error)
-
-	// PutEngineStatesPathWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-	PutEngineStatesPathWithBodyWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error)
-
-	// PutEngineStatesPathWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
-	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-	PutEngineStatesPathWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error)
 
 	// GetEventsWithResponse Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
 	//
@@ -37526,6 +37526,70 @@ func (r PostDeploymentsPathRolloutRetryResponse) StatusCode() int {
 	return 0
 }
 
+// PostDeploymentsPathStatePushResponse200Headers the declared response headers of an HTTP 200 response for PostDeploymentsPathStatePush
+type PostDeploymentsPathStatePushResponse200Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostDeploymentsPathStatePushResponse202Headers the declared response headers of an HTTP 202 response for PostDeploymentsPathStatePush
+type PostDeploymentsPathStatePushResponse202Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostDeploymentsPathStatePushResponse422Headers the declared response headers of an HTTP 422 response for PostDeploymentsPathStatePush
+type PostDeploymentsPathStatePushResponse422Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostDeploymentsPathStatePushResponseDefaultHeaders the declared response headers of an HTTP default response for PostDeploymentsPathStatePush
+type PostDeploymentsPathStatePushResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostDeploymentsPathStatePushResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Job
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Problem
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostDeploymentsPathStatePushResponse200Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *PostDeploymentsPathStatePushResponse202Headers
+	// Headers422 the parsed response headers for an HTTP 422 response
+	Headers422 *PostDeploymentsPathStatePushResponse422Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostDeploymentsPathStatePushResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostDeploymentsPathStatePushResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostDeploymentsPathStatePushResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
 // PostDiffResponse200Headers the declared response headers of an HTTP 200 response for PostDiff
 type PostDiffResponse200Headers struct {
 	KonorIndex *string
@@ -37640,70 +37704,6 @@ func (r GetEngineStatesPathResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r GetEngineStatesPathResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// PutEngineStatesPathResponse200Headers the declared response headers of an HTTP 200 response for PutEngineStatesPath
-type PutEngineStatesPathResponse200Headers struct {
-	KonorIndex        *string
-	Location          *string
-	PreferenceApplied *string
-}
-
-// PutEngineStatesPathResponse202Headers the declared response headers of an HTTP 202 response for PutEngineStatesPath
-type PutEngineStatesPathResponse202Headers struct {
-	KonorIndex        *string
-	Location          *string
-	PreferenceApplied *string
-}
-
-// PutEngineStatesPathResponse422Headers the declared response headers of an HTTP 422 response for PutEngineStatesPath
-type PutEngineStatesPathResponse422Headers struct {
-	KonorIndex        *string
-	Location          *string
-	PreferenceApplied *string
-}
-
-// PutEngineStatesPathResponseDefaultHeaders the declared response headers of an HTTP default response for PutEngineStatesPath
-type PutEngineStatesPathResponseDefaultHeaders struct {
-	KonorIndex *string
-	RetryAfter *string
-}
-
-type PutEngineStatesPathResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Job
-	// JSON202 the response for an HTTP 202 `application/json` response
-	JSON202 *Job
-	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationProblemJSON422 *Problem
-	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationProblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *PutEngineStatesPathResponse200Headers
-	// Headers202 the parsed response headers for an HTTP 202 response
-	Headers202 *PutEngineStatesPathResponse202Headers
-	// Headers422 the parsed response headers for an HTTP 422 response
-	Headers422 *PutEngineStatesPathResponse422Headers
-	// HeadersDefault the parsed response headers for an HTTP default response
-	HeadersDefault *PutEngineStatesPathResponseDefaultHeaders
-}
-
-// Status returns HTTPResponse.Status
-func (r PutEngineStatesPathResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r PutEngineStatesPathResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -43866,6 +43866,32 @@ func (c *ClientWithResponses) PostDeploymentsPathRolloutRetryWithResponse(ctx co
 	return ParsePostDeploymentsPathRolloutRetryResponse(rsp)
 }
 
+// PostDeploymentsPathStatePushWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+func (c *ClientWithResponses) PostDeploymentsPathStatePushWithBodyWithResponse(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDeploymentsPathStatePushResponse, error) {
+	rsp, err := c.PostDeploymentsPathStatePushWithBody(ctx, path, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostDeploymentsPathStatePushResponse(rsp)
+}
+
+// PostDeploymentsPathStatePushWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
+func (c *ClientWithResponses) PostDeploymentsPathStatePushWithResponse(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathStatePushResponse, error) {
+	rsp, err := c.PostDeploymentsPathStatePush(ctx, path, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostDeploymentsPathStatePushResponse(rsp)
+}
+
 // PostDiffWithBodyWithResponse What would change
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -43929,32 +43955,6 @@ func (c *ClientWithResponses) GetEngineStatesPathWithResponse(ctx context.Contex
 		return nil, err
 	}
 	return ParseGetEngineStatesPathResponse(rsp)
-}
-
-// PutEngineStatesPathWithBodyWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-func (c *ClientWithResponses) PutEngineStatesPathWithBodyWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error) {
-	rsp, err := c.PutEngineStatesPathWithBody(ctx, path, params, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParsePutEngineStatesPathResponse(rsp)
-}
-
-// PutEngineStatesPathWithResponse Replace a deployment's engine state; needs the publisher role, and approvals apply
-//
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with PUT /api/v1/engine-states/{path} (the `PutEngineStatesPath` operationId).
-func (c *ClientWithResponses) PutEngineStatesPathWithResponse(ctx context.Context, path string, params *PutEngineStatesPathParams, body PutEngineStatesPathJSONRequestBody, reqEditors ...RequestEditorFn) (*PutEngineStatesPathResponse, error) {
-	rsp, err := c.PutEngineStatesPath(ctx, path, params, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParsePutEngineStatesPathResponse(rsp)
 }
 
 // GetEventsWithResponse Public events as they happen (SSE); `Last-Event-ID` or `since` resumes exactly
@@ -50291,6 +50291,145 @@ func ParsePostDeploymentsPathRolloutRetryResponse(rsp *http.Response) (*PostDepl
 	return response, nil
 }
 
+// ParsePostDeploymentsPathStatePushResponse parses an HTTP response from a PostDeploymentsPathStatePushWithResponse call
+func ParsePostDeploymentsPathStatePushResponse(rsp *http.Response) (*PostDeploymentsPathStatePushResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostDeploymentsPathStatePushResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostDeploymentsPathStatePushResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 202:
+		var headers PostDeploymentsPathStatePushResponse202Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers202 = &headers
+	case rsp.StatusCode == 422:
+		var headers PostDeploymentsPathStatePushResponse422Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers422 = &headers
+	case true:
+		var headers PostDeploymentsPathStatePushResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
 // ParsePostDiffResponse parses an HTTP response from a PostDiffWithResponse call
 func ParsePostDiffResponse(rsp *http.Response) (*PostDiffResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -50460,145 +50599,6 @@ func ParseGetEngineStatesPathResponse(rsp *http.Response) (*GetEngineStatesPathR
 		response.Headers200 = &headers
 	case true:
 		var headers GetEngineStatesPathResponseDefaultHeaders
-		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.KonorIndex = &value
-		}
-		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RetryAfter = &value
-		}
-		response.HeadersDefault = &headers
-	}
-
-	return response, nil
-}
-
-// ParsePutEngineStatesPathResponse parses an HTTP response from a PutEngineStatesPathWithResponse call
-func ParsePutEngineStatesPathResponse(rsp *http.Response) (*PutEngineStatesPathResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &PutEngineStatesPathResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Job
-		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
-		var dest Job
-		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON202 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationProblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationProblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers PutEngineStatesPathResponse200Headers
-		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.KonorIndex = &value
-		}
-		if values := rsp.Header.Values("Location"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.Location = &value
-		}
-		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.PreferenceApplied = &value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 202:
-		var headers PutEngineStatesPathResponse202Headers
-		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.KonorIndex = &value
-		}
-		if values := rsp.Header.Values("Location"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.Location = &value
-		}
-		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.PreferenceApplied = &value
-		}
-		response.Headers202 = &headers
-	case rsp.StatusCode == 422:
-		var headers PutEngineStatesPathResponse422Headers
-		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.KonorIndex = &value
-		}
-		if values := rsp.Header.Values("Location"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.Location = &value
-		}
-		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.PreferenceApplied = &value
-		}
-		response.Headers422 = &headers
-	case true:
-		var headers PutEngineStatesPathResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
