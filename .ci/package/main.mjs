@@ -1,5 +1,5 @@
 // Builds the release artifacts and their checksums into dist/, for the architecture of this machine.
-// It runs on Debian or Ubuntu, and needs neither root nor Docker. docs/guides/install.md lists the kinds.
+// It runs on Debian or Ubuntu, and needs neither root nor Docker. docs/guides/operate/install.md lists the kinds.
 //
 //   npm run package [-- KIND...] [--out NEW_FOLDER]
 import { createHash } from 'node:crypto'

@@ -11,7 +11,7 @@ const PROGRESS = '> '
 const SIGNALLED = 128
 
 /**
- * Four programs in a folder; docs/guides/offers.md has what each gets and says. Nothing tells how far a program came
+ * Four programs in a folder; docs/guides/platform/offers.md has what each gets and says. Nothing tells how far a program came
  * that was killed, so every change of its plan is unknown then.
  */
 export const scriptEngine: Engine = {

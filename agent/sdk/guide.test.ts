@@ -8,7 +8,7 @@ import { serveGroups } from '../socket/testing/serve-groups.ts'
 
 // From the compiled test back to the repository.
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
-const GUIDE = readFileSync(new URL('../../../docs/guides/process-authors.md', import.meta.url), 'utf8')
+const GUIDE = readFileSync(new URL('../../../docs/guides/develop/node.md', import.meta.url), 'utf8')
 const [service = '', checker = '', unitTest = ''] = [...GUIDE.matchAll(/^```js\n(.*?)^```/gms)].map(
   ([, code]) => code,
 )

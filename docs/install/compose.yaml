@@ -1,5 +1,5 @@
 # A central, the agent of this machine, and a program that gets its configuration. The agent needs a token once:
-# docs/guides/install.md says how to start them.
+# docs/guides/operate/install.md says how to start them.
 services:
   central:
     image: konorkestra:0.3.0

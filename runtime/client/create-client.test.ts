@@ -46,5 +46,5 @@ test('the routes of the API understand what the client sends', async t => {
 test('the guide shows the example that is compiled and run', t => {
   const read = (path: string) => readFileSync(new URL(`../../../docs/${path}`, import.meta.url), 'utf8')
   const example = read('examples/client/set-limit.ts').replace(/'[./]+runtime.*'/, "'konorkestra/client'")
-  t.true(read('guides/clients.md').includes(example))
+  t.true(read('guides/develop/api-clients.md').includes(example))
 })

@@ -28,7 +28,7 @@ withGo('the generated client is what openapi.json gives now', async t => {
 
 withGo('the example of the guide runs', async t => {
   const example = readFileSync(`${CLIENT}/examples/set/main.go`, 'utf8')
-  t.true(readFileSync('docs/guides/clients.md', 'utf8').includes(example))
+  t.true(readFileSync('docs/guides/develop/api-clients.md', 'utf8').includes(example))
   const built = await buildProgram(t, 'client/examples/set')
   const cluster = await startCluster(t)
   await cluster.up()

@@ -298,7 +298,7 @@ withTerraform('an apply outlives a kill of central, and makes the database once'
 withTerraform('a machine rests in the form that it was written in', async t => {
   const tf = (await startTerraform(t)).folder('own')
   const [example = ''] = /apiVersion(?:(?!```)[^])*one-then-all[^`]*/.exec(
-    readFileSync('docs/guides/policies.md', 'utf8'),
+    readFileSync('docs/guides/develop/policies.md', 'utf8'),
   ) ?? ['']
   tf.write(example.replaceAll(' on:', ' "on":'), 'policy.yaml')
   tf.write(`resource "konorkestra_policy" "it" {
@@ -311,7 +311,7 @@ withTerraform('a machine rests in the form that it was written in', async t => {
   tf.write('import {\nto = konorkestra_policy.it\nid = "own"\n}\n')
   t.regex(await tf.run('plan -generate-config-out=made.tf'), /1 to import, 0 to add, 0 to change/)
 
-  const guide = readFileSync('docs/guides/terraform.md', 'utf8')
+  const guide = readFileSync('docs/guides/develop/terraform-provider.md', 'utf8')
   const names = (await tf.run('providers schema -json')).matchAll(/"(\w+)":\{"type":/g)
   const missing = [...names].filter(([, name]) => !guide.includes(`\`${name}\``))
   t.deepEqual(missing, [], 'the guide names every attribute')

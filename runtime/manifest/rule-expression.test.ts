@@ -43,7 +43,7 @@ test('what an expression reads is found however it is written', t => {
 })
 
 test('the rules of the guide are right, and an example that does not come true refuses its rule', t => {
-  const guide = readFileSync(new URL('../../../docs/guides/rules.md', import.meta.url), 'utf8')
+  const guide = readFileSync(new URL('../../../docs/guides/platform/rules.md', import.meta.url), 'utf8')
   const [, text = ''] = /```yaml\n(.*?)```/s.exec(guide) ?? []
   t.is(parseManifests([{ file: 'a', text }], KINDS).length, 2)
   t.throws(() => parseManifests([{ file: 'a', text: text.replace('<= 3', '<= 4') }], KINDS), {

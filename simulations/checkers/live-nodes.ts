@@ -165,7 +165,7 @@ function told(ms: number): string {
   return `${(ms / 1_000).toFixed(3)} s`
 }
 
-/** What the presets promise, written down a second time: from `docs/guides/gossip.md`, not from the product. */
+/** What the presets promise, written down a second time: from `docs/guides/operate/failure-detection.md`, not from the product. */
 const GOSSIP_PROMISES = {
   lan: { periodMs: 1_000, tail: 0.8, patience: 3, roundMs: 200 },
   safe: { periodMs: 1_000, tail: 1, patience: 4, roundMs: 200 },

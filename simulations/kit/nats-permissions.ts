@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 
 /** The `permissions { … }` that the guide to several centrals gives, word for word. */
 export function permissionsOfGuide(): string {
-  const guide = readFileSync('docs/guides/several-centrals.md', 'utf8')
+  const guide = readFileSync('docs/guides/operate/high-availability.md', 'utf8')
   const [block] = /^permissions \{.*?^\}/ms.exec(guide) ?? []
   if (block === undefined) throw new Error('the guide lists no permissions')
   return block

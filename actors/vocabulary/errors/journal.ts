@@ -111,7 +111,7 @@ export const journalErrors = errorTable({
     exit: 2,
     retryable: false,
     title: 'The log service might lose what it acknowledges',
-    help: 'The message names the server or the setting. Nothing was written. `docs/guides/several-centrals.md` has the settings that a journal needs.',
+    help: 'The message names the server or the setting. Nothing was written. `docs/guides/operate/high-availability.md` has the settings that a journal needs.',
   },
   KONOR_JOURNAL_CLOSED: {
     status: 503,

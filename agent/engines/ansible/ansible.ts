@@ -66,7 +66,7 @@ interface Result {
 
 export const ansibleOn: EngineMaker = ({ need }) => ansibleEngine(need('ansible-playbook'))
 
-/** A folder with the playbooks `apply.yml` and `destroy.yml`; docs/guides/pulumi-and-ansible.md has the rest. */
+/** A folder with the playbooks `apply.yml` and `destroy.yml`; docs/guides/platform/pulumi-and-ansible.md has the rest. */
 export function ansibleEngine(file: string): Engine {
   return {
     plan: (place, isDestroy) => plan(file, place, isDestroy),

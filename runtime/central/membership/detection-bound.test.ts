@@ -20,7 +20,7 @@ test('the bound grows with the cluster, and stays within minutes', t => {
 })
 
 test('the guide publishes just these bounds', t => {
-  const guide = readFileSync('docs/guides/gossip.md', 'utf8')
+  const guide = readFileSync('docs/guides/operate/failure-detection.md', 'utf8')
   for (const name of NAMES) {
     const cells = SIZES.map(size => `${Math.ceil(gossipDetectionBoundMs(PRESETS[name], size) / 1_000)} s`)
     t.true(guide.includes(`| \`${name}\` | ${cells.join(' | ')} |`), `| \`${name}\` | ${cells.join(' | ')} |`)

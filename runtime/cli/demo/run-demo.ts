@@ -161,7 +161,7 @@ ${io.paint('bold', 'It goes on running.')} The API is at ${cluster.url}/api/v1 (
   npx konor ui
   npx konor read ${DEMO_GROUP} --socket ${cluster.socket}
 
-Programs of yours read the same with an SDK for Node, Java or Python; docs/guides/process-authors.md begins with each:
+Programs of yours read the same with an SDK for Node, Java or Python; docs/guides/develop/node.md begins with each:
 
   export KONOR_SOCKET=${cluster.socket}
 

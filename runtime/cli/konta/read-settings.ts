@@ -47,7 +47,7 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
   const { parse } = await import('yaml')
   if (!existsSync(file))
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `there is no configuration at ${file}`, {
-      help: 'Write one: `docs/guides/apps-from-git.md` begins with it. Or name yours with `--config FILE`.',
+      help: 'Write one: `docs/guides/konta/compose-apps.md` begins with it. Or name yours with `--config FILE`.',
     })
   const text = readText(file, 'the configuration')
   let found: unknown
@@ -246,7 +246,7 @@ function secretIn(fields: Fields, name: string): string | undefined {
 function invalid(file: string, problems: readonly string[]): KonorError {
   return new KonorError('KONOR_CLI_CONFIG_INVALID', `${file}: ${problems[0]}`, {
     errors: problems.map(message => ({ file, message })),
-    help: 'Nothing was changed. docs/guides/apps-from-git.md shows the settings.',
+    help: 'Nothing was changed. docs/guides/konta/compose-apps.md shows the settings.',
   })
 }
 

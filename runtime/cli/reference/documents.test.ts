@@ -4,9 +4,14 @@ import test from 'ava'
 import { createKonor } from '../../../simulations/verbs/konor.ts'
 
 const ROOT = new URL('../../../../', import.meta.url)
-const GUIDES = 'docs/guides/'
 const UNITS = 'docs/install/'
-const DOCUMENTS = ['README.md', ...readdirSync(new URL(GUIDES, ROOT)).map(name => `${GUIDES}${name}`)]
+/** The manual. The generated CLI reference has synopses, and the records of past decisions may name old flags. */
+const DOCUMENTS = [
+  'README.md',
+  ...readdirSync(new URL('docs/', ROOT), { recursive: true, encoding: 'utf8' })
+    .filter(path => /\.(md|yaml)$/.test(path) && !/^(adr\/|CHANGELOG|reference\/cli\.md)/.test(path))
+    .map(path => `docs/${path}`),
+]
 
 /** What is wrong with a command line, or undefined. */
 function objection(line: string): string | undefined {

@@ -5,7 +5,7 @@ import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
 import { proveDocuments } from '../../prover/prove-documents.ts'
 
-const GUIDE = new URL('../../../../docs/guides/policies.md', import.meta.url)
+const GUIDE = new URL('../../../../docs/guides/develop/policies.md', import.meta.url)
 
 test('the custom policies in the guide are proved, and one of them waits for the bake', async t => {
   t.timeout(120_000)

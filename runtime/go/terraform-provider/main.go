@@ -1,4 +1,4 @@
-// The Terraform provider for Konorkestra. docs/guides/terraform.md says how it is used.
+// The Terraform provider for Konorkestra. docs/guides/develop/terraform-provider.md says how it is used.
 package main
 
 import (

@@ -1,6 +1,6 @@
-# docs/guides/kubernetes.md says how to get from here to a first rollout.
+# docs/guides/operate/kubernetes.md says how to get from here to a first rollout.
 
-# The images are those that docs/guides/install.md builds: name them as your registry has them.
+# The images are those that docs/guides/operate/install.md builds: name them as your registry has them.
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 # Set it where pods have IPv6 addresses first.

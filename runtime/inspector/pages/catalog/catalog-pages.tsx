@@ -69,7 +69,7 @@ function NoOffers() {
       <p>
         If you are that team: <code>konor agent --engine terraform</code> starts an agent that runs modules,
         and <code>konor apply -f FILE</code> declares a document of the kind <code>Offer</code>. The guide{' '}
-        <code>docs/guides/offers.md</code> has one to begin with.
+        <code>docs/guides/platform/offers.md</code> has one to begin with.
       </p>
     </>
   )
