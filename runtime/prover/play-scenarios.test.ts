@@ -33,7 +33,7 @@ test('a scenario in which a thing happens each millisecond for years is left aft
   }
   const { passed, problem } = played(states, 50)
   t.false(passed)
-  t.regex(problem ?? '', /^step 1, "9999d pass": more than 50 things happen by then/)
+  t.regex(problem ?? '', /^step 1, "9999d pass": the scenario exceeds 50 events/)
 })
 
 test('a machine that asks anew at each answer is refuted', t => {
@@ -63,9 +63,40 @@ test('a machine offers to one node for each zone, and gives up when nothing is h
   })
   const steps = [
     { then: '1 node for each zone is offered it' },
-    { when: ['9m pass', '1 node applies it', '9m pass'], then: 'it goes on' },
-    { when: ['1 node goes offline', '1 node comes back', '1m pass'], then: 'it goes back' },
+    { when: ['9m pass', '1 node applies it', '9m pass'], then: 'it continues' },
+    { when: ['1 node goes offline', '1 node comes online', '1m pass'], then: 'it rolls back' },
   ]
   const given = [{ zone: 'a' }, { zone: 'a' }, { zone: 'b' }, { zone: 'b' }]
   t.like(endOf(playScenario(policy, { name: 'silence', given, steps })), { passed: true })
+})
+
+const MANUAL = {
+  a: { on: { PROMOTE: 'next', ABORT } },
+  next: { type: 'final', entry: 'proceed' },
+  undone,
+}
+
+function problemOf(step: { when?: string | string[]; then?: string }): string | undefined {
+  return endOf(playScenario(policyOf(MANUAL), { name: 'phrases', given: 2, steps: [step] })).problem
+}
+
+for (const [style, user, online, none, continues, rollsBack, proceeds] of [
+  ['current', 'a user', 'online', 'no node', 'continues', 'rolls back', 'proceeds to the next policy'],
+  ['deprecated', 'somebody', 'back', 'nobody', 'goes on', 'goes back', 'hands over'],
+])
+  test(`scenarios accept the ${style} phrases`, t => {
+    t.is(problemOf({ then: `${none} is offered it` }), undefined)
+    t.is(problemOf({ when: ['n1 goes offline', `n1 comes ${online}`], then: `it ${continues}` }), undefined)
+    t.is(problemOf({ when: `${user} aborts it`, then: `it ${rollsBack}` }), undefined)
+    t.is(problemOf({ when: `${user} promotes`, then: `it ${proceeds}` }), undefined)
+    t.is(problemOf({ then: `it ${rollsBack}` }), `step 1, "it ${rollsBack}": the rollout is in state a`)
+    t.regex(problemOf({ then: `it ${proceeds}` }) ?? '', /the rollout is in state a$/)
+    t.regex(problemOf({ when: `${user} aborts`, then: `it ${continues}` }) ?? '', /has rolled back$/)
+  })
+
+test('the error for an unknown phrase lists only the current phrases', t => {
+  const listed = `${problemOf({ when: 'it rains' })} ${problemOf({ then: 'it rains' })}`
+  for (const phrase of ['3 nodes come online', 'a user (promotes', 'no node is offered it', 'it rolls back'])
+    t.true(listed.includes(phrase), phrase)
+  t.notRegex(listed, /somebody|nobody|comes? back|goes back|goes on|hands over/)
 })

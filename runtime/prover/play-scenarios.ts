@@ -28,7 +28,7 @@ export function* playScenario(
   const labels = typeof given === 'number' ? Array.from({ length: given }, () => ({})) : given
   const stage = new Stage(policy)
   let play = stage.begin(labels.map((own, index) => ({ node: `n${index + 1}`, labels: own })))
-  onSentence('a rollout begins', play)
+  onSentence('a rollout starts', play)
   let moments = 0
   for (const [index, step] of steps.entries()) {
     const failed = (sentence: string, why: string): ScenarioResult => ({
@@ -59,7 +59,7 @@ export function* playScenario(
 }
 
 function tooLong(momentsMax: number): string {
-  return `more than ${momentsMax} things happen by then: let less time pass, or give it fewer nodes`
+  return `the scenario exceeds ${momentsMax} events: use shorter durations or fewer nodes`
 }
 
 function wrongWith(judge: () => string | undefined): string | undefined {
@@ -104,7 +104,7 @@ const WHENS: readonly (readonly [string, When])[] = [
       ),
   ],
   [
-    `${WHO} comes? back`,
+    `${WHO} (?:come|comes) online`,
     (stage, play, [who = '']) =>
       each(
         play,
@@ -119,15 +119,15 @@ const WHENS: readonly (readonly [string, When])[] = [
   [
     '([0-9][0-9a-z.]*) pass(?:es)?',
     (stage, play, [time = '']) => {
-      if (!isDuration(time)) throw new Impossible(`${time} is no duration: expected one such as 90s or 1h30m`)
+      if (!isDuration(time)) throw new Impossible(`${time} is not a duration such as 90s or 1h30m`)
       return stage.wait(play, durationMs(time))
     },
   ],
   [
-    'somebody (promotes|pauses|resumes|aborts)(?: it)?',
+    'a user (promotes|pauses|resumes|aborts)(?: it)?',
     (stage, play, [does = '']) => {
       const type = does.slice(0, -1).toUpperCase()
-      if (!stage.takes(play, type)) throw new Impossible(`nobody can ${type.toLowerCase()} it now`)
+      if (!stage.takes(play, type)) throw new Impossible(`cannot ${type.toLowerCase()}: ${statusOf(play)}`)
       return [stage.tell(play, { type })]
     },
   ],
@@ -155,27 +155,38 @@ const THENS: readonly (readonly [string, Then])[] = [
       const offered = play.nodes.filter(one => offerTo(play, one) !== 'nothing').map(({ node }) => node)
       const wanted = /^[0-9]/.test(who) ? Number.parseInt(who, 10) : play.nodes.length
       const isSo = who.startsWith('n') ? offered.includes(who) : offered.length === wanted
-      return isSo ? undefined : `${offered.length} of ${play.nodes.length} nodes are offered it`
+      return isSo ? undefined : offeredText(play)
     },
   ],
   [
     '([0-9]+ nodes?) for each (\\S+) (?:is|are) offered it',
     (play, [count = '', label = '']) => {
       const values = new Set(play.nodes.flatMap(({ labels }) => labels[label] ?? []))
-      if (values.size === 0) return `no node of \`given\` has the label ${label}`
+      if (values.size === 0) return `no node in \`given\` has the label ${label}`
       for (const value of values) {
         const { length } = play.nodes.filter(one => one.labels[label] === value && hasIt(one, play))
-        if (length !== Number.parseInt(count, 10)) return `${length} of ${label}=${value} are offered it`
+        if (length !== Number.parseInt(count, 10))
+          return `nodes with ${label}=${value} that are offered it: ${length}`
       }
       return undefined
     },
   ],
-  ['nobody is offered it', play => said(play, 'nobody', offeredCount(play) === 0)],
-  ['it commits', play => said(play, 'it commits', play.ending === 'committed')],
-  ['it goes back', play => said(play, 'it goes back', play.ending === 'undone')],
-  ['it hands over', play => said(play, 'it hands over', play.ending === 'handed-over')],
-  ['it goes on', play => said(play, 'it goes on', play.ending === null)],
-  ['it is in ([^ ]+)', (play, [state = '']) => said(play, state, stateOf(play).split('.').includes(state))],
+  ['no node is offered it', play => (offeredCount(play) === 0 ? undefined : offeredText(play))],
+  ['it commits', play => statusUnless(play, play.ending === 'committed')],
+  ['it rolls back', play => statusUnless(play, play.ending === 'undone')],
+  ['it proceeds to the next policy', play => statusUnless(play, play.ending === 'handed-over')],
+  ['it continues', play => statusUnless(play, play.ending === null)],
+  ['it is in ([^ ]+)', (play, [state = '']) => statusUnless(play, stateOf(play).split('.').includes(state))],
+]
+
+/** Deprecated phrases and their replacements. Scenarios may still use them, but no message suggests them. */
+const DEPRECATED_PHRASES: readonly (readonly [RegExp, string])[] = [
+  [/ (comes?) back$/i, ' $1 online'],
+  [/^somebody /i, 'a user '],
+  [/^nobody /i, 'no node '],
+  [/^it goes back$/i, 'it rolls back'],
+  [/^it hands over$/i, 'it proceeds to the next policy'],
+  [/^it goes on$/i, 'it continues'],
 ]
 
 /** A sentence that cannot be played, with the reason. */
@@ -197,12 +208,13 @@ function understood<Meaning>(
   sentence: string,
   kind: string,
 ): readonly [Meaning, readonly string[]] {
+  const current = DEPRECATED_PHRASES.reduce((text, [old, now]) => text.replace(old, now), sentence.trim())
   for (const [pattern, meaning] of sentences) {
-    const match = new RegExp(`^${pattern}$`, 'i').exec(sentence.trim())
+    const match = new RegExp(`^${pattern}$`, 'i').exec(current)
     if (match !== null) return [meaning, match.slice(1)]
   }
-  const known = sentences.map(([pattern]) => exampleOf(pattern)).join('; ')
-  throw new Impossible(`"${sentence}" is no sentence of \`${kind}\`; these are: ${known}`)
+  const known = sentences.map(([pattern]) => exampleOf(pattern)).join(', ')
+  throw new Impossible(`unknown \`${kind}\` phrase. Use one of: ${known}`)
 }
 
 /** A sentence that a pattern takes, to learn from. */
@@ -250,7 +262,7 @@ function* each(
   const ordered = [...ready.filter(one => isFirst(one, play)), ...ready.filter(one => !isFirst(one, play))]
   const count = /^[0-9]/.test(who) ? Number.parseInt(who, 10) : named ? 1 : ready.length
   if (count > ready.length || count === 0)
-    throw new Impossible(`${ready.length === 0 ? 'no node' : `only ${ready.length}`} can do that now`)
+    throw new Impossible(`${ready.length} of ${play.nodes.length} nodes match and can do this now`)
   let now = play
   for (const { node } of ordered.slice(0, count)) {
     now = does(now, node)
@@ -268,7 +280,7 @@ function answer(
   question: 'check' | 'calendar',
   event: ActorEvent,
 ): readonly Play[] {
-  if (!play.asked.includes(question)) throw new Impossible(`it did not ask for the ${question}`)
+  if (!play.asked.includes(question)) throw new Impossible(`the policy did not request the ${question}`)
   return [stage.tell(play, event)]
 }
 
@@ -276,15 +288,21 @@ function offeredCount(play: Play): number {
   return play.nodes.filter(one => offerTo(play, one) !== 'nothing').length
 }
 
-function said(play: Play, what: string, isSo: boolean): string | undefined {
-  if (isSo) return undefined
+function offeredText(play: Play): string {
+  return `${offeredCount(play)} of ${play.nodes.length} nodes are offered it`
+}
+
+function statusUnless(play: Play, isSo: boolean): string | undefined {
+  return isSo ? undefined : statusOf(play)
+}
+
+function statusOf(play: Play): string {
   const ended = {
-    committed: 'it has committed',
-    undone: 'it has gone back',
-    'handed-over': 'it has handed over',
+    committed: 'the rollout has committed',
+    undone: 'the rollout has rolled back',
+    'handed-over': 'the rollout has proceeded to the next policy',
   }
-  const now = play.ending === null ? `it is in ${stateOf(play)}` : ended[play.ending]
-  return `${now}, and not so that ${what}`
+  return play.ending === null ? `the rollout is in state ${stateOf(play)}` : ended[play.ending]
 }
 
 function stateOf({ run }: Play): string {
