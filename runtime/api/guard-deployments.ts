@@ -1,3 +1,4 @@
+import { jobAddress } from '../../actors/vocabulary/addresses.ts'
 import { type DeploymentView, isAsOrdered } from '../control/deployment-views.ts'
 import type { DeploymentReads, PlatformReads, StateReads } from '../control/reads.ts'
 import { kept } from '../governance/reader.ts'
@@ -5,7 +6,7 @@ import type { Reader } from '../governance/vocabulary.ts'
 import { isSealed } from '../sealing/sealed-value.ts'
 import { redactJob } from './redact.ts'
 
-type Guarded = DeploymentReads & PlatformReads & Pick<StateReads, 'job' | 'jobs'>
+type Guarded = DeploymentReads & PlatformReads & Pick<StateReads, 'job' | 'jobs' | 'jobSummary'>
 
 /** Offers, deployments, their graph and their jobs, as a person may read them. */
 export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
@@ -37,6 +38,7 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
       const { items, next } = reads.jobs(page, filter, reader.seesJob)
       return { items: items.map(one => redactJob(reader, one)), next }
     },
+    jobSummary: id => reads.jobSummary(id, reader.seesAll ? undefined : reader.asOf(jobAddress(id)).sees),
     jobLog(id) {
       if (reads.job(id).deployments?.some(({ path }) => !isOpen(path))) throw kept(`the log of job ${id}`)
       return reads.jobLog(reads.job(id, reader.seesJob).id)

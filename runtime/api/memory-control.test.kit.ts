@@ -169,6 +169,7 @@ export function createMemoryControl() {
       return job(id)
     },
     job,
+    jobSummary: async () => undefined,
     jobs: ({ limit, cursor }) => page(jobs, limit, cursor),
     async key(path, key, version) {
       const { view, at } = headOf(path, version)

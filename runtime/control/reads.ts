@@ -55,6 +55,8 @@ export interface StateReads extends DeploymentReads, UpgradeReads, PlatformReads
     keep?: Reader['seesJob'],
   ): Page<JobView>
   jobPlan(id: string): Promise<PlanView>
+  /** What a job changed, in one line. It names only resources whose address `keep` accepts. */
+  jobSummary(id: string, keep?: (address: string) => boolean): Promise<string | undefined>
   key(path: string, key: string, version?: number): Promise<KeyView>
   path(path: string, version?: number): Promise<PathView>
   paths(

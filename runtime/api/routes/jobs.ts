@@ -2,6 +2,8 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { kept } from '../../governance/reader.ts'
 import { answerJob } from '../answer-job.ts'
+import type { StateReads } from '../../control/reads.ts'
+import type { JobView } from '../../control/views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -42,7 +44,8 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       ...(wanted.group === undefined ? {} : { group: wanted.group }),
     }
     const reads = await readsAt(context, request, reply)
-    return sealPage('jobs', reads.jobs(pageRequest('jobs', wanted), filter))
+    const { items, next } = reads.jobs(pageRequest('jobs', wanted), filter)
+    return sealPage('jobs', { items: await Promise.all(items.map(job => withSummary(reads, job))), next })
   })
 
   app.get<ById>(
@@ -57,7 +60,10 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
         answers: { 200: ref('Job') },
       }),
     },
-    async (request, reply) => (await readsAt(context, request, reply)).job(request.params.id),
+    async (request, reply) => {
+      const reads = await readsAt(context, request, reply)
+      return withSummary(reads, reads.job(request.params.id))
+    },
   )
 
   app.get<ById>(
@@ -124,4 +130,9 @@ function shownId(context: ApiContext, request: FastifyRequest<ById>): string {
   const { id } = request.params
   if (readerOf(context, request).isKept(jobAddress(id))) throw kept(`job ${id}`)
   return id
+}
+
+async function withSummary(reads: StateReads, job: JobView): Promise<JobView> {
+  const summary = await reads.jobSummary(job.id)
+  return summary === undefined ? job : { ...job, summary }
 }

@@ -97,6 +97,9 @@ const job = object(
       { job: text('the job at the front of the queue'), group: text('the group whose lock that job holds') },
       { command: text('the command that ends the wait') },
     ),
+    summary: text(
+      'What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.',
+    ),
     supersededBy: text('a job'),
     finishedAt: time,
     message: text('why it was asked for'),

@@ -24,6 +24,7 @@ import { groupView } from './group-view.ts'
 import { type HealthCheck, healthView } from './health-view.ts'
 import { isoTime } from '../../ports/iso-time.ts'
 import { waitForJob } from './job-reads.ts'
+import { JobSummaries } from './job-summaries.ts'
 import { createKeyReads, whoView } from './key-reads.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
@@ -62,7 +63,8 @@ export function createReads(options: ReadsOptions): ControlReads {
   const now = (): TimeReference => timeReference(leader, feed, clock)
   const kinds = options.kinds ?? KINDS
   const wallMs = (): number => clock.wallMs()
-  const present = createStateReads({ standing: leader, blobs, now, wallMs, kinds, evaluator, version })
+  const shared = { blobs, summaries: new JobSummaries(journal, blobs), kinds, evaluator }
+  const present = createStateReads({ ...shared, standing: leader, now, wallMs, version })
   const past = new PastStates(journal, clock, options.kernel)
   const courses = new Courses({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })
   const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now(), version) }
@@ -81,14 +83,7 @@ export function createReads(options: ReadsOptions): ControlReads {
       const { timeMs } = position
       const then = { timeMs, wallMs: await wallAt(journal, seq) }
       const standing = { view, position }
-      const reads = createStateReads({
-        standing,
-        blobs,
-        now: () => then,
-        wallMs: () => then.wallMs,
-        kinds,
-        evaluator,
-      })
+      const reads = createStateReads({ ...shared, standing, now: () => then, wallMs: () => then.wallMs })
       return { ...reads, readerOf: principal => readerOf(leader.view, principal, view) }
     },
     records: (around, limit) => readRecords(leader, journal, around, limit),

@@ -25,6 +25,7 @@ import { createEffectiveReads } from './effective-reads.ts'
 import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
+import type { JobSummaries } from './job-summaries.ts'
 import { livenessOf, notFound } from './look-up.ts'
 import { nodeMap } from './node-map.ts'
 import { nodeView } from './node-view.ts'
@@ -38,6 +39,7 @@ import type { Evaluator } from '../../manifest/evaluation.ts'
 export interface StateSources {
   readonly standing: PositionedState
   readonly blobs: DecodedBlobs
+  readonly summaries: JobSummaries
   /** Pairs journal time with the wall, for deadlines. */
   now(): TimeReference
   /** The wall now: a quiet cluster may have written nothing for weeks. */
@@ -50,9 +52,10 @@ export interface StateSources {
 
 /** All reads that need a state and nothing else: the same for the present one and for one that was. */
 export function createStateReads(sources: StateSources): StateReads {
-  const { standing, blobs, now, wallMs, kinds, evaluator, version } = sources
+  const { standing, blobs, summaries, now, wallMs, kinds, evaluator, version } = sources
   return {
     ...createJobReads(standing, blobs),
+    jobSummary: (id, keep) => summaries.of(standing.view, id, keep),
     ...createConfigReads(standing, blobs, wallMs, evaluator),
     ...createGroupReads(standing, now),
     ...createEffectiveReads(blobs, name => contextOf(groupRecord(standing, name))),

@@ -1,0 +1,41 @@
+import type { VersionEntry } from '../../../actors/configset/chart.ts'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { DecodedBlobs } from './decoded-blobs.ts'
+
+/** Larger ConfigSets are not compared: one page of jobs can ask for hundreds of comparisons. */
+export const KEYS_COMPARED_MAX = 1_000
+
+export interface KeyChanges {
+  readonly set: readonly string[]
+  readonly removed: readonly string[]
+}
+
+/** Finds the keys that a version changed. It reads only the blobs of key → version, which hold no values. */
+export class ChangedKeys {
+  readonly #blobs: Pick<DecodedBlobs, 'get'>
+  readonly #known = new WeakMap<VersionEntry, KeyChanges>()
+
+  constructor(blobs: Pick<DecodedBlobs, 'get'>) {
+    this.#blobs = blobs
+  }
+
+  /** Undefined when a version is too large, or when the journal no longer has its blob. */
+  async between(before: VersionEntry, after: VersionEntry): Promise<KeyChanges | undefined> {
+    const known = this.#known.get(after)
+    if (known !== undefined || Math.max(before.keys, after.keys) > KEYS_COMPARED_MAX) return known
+    try {
+      const [old, fresh] = await Promise.all([
+        this.#blobs.get(before.versions),
+        this.#blobs.get(after.versions),
+      ])
+      const set = Object.keys(fresh).filter(key => fresh[key] === after.version)
+      const removed = Object.keys(old).filter(key => !Object.hasOwn(fresh, key))
+      const changes = { set: set.sort(), removed: removed.sort() }
+      this.#known.set(after, changes)
+      return changes
+    } catch (thrown) {
+      if (isKonorError(thrown, 'KONOR_JOURNAL_CORRUPT')) return undefined
+      throw thrown
+    }
+  }
+}
