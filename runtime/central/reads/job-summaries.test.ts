@@ -42,7 +42,7 @@ test('a summary names the changed keys, and no value', async t => {
   )
   t.is(await written('POST', 'groups/checkout/rollout/retry'), 'retried the rollout of checkout')
   t.is(await written('DELETE', 'groups/checkout'), 'deleted group checkout')
-  t.is(await written('DELETE', 'configsets/edge'), '/edge: deleted')
+  t.is(await written('DELETE', 'config/edge/'), '/edge: deleted')
   t.notRegex(JSON.stringify((await first('GET', 'jobs')).body), /hunter2/)
 })
 
