@@ -1,62 +1,63 @@
-# Alerts of Konorkestra, for `rule_files` of Prometheus. With several clusters in one Prometheus, select one in each line.
+# Prometheus alerting rules for Konorkestra. Add this file to `rule_files`.
+# If one Prometheus scrapes several clusters, add a selector for one cluster to each expression.
 groups:
   - name: konorkestra
     rules:
       - alert: KonorNobodyLeads
-        # A central that follows says 0, and one that is gone says nothing.
+        # A follower reports 0. A stopped central reports no series.
         expr: (max(konor_leader) or vector(0)) == 0
         for: 1m
         annotations:
-          summary: No central leads. Processes go on with what they have, and nothing is rolled out.
+          summary: The cluster has no leader. Rollouts are stopped, and processes keep their current values.
       - alert: KonorJournalRefusesWrites
         expr: konor_journal_writable == 0
         for: 1m
         annotations:
-          summary: '{{ $labels.instance }} can write nothing: its disk may be full, or servers of the log away.'
+          summary: '{{ $labels.instance }} cannot write to the journal. Check its disk space and the NATS servers.'
       - alert: KonorLogStorageLow
-        # Only with several centrals, and where a limit is known.
+        # Applies only to a NATS journal with a known storage limit.
         expr: max(konor_log_storage_bytes / konor_log_storage_max_bytes) > 0.75
         annotations:
-          summary: The storage of NATS is three quarters full. `/health/ready` has the figures.
+          summary: NATS storage is more than 75% full. `/health/ready` shows the usage.
       - alert: KonorGroupDegraded
         expr: sum(konor_groups{state="degraded"}) > 0
         annotations:
-          summary: Nodes refused what their group had committed. `konor get groups` names the groups.
+          summary: Nodes rejected the committed revision of their group. `konor get groups` lists the degraded groups.
       - alert: KonorNodesOffline
-        # It ends by itself when the groups of a node that does not come back do without it.
+        # Resolves automatically when the offline nodes become absent.
         expr: sum(konor_nodes{liveness="offline"}) > 0
         for: 5m
         annotations:
-          summary: '{{ $value }} nodes are offline. `konor get nodes` names them.'
+          summary: '{{ $value }} nodes are offline. `konor get nodes` lists them.'
       - alert: KonorBackupOld
         expr: konor_backup_age_seconds > 8 * 86400
         annotations:
           summary: 'The last backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old.'
       - alert: KonorBackupNotKnown
-        # Leave it out for several centrals, and where disks are saved by other means: central sees neither.
+        # Remove this rule for a high availability cluster or external disk backups. Central does not track those backups.
         expr: konor_backup_known == 0
         for: 1h
         annotations:
-          summary: '{{ $labels.instance }} knows of no backup. `konor backup FILE` makes one.'
+          summary: '{{ $labels.instance }} has no record of a backup. Run `konor backup FILE`.'
       - alert: KonorCertificateExpires
-        # In its last two weeks, and in the last fifth of its life.
+        # Fires within both the last 14 days and the last fifth of the certificate's lifetime.
         expr: konor_certificate_remaining_seconds < 14 * 86400 and konor_certificate_remaining_seconds < konor_certificate_age_seconds / 4
         annotations:
-          summary: 'The certificate that {{ $labels.instance }} serves expires soon, or has expired.'
+          summary: 'The TLS certificate of {{ $labels.instance }} expires soon or has expired.'
       - alert: KonorDiskLow
         expr: konor_disk_free_bytes < 2 * 2^30 and konor_disk_free_bytes < konor_disk_size_bytes / 10
         for: 5m
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B free for its data.'
-  # For agents that are started with --metrics.
+          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space left.'
+  # These rules need agents that run with --metrics.
   - name: konorkestra-agents
     rules:
       - alert: KonorAgentStale
         expr: konor_agent_group_stale_seconds > 600
         annotations:
-          summary: '{{ $labels.instance }} may serve old values of {{ $labels.group }}. Its log says why.'
+          summary: '{{ $labels.instance }} may serve stale values for group {{ $labels.group }}. Check the agent log.'
       - alert: KonorAgentDiskLow
         expr: konor_agent_disk_free_bytes < 2^28 and konor_agent_disk_free_bytes < konor_agent_disk_size_bytes / 10
         for: 5m
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B free for its data.'
+          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space left.'

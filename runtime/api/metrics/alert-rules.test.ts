@@ -24,25 +24,25 @@ tests:
       - { eval_time: 10m, alertname: KonorLogStorageLow }
       - eval_time: 15m
         alertname: KonorLogStorageLow
-        exp_alerts: [{ exp_annotations: { summary: 'The storage of NATS is three quarters full. \`/health/ready\` has the figures.' } }]
+        exp_alerts: [{ exp_annotations: { summary: 'NATS storage is more than 75% full. \`/health/ready\` shows the usage.' } }]
       - { eval_time: 5m, alertname: KonorNobodyLeads }
       - eval_time: 8m
         alertname: KonorNobodyLeads
-        exp_alerts: [{ exp_annotations: { summary: 'No central leads. Processes go on with what they have, and nothing is rolled out.' } }]
+        exp_alerts: [{ exp_annotations: { summary: 'The cluster has no leader. Rollouts are stopped, and processes keep their current values.' } }]
       - { eval_time: 13m, alertname: KonorNobodyLeads }
       - { eval_time: 10m, alertname: KonorJournalRefusesWrites }
       - eval_time: 13m
         alertname: KonorJournalRefusesWrites
         exp_alerts:
           - exp_labels: { instance: b }
-            exp_annotations: { summary: 'b can write nothing: its disk may be full, or servers of the log away.' }
+            exp_annotations: { summary: 'b cannot write to the journal. Check its disk space and the NATS servers.' }
       - { eval_time: 15m, alertname: KonorNodesOffline }
   - interval: 1m
     input_series: [{ series: 'konor_nodes{liveness="alive"}', values: '_x5' }]
     alert_rule_test:
       - eval_time: 3m
         alertname: KonorNobodyLeads
-        exp_alerts: [{ exp_annotations: { summary: 'No central leads. Processes go on with what they have, and nothing is rolled out.' } }]
+        exp_alerts: [{ exp_annotations: { summary: 'The cluster has no leader. Rollouts are stopped, and processes keep their current values.' } }]
   - interval: 1m
     input_series:
       - { series: 'konor_backup_known{instance="a"}', values: '1x70' }
@@ -62,11 +62,11 @@ tests:
     alert_rule_test:
 ${fires('8m', 'KonorBackupOld', 'instance: a', 'The last backup of a is 9d 0h 0m 0s old.')}
       - { eval_time: 15m, alertname: KonorBackupOld }
-${fires('65m', 'KonorBackupNotKnown', 'instance: b', 'b knows of no backup. `konor backup FILE` makes one.')}
-${fires('8m', 'KonorCertificateExpires', 'instance: a', 'The certificate that a serves expires soon, or has expired.')}
-${fires('8m', 'KonorDiskLow', 'instance: a', 'a has 1GiB free for its data.')}
-${fires('8m', 'KonorAgentDiskLow', 'instance: n1', 'n1 has 1MiB free for its data.')}
-${fires('12m', 'KonorAgentStale', 'instance: n1, group: web', 'n1 may serve old values of web. Its log says why.')}
+${fires('65m', 'KonorBackupNotKnown', 'instance: b', 'b has no record of a backup. Run `konor backup FILE`.')}
+${fires('8m', 'KonorCertificateExpires', 'instance: a', 'The TLS certificate of a expires soon or has expired.')}
+${fires('8m', 'KonorDiskLow', 'instance: a', 'a has 1GiB of free disk space left.')}
+${fires('8m', 'KonorAgentDiskLow', 'instance: n1', 'n1 has 1MiB of free disk space left.')}
+${fires('12m', 'KonorAgentStale', 'instance: n1, group: web', 'n1 may serve stale values for group web. Check the agent log.')}
       - { eval_time: 18m, alertname: KonorAgentStale }
 `
 

@@ -16,7 +16,7 @@ const nats = await needSystemProgram('nats-server')
 const testWithBoth = nats.path === undefined ? testWithout(nats.missing) : await testWith('prometheus')
 
 /** The queries with these legends have a series only when something is wrong. */
-const EMPTY_WHEN_WELL = new Set(['centrals that see no quorum', '{{kind}}'])
+const EMPTY_WHEN_WELL = new Set(['centrals without quorum', '{{kind}}'])
 
 /** Answers how to ask it as Grafana would. */
 async function scrape(t: ExecutionContext, prometheus: string, home: string, url: string) {
