@@ -298,7 +298,7 @@ withTerraform('an apply outlives a kill of central, and makes the database once'
 withTerraform('a machine rests in the form that it was written in', async t => {
   const tf = (await startTerraform(t)).folder('own')
   const [example = ''] = /apiVersion(?:(?!```)[^])*one-then-all[^`]*/.exec(
-    readFileSync('docs/guides/develop/policies.md', 'utf8'),
+    readFileSync('docs/guides/develop/custom-policies.md', 'utf8'),
   ) ?? ['']
   tf.write(example.replaceAll(' on:', ' "on":'), 'policy.yaml')
   tf.write(`resource "konorkestra_policy" "it" {

@@ -5,11 +5,13 @@ import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
 import { proveDocuments } from '../../prover/prove-documents.ts'
 
-const GUIDE = new URL('../../../../docs/guides/develop/policies.md', import.meta.url)
+const GUIDE = ['policies.md', 'custom-policies.md']
+  .map(page => readFileSync(new URL(`../../../../docs/guides/develop/${page}`, import.meta.url), 'utf8'))
+  .join('\n')
 
 test('the custom policies in the guide are proved, and one of them waits for the bake', async t => {
   t.timeout(120_000)
-  const examples = [...readFileSync(GUIDE, 'utf8').matchAll(/^```yaml\n(.*?)^```/gms)]
+  const examples = [...GUIDE.matchAll(/^```yaml\n(.*?)^```/gms)]
     .map(([, text = '']) => text)
     .filter(text => text.includes('machine:'))
   t.true(examples.some(text => text.includes('offered-baked')))
