@@ -8,28 +8,28 @@ const VECTORS: readonly (readonly [rule: string, value: CborValue])[] = [
   ['false', false],
   ['true', true],
   ['the smallest integer head', 0],
-  ['the largest integer within the head', 23],
+  ['the largest integer that fits in the head', 23],
   ['one byte follows', 24],
   ['two bytes follow', 1_000],
   ['four bytes follow', 1_000_000],
   ['eight bytes follow', 1_000_000_000_000],
   ['the largest integer', Number.MAX_SAFE_INTEGER],
-  ['a negative integer n is written as -1 - n', -1],
+  ['a negative integer n is encoded as -1 - n', -1],
   ['the smallest integer', Number.MIN_SAFE_INTEGER],
-  ['a float that a half holds', 1.5],
-  ['the smallest half', 2 ** -24],
-  ['a float that needs a single', 100_000.5],
-  ['a float that needs a double', 1.1],
+  ['a half-precision float', 1.5],
+  ['the smallest half-precision float', 2 ** -24],
+  ['a single-precision float', 100_000.5],
+  ['a double-precision float', 1.1],
   ['a small double', 5e-324],
-  ['empty text', ''],
-  ['text is UTF-8', 'aé水\u{1f600}'],
-  ['text is not normalised', 'e\u0301'],
+  ['an empty string', ''],
+  ['strings are UTF-8', 'aé水\u{1f600}'],
+  ['strings are not normalized', 'e\u0301'],
   ['bytes', Uint8Array.of(1, 2, 3, 4)],
   ['an array', [1, [2, 3], []]],
   ['an empty map', {}],
   ['shorter keys first, then bytewise', { aa: 1, b: 2, a: 3, '': 4 }],
-  ['keys by encoded length, not by characters', { é: 1, zz: 2, z: 3 }],
-  ['every name may be a key', JSON.parse('{"__proto__": 1, "constructor": 2}') as CborValue],
+  ['keys sort by length in bytes, not in characters', { é: 1, zz: 2, z: 3 }],
+  ['any string can be a key', JSON.parse('{"__proto__": 1, "constructor": 2}') as CborValue],
   ['a secret reference is a plain map', { 'api-key': { $secret: 'vault://kv/stripe#webhook' } }],
   ['a bundle', { 'rate-limit': 1000, regions: ['eu', 'us'], strict: true, timeout: 2.5 }],
 ]
@@ -58,22 +58,30 @@ function show(value: CborValue): string {
   return escaped.join('')
 }
 
-const INTRODUCTION = `# The canonical form
+const INTRODUCTION = `# Canonical form
 
-<!-- Generated from actors/vocabulary/canonical/canonical-form-reference.ts; a test compares it. -->
+<!-- Generated from actors/vocabulary/canonical/canonical-form-reference.ts. A test compares the two. -->
 
-Everything that is hashed, stored by digest or compared byte for byte is written in one form: deterministic CBOR as in
-RFC 8949, section 4.2.1, over JSON values and byte strings. One value has one encoding; a digest is SHA-256 over it.
+Konorkestra uses one encoding for all data that it hashes, stores by digest or compares byte for byte. The encoding is
+deterministic CBOR (RFC 8949, section 4.2.1), restricted to JSON values and byte strings. Each value has exactly one
+encoding. A digest is the SHA-256 hash of that encoding.
 
-- Integers have the shortest head. A float has the shortest of half, single and double that holds it exactly. A number
-  without a fraction is an integer: \`1.0\` and \`1\` are one value.
-- Lengths are definite. Map keys are text, each once, in the bytewise order of their encodings: shorter keys first.
-- Text is valid UTF-8 and is not normalised. There are no tags, no \`undefined\` and no other simple values.
-- Refused, because they have no single form or no exact one: \`-0\`, NaN, infinities, numbers without a fraction beyond
-  2^53 - 1 on either side, lone surrogates, duplicate keys, arrays and maps nested deeper than ${CBOR_DEPTH_MAX}.
-- A reader of the canonical form refuses every other encoding of the same value.
+## Rules
 
-Golden vectors: the value as JSON (bytes as \`h'…'\`), its encoding, and how its digest begins.
+- Integers use the shortest head. A number without a fraction is an integer, so \`1.0\` and \`1\` are the same value.
+- Floats use the shortest of half, single and double precision that represents the value exactly.
+- Lengths are definite.
+- Map keys are unique strings, sorted by the bytes of their encodings. Shorter keys therefore come first.
+- Strings are valid UTF-8 and are not normalized.
+- Tags, \`undefined\` and simple values other than \`true\`, \`false\` and \`null\` are not allowed.
+
+The encoder rejects \`-0\`, NaN, infinities, integers beyond ±(2^53 - 1), lone surrogates and duplicate keys, because they
+have no unique or exact encoding. It also rejects arrays and maps that are nested more than ${CBOR_DEPTH_MAX} levels deep.
+The canonical decoder rejects every other encoding of a value.
+
+## Golden vectors
+
+Each row shows a value as JSON (byte strings as \`h'…'\`), its encoding, and the start of its digest.
 
 | rule | value | encoding | SHA-256 |
 |---|---|---|---|`
