@@ -51,10 +51,8 @@ export function createIo(settings: Settings): CliIo {
     hasProgress = false
     framed = 0
   }
-  const fitting = (line: string): string =>
-    printableText(line)
-      .replaceAll('\n', ' ')
-      .slice(0, Math.max(20, (process.stderr.columns ?? 80) - 1))
+  const width = (): number => Math.max(20, (process.stderr.columns ?? 80) - 1)
+  const fitting = (line: string): string => printableText(line).replaceAll('\n', ' ').slice(0, width())
   return {
     watched,
     covered: process.stdout.isTTY === true,
@@ -83,13 +81,22 @@ export function createIo(settings: Settings): CliIo {
     frame(lines) {
       clear()
       if (lines === undefined || !watched) return
-      const shown = lines.slice(0, Math.max(5, (process.stderr.rows ?? 24) - 1))
+      const shown = lines
+        .flatMap(line => wrapped(line, width()))
+        .slice(0, Math.max(5, (process.stderr.rows ?? 24) - 1))
       process.stderr.write(shown.map(line => `${fitting(line)}\n`).join(''))
       framed = shown.length
     },
     paint: (style, text) =>
       plain || process.stdout.isTTY !== true ? text : `\x1b[${CODES[style]}m${text}\x1b[0m`,
   }
+}
+
+/** Splits a line at spaces, so that the terminal neither wraps nor hides the end of it. */
+export function wrapped(line: string, width: number): readonly string[] {
+  if (line.length <= width) return [line]
+  const parts = line.match(new RegExp(`\\S.{0,${width - 3}}(?=\\s|$)|\\S{${width - 2}}`, 'gs')) ?? []
+  return parts.map((part, index) => `${index === 0 ? '' : '  '}${part.trimEnd()}`)
 }
 
 /** What central accepts, and takes for a mistake. */

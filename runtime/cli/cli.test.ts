@@ -61,7 +61,10 @@ test('a certificate that cannot be used is refused before anything is started', 
   writeFileSync(join(home, 'none.pem'), 'no certificate')
   const ran = await runKonor(home, ['up', '--data', 'x', '--tls-cert', 'none.pem', '--tls-key', 'none.pem'])
   t.is(ran.code, 2)
-  t.regex(ran.err, /KONOR_CLI_USAGE: --tls-cert none\.pem, --tls-key none\.pem: not a pair in PEM/)
+  t.regex(
+    ran.err,
+    /KONOR_CLI_USAGE: --tls-cert none\.pem, --tls-key none\.pem: not a valid PEM certificate and key/,
+  )
   t.false(existsSync(join(home, 'x')))
 })
 
@@ -232,7 +235,7 @@ test('precedence: flag, then variable, then konor.yaml; unknown keys are refused
   writeFileSync(join(home, 'konor.yaml'), 'urll: x\n')
   const refused = await konor(['get', 'groups'])
   t.is(refused.code, 2)
-  t.regex(refused.err, /KONOR_CLI_CONFIG_INVALID[^]*\/urll: unknown setting; known are/)
+  t.regex(refused.err, /KONOR_CLI_CONFIG_INVALID[^]*\/urll: unknown setting; expected/)
   t.is((await konor(['get', 'groups', '--config', 'absent.yaml'])).code, 2)
   t.is((await konor(['get', 'groups'], { env: { KONOR_CONFIG: '', KONOR_TIMEOUT: 'soon' } })).code, 2)
 })

@@ -45,3 +45,8 @@ test('what a group ran before does not answer for the change that is waited for'
   t.deepEqual(told('revision=1'), ['holds', 'holds', 'holds', 'holds'])
   t.deepEqual(told('steady'), ['holds', 'not-yet', 'not-yet', 'holds'])
 })
+
+test('an upgrade state is accepted under its displayed name and its API value', t => {
+  for (const wanted of ['rolled-back', 'undone'])
+    t.is(conditionOf('offer', wanted)({ state: 'undone' }), 'holds')
+})

@@ -3,6 +3,7 @@ import { DEPLOYMENT_STATES, type DeploymentView, isAsOrdered } from '../control/
 import type { GroupView, JobView, NodeView } from '../control/views.ts'
 import { isSpread } from '../kinds/group/spread.ts'
 import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../control/upgrade-views.ts'
+import { displayName } from './output/display-name.ts'
 
 /** Whether a condition holds, may still come to hold, or never will. */
 export type ConditionState = 'holds' | 'not-yet' | 'never'
@@ -25,14 +26,17 @@ export function conditionOf(kind: string, wanted: string): Condition {
   const own = OF_KIND[kind]?.(text)
   if (own !== undefined) return view => (view === undefined ? 'not-yet' : own(view))
   const known = [...(KNOWN[kind] ?? []), 'exists', 'deleted'].join(', ')
-  throw new KonorError('KONOR_CLI_USAGE', `--for=${text}: a ${kind} can be ${known}`)
+  throw new KonorError(
+    'KONOR_CLI_USAGE',
+    `--for=${text}: unknown condition for kind ${kind}; expected ${known}`,
+  )
 }
 
 const KNOWN: Readonly<Record<string, readonly string[]>> = {
   job: JOB_STATES,
   group: [...GROUP_STATES, 'committed', 'applied', 'revision=N'],
   deployment: DEPLOYMENT_STATES,
-  offer: [...UPGRADE_STATES, 'ended'],
+  offer: [...UPGRADE_STATES.map(displayName), 'ended'],
   node: [...NODE_LIFECYCLES, ...NODE_LIVENESS],
 }
 
@@ -52,7 +56,9 @@ const OF_KIND: Readonly<Record<string, (text: string) => Condition | undefined>>
       ? view => deploymentVerdict(view as DeploymentView, text)
       : undefined,
   offer: text =>
-    KNOWN['offer']?.includes(text) ? view => upgradeVerdict(view as UpgradeView, text) : undefined,
+    KNOWN['offer']?.includes(displayName(text))
+      ? view => upgradeVerdict(view as UpgradeView, text)
+      : undefined,
   node(text) {
     if (NODE_LIVENESS.includes(text)) return view => yes((view as NodeView).liveness === text)
     return NODE_LIFECYCLES.includes(text) ? view => yes((view as NodeView).lifecycle === text) : undefined
@@ -104,7 +110,7 @@ function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: str
 
 function upgradeVerdict({ state }: UpgradeView, wanted: string): ConditionState {
   const isOpen = OPEN_UPGRADE_STATES.includes(state)
-  if (state === wanted || (wanted === 'ended' && !isOpen)) return 'holds'
+  if (displayName(state) === displayName(wanted) || (wanted === 'ended' && !isOpen)) return 'holds'
   return isOpen ? 'not-yet' : 'never'
 }
 

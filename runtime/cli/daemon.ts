@@ -30,7 +30,7 @@ export async function runUntilSignalled({ logger, close, ended }: Program): Prom
       process.on(signal, () => {
         if (told) process.exit(128 + constants.signals[signal])
         told = true
-        logger.info({ signal }, 'leaving; the same signal again stops at once')
+        logger.info({ signal }, 'shutting down; send the signal again to exit immediately')
         resolve('signalled')
       })
   })
@@ -65,5 +65,5 @@ export function swarmSettings(settings: Settings): DhtOptions | undefined {
     }
   if (settings.isOn('swarm')) return { bootstrap }
   if (bootstrap.length === 0) return undefined
-  throw new KonorError('KONOR_CLI_USAGE', '--swarm-bootstrap says where to meet; --swarm is what makes it so')
+  throw new KonorError('KONOR_CLI_USAGE', '--swarm-bootstrap requires --swarm')
 }

@@ -5,7 +5,7 @@ test('an order is followed until its outputs are rolled out, and its log steers 
   const { konor, order, startRunner } = await startOffering(t)
   await startRunner()
   const made = await konor(0, `${order} --for payments --prefix db- --wait`)
-  t.regex(made, /the outputs of \S+: job \w+ succeeded, payments r2 committed/)
+  t.regex(made, /the outputs of \S+: job \w+ succeeded, payments revision 2 committed/)
   const log = await konor(0, `job log ${/^(\w+) +deploy/m.exec(made)?.[1]} --follow`)
   t.regex(log, /== apply of \S+ on r1\nmaking \\u001b\[31mdb\n/)
   const described = await konor(0, `describe deployment ${DB}`)

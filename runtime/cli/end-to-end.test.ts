@@ -36,6 +36,11 @@ test('from apply to a node that has applied, and back by one command', async t =
     /Held back\n {2}PATH[^\n]*\n {2}\/teams\/payments +1 +2/,
   )
   t.is((await konor(['rollout', 'status', 'payments'])).code, 0)
+  t.regex((await konor(['get', 'jobs'])).out, /\/teams\/payments: set rate-limit +key\/admin +\d+s\n/)
+  t.regex(
+    (await konor(['config', 'get', '/teams'])).err,
+    /^ConfigSets under \/teams: \/teams\/payments\nerror /,
+  )
 
   const tokens = JSON.parse((await konor(['token', 'ls', '-o', 'json'])).out) as { items: { id: string }[] }
   const spent = tokens.items[0]?.id ?? ''
@@ -68,15 +73,15 @@ test('a value that its process rejects is rolled back: exit 8, and the reason is
   t.is((await konor(['config', 'get', '/teams/payments/rate-limit'])).out, '0\n')
   const status = await konor(['rollout', 'status', 'payments'])
   t.is(status.code, 8, status.err)
-  t.regex(status.err, /held: \/teams\/payments stays at version 1, its head is 2/)
-  t.regex(status.err, /the newest change, revision 2, went back: rejected: n1: /)
+  t.regex(status.err, /version 2 of \/teams\/payments was rolled back; nodes run version 1/)
+  t.regex(status.err, /the latest change \(revision 2\) was rolled back: rejected: n1: /)
 
   // What was refused is declared: applied again it changes nothing, and is no success.
   const manifest = 'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /teams/payments }\n'
   const input = `${manifest}spec: { entries: { rate-limit: 0, region: eu } }\n`
   const again = await konor(['apply', '-f', '-', '--wait'], { input })
   t.is(again.code, 8, again.err)
-  t.regex(again.err, /payments does not run what was applied\n[^]*konor rollout retry payments/)
+  t.regex(again.err, /payments does not run the applied configuration\n[^]*konor rollout retry payments/)
 })
 
 test('of two writes on one version one wins; a repeated request is one request', async t => {

@@ -26,7 +26,10 @@ export async function followDeployment(
 ): Promise<void> {
   const { io } = session
   const first = await client.get<DeploymentView>(deployments.route(path))
-  const stopTelling = tellOnInterrupt(io, `it goes on by itself: konor rollout status ${path}`)
+  const stopTelling = tellOnInterrupt(
+    io,
+    `the operation continues; follow it with: konor rollout status ${path}`,
+  )
   const view = await (follow ? untilStill(session, client, first) : Promise.resolve(first)).finally(
     stopTelling,
   )
@@ -44,13 +47,15 @@ export async function followDeployment(
   if (isMoving(view)) return
   if (isAtGate(view)) {
     const seen = enginePlan === undefined ? '' : ` --plan ${shortDigest(enginePlan)}`
-    io.note(`apply exactly this with: konor rollout promote ${path}${seen}; or: konor rollout abort ${path}`)
+    io.note(
+      `approve this plan with: konor rollout promote ${path}${seen}\nor reject it with: konor rollout abort ${path}`,
+    )
     if (follow) throw new ExitWith(1)
     return
   }
   if (!isAsOrdered(view.state) || view.held !== undefined) {
-    const what = view.held === undefined ? `is ${view.state}` : 'does not run what is declared'
-    const help = `\`konor job log ${view.job}\` has the lines of its engine.`
+    const what = view.held === undefined ? `is ${view.state}` : 'does not match its desired state'
+    const help = `Run \`konor job log ${view.job}\` to see the engine output.`
     throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${path} ${what}`, { help })
   }
   if (follow && view.rollout !== undefined)
@@ -68,7 +73,7 @@ async function untilStill(
   let view: DeploymentView | undefined = first
   let told = ''
   while (view !== undefined && isMoving(view)) {
-    const line = `${view.path} is ${view.state}, and waits for ${view.waitsFor}`
+    const line = `${view.path} is ${view.state}, waiting for ${view.waitsFor}`
     if (isOver({ state: view.state, waitsFor: view.waitsFor })) {
       io.progress(undefined)
       throw new KonorError('KONOR_CLI_TIMED_OUT', line)

@@ -2,7 +2,6 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { advisesFlag, type DeploymentView, overriddenText } from '../control/deployment-views.ts'
 import { hasEnded, isCausedBy } from '../control/job-end.ts'
 import type { GroupOutcome, GroupView, JobView } from '../control/views.ts'
-import { spreadOf } from '../kinds/group/spread.ts'
 import { visibleText } from '../ports/printable-text.ts'
 import { tellOnInterrupt } from './cli-io.ts'
 import { type Client, patientClient } from './client/client.ts'
@@ -10,18 +9,18 @@ import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { oneOf } from './output/print.ts'
-import { createWaiting, hintOf, isFrozen } from './output/tell-waiting.ts'
+import { RolloutProgress } from './output/rollout-progress.ts'
+import { hintOf, isFrozen } from './output/tell-waiting.ts'
 import { createPatience } from './patience.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { noteText } from '../../actors/vocabulary/engine-plan.ts'
 
 const POLL_MS = 200
-const BAR_WIDTH = 24
 const NOTED_DEPLOYMENTS_MAX = 20
 
 /**
- * Follows a job to its end, with a bar where a person watches and a line for each change elsewhere, prints it, and
+ * Follows a job to its end, with updating lines on a terminal and a line for each change elsewhere, prints it, and
  * throws `KONOR_CLI_JOB_FAILED` when it did not succeed (unless any end is `fine`, as after an abort),
  * `KONOR_CLI_TIMED_OUT` when it took longer than `--timeout` says, or waits for a person all too long.
  */
@@ -32,7 +31,7 @@ export async function followJob(
   fine: 'success' | 'any-end' = 'success',
 ): Promise<JobView> {
   const { io } = session
-  const goesOn = `the change goes on by itself: konor job show ${accepted.id}, or stop it with: konor job cancel ${accepted.id} --abort`
+  const goesOn = `the job continues; check it with: konor job show ${accepted.id}\nor stop it with: konor job cancel ${accepted.id} --abort`
   const stopTelling = tellOnInterrupt(io, goesOn)
   const job = await untilEnded(session, client, accepted).finally(stopTelling)
   io.progress(undefined)
@@ -78,14 +77,18 @@ export async function followOutputs(
       throw error
     })
   const what = `the outputs of ${path}`
-  if (found === undefined) return io.note(`${what} went out with job ${rollout}, which central does not show`)
-  const stopTelling = tellOnInterrupt(io, `${what} roll out by themselves: konor job show ${rollout}`)
+  if (found === undefined)
+    return io.note(`${what} roll out in job ${rollout}, which has expired or which you cannot read`)
+  const stopTelling = tellOnInterrupt(
+    io,
+    `${what} continue to roll out; check them with: konor job show ${rollout}`,
+  )
   const job = await untilEnded(session, client, found).finally(stopTelling)
   io.progress(undefined)
   const isOld = !isNew(found) && hasEnded(found.state)
   if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
   const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
-  io.note(`${what}${isOld ? ' went out earlier' : ''}: job ${job.id} ${job.state}, ${groups}`)
+  io.note(`${what}${isOld ? ' rolled out earlier' : ''}: job ${job.id} ${job.state}, ${groups}`)
   // It is gone where this job has destroyed it.
   const now = await client.get<DeploymentView>(`/api/v1/deployments${path}`).catch(() => undefined)
   for (const one of now?.overridden ?? []) io.note(`warning: ${overriddenText(one)}`)
@@ -105,9 +108,9 @@ function failureOf(job: JobView, lead = ''): KonorError {
   const path = orders[0]?.path
   const retry = advisesFlag(orders[0]?.reason ?? '')
     ? ''
-    : ` \`konor rollout retry ${path}\` plans anew; the same order again mends no drift and no conflict.`
-  const help = `\`konor describe deployment ${path}\` and \`konor job log ${job.id}\` say more.${retry}`
-  const message = `${lead}job ${job.id} ended ${job.state}${reason}`
+    : ` Run \`konor rollout retry ${path}\` to plan again. Deploying the same values again does not fix drift or a conflict.`
+  const help = `For details, run \`konor describe deployment ${path}\` and \`konor job log ${job.id}\`.${retry}`
+  const message = `${lead}job ${job.id} ${job.state === 'cancelled' ? 'was cancelled' : job.state}${reason}`
   const advice = path === undefined ? hungProcessHelp([message, ...failed.map(outcomeText)]) : { help }
   return new KonorError('KONOR_CLI_JOB_FAILED', message, { errors, ...advice })
 }
@@ -117,10 +120,8 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   const { io, timeoutMs } = session
   const isOver = createPatience(timeoutMs)
   const reads = patientClient(client, io, timeoutMs, true)
-  const waiting = createWaiting(reads)
+  const progress = new RolloutProgress(io, reads, accepted.groups.length > 1)
   let job = accepted
-  let told = ''
-  let blocked: string | undefined
   const tellOrders = createOrderNotes(io)
   if (!hasEnded(job.state)) await client.learnOthers()
   while (!hasEnded(job.state)) {
@@ -129,20 +130,22 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
       const byItself =
         job.needsPerson === true || job.blockedBy !== undefined
           ? job.reason
-          : [...waitingOrders(job), 'it goes on by itself'].join('; ')
+          : [...waitingOrders(job), 'it continues in the background'].join('; ')
       const hint = isFrozen(job) ? job.reason : hintOf(job) || byItself
       throw new KonorError('KONOR_CLI_TIMED_OUT', `job ${job.id} is still ${job.state}; ${hint}`)
     }
     tellOrders(job)
-    // A terminal truncates the progress line, which would hide the command.
-    if (io.watched && job.blockedBy?.command !== undefined && job.reason !== blocked) tellStanding(io, job)
-    blocked = job.reason
-    const line = await progressLine(reads, job, waiting, io.watched)
-    if (io.watched) io.progress(line)
-    else if (line !== told) io.note(line)
-    told = line
+    const open = job.groups.filter(({ outcome }) => outcome === 'pending')
+    const groups = await Promise.all(
+      open.map(({ group }) => reads.get<GroupView>(`/api/v1/groups/${encodeURIComponent(group)}`)),
+    )
+    // A group can still be rolling out an earlier job, or have finished since the job was read.
+    const rolling = groups.filter(({ rollout }) => rollout?.job === job.id)
+    await progress.show(rolling, statusLines(job, rolling))
     await sleep(POLL_MS)
     job = await reads.get<JobView>(`/api/v1/jobs/${encodeURIComponent(job.id)}`)
+    for (const { group, revision, outcome } of job.groups)
+      if (outcome === 'committed') progress.commit(group, revision)
   }
   return job
 }
@@ -158,7 +161,7 @@ export async function finishWrite(
   if (options.wait === true) return followJob(session, client, job, fine)
   await session.print(oneOf(job, jobColumns, `job/${job.id}`))
   if (job.state !== 'cancelled')
-    session.io.note(`accepted and durable; follow it with: konor wait job/${job.id} --for=succeeded`)
+    session.io.note(`job accepted; follow it with: konor wait job/${job.id} --for=succeeded`)
   tellStanding(session.io, job)
   return job
 }
@@ -166,7 +169,7 @@ export async function finishWrite(
 /** Refuses to call a job stopped that went through before anybody could stop it. */
 export function refuseThrough({ id, state }: JobView): void {
   if (state !== 'succeeded') return
-  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `job ${id} had succeeded before it could be stopped`)
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot stop job ${id}: it has already succeeded`)
 }
 
 /** Why a job stands still, and what somebody can do for it; nothing when it goes on by itself. */
@@ -200,40 +203,17 @@ function createOrderNotes(io: Session['io']): (job: JobView) => void {
   }
 }
 
-async function progressLine(
-  client: Pick<Client, 'get' | 'list'>,
-  job: JobView,
-  waiting: ReturnType<typeof createWaiting>,
-  withBar: boolean,
-): Promise<string> {
-  const open = job.groups.filter(({ outcome }) => outcome === 'pending')
-  const groups = await Promise.all(
-    open.map(({ group }) => groupProgress(client, group, waiting, withBar, job.reason)),
-  )
-  const done = job.groups.filter(({ outcome }) => outcome !== 'pending').map(outcomeText)
-  const hint = hintOf(job)
+/** The lines above the rollouts of a job: its state, the groups that have finished, and what a user can do. */
+function statusLines(job: JobView, rolling: readonly GroupView[]): readonly string[] {
+  const done = job.groups.filter(({ outcome }) => outcome !== 'pending')
   // While it only deploys, its reason is what `waitingOrders` says.
-  const isDeploying = open.length === 0 && waitingOrders(job).length > 0 && job.state !== 'queued'
-  const head = `job ${job.id} ${job.state}${isDeploying ? '' : because(job.reason)}`
-  return [head, ...done, ...groups, ...(hint === '' ? [] : [hint])].join('  ')
-}
-
-async function groupProgress(
-  client: Pick<Client, 'get' | 'list'>,
-  name: string,
-  waiting: ReturnType<typeof createWaiting>,
-  withBar: boolean,
-  told: string | undefined,
-): Promise<string> {
-  const group = await client.get<GroupView>(`/api/v1/groups/${encodeURIComponent(name)}`)
-  const { rollout } = group
-  const what = rollout === undefined ? group.state : `r${rollout.revision} ${rollout.phase}`
-  const { done, of, words } = spreadOf(group)
-  const share = of === 0 ? 0 : done / of
-  const filled = Math.round(share * BAR_WIDTH)
-  const bar = withBar ? ` [${'#'.repeat(filled)}${'-'.repeat(BAR_WIDTH - filled)}]` : ''
-  const why = [rollout?.waitsFor ?? '', await waiting(group)].filter(part => part !== '' && part !== told)
-  return [`${name} ${what}${bar} ${done}/${of} ${words}`, ...why].join(', ')
+  const isDeploying =
+    done.length === job.groups.length && waitingOrders(job).length > 0 && job.state !== 'queued'
+  const isShownBelow = rolling.some(({ rollout }) =>
+    [rollout?.waitsFor, rollout?.reason].includes(job.reason),
+  )
+  const head = `job ${job.id} ${job.state}${isDeploying || isShownBelow ? '' : because(job.reason)}`
+  return [head, done.map(outcomeText).join(', '), hintOf(job)].filter(line => line !== '')
 }
 
 function isBad({ outcome }: GroupOutcome): boolean {
@@ -242,7 +222,7 @@ function isBad({ outcome }: GroupOutcome): boolean {
 
 function outcomeText({ group, revision: ended, undone, outcome, reason }: GroupOutcome): string {
   const revision = undone ?? ended
-  return `${group}${revision === null ? '' : ` r${revision}`} ${outcome}${because(reason)}`
+  return `${group}${revision === null ? '' : ` revision ${revision}`} ${outcome}${because(reason)}`
 }
 
 function because(reason: string | undefined): string {

@@ -78,12 +78,13 @@ test('a paused rollout says once how it goes on, and a limit of time says so aga
   const resumed = setUp(paused, paused, steady)
   await resumed.follow(60_000)
   t.deepEqual(resumed.notes, [
-    'payments paused 4/4 applied (paused by an admin); go on with: konor rollout resume payments, or abort',
+    'paused: paused by an admin',
+    'continue with: konor rollout resume payments; or roll back with: konor rollout abort payments',
   ])
   const late = setUp(paused)
   await t.throwsAsync(late.follow(-1), {
     code: 'KONOR_CLI_TIMED_OUT',
-    message: /still paused; go on with: konor rollout resume payments/,
+    message: /still paused; continue with: konor rollout resume payments/,
   })
 })
 
@@ -97,8 +98,9 @@ test('what is held is told beside a group that looks steady', async t => {
   })
   await follow(60_000)
   t.deepEqual(notes, [
-    'held: /teams/payments stays at version 2, its head is 3, until somebody changes or retries it',
-    'held: /teams/new stays out, its head is 1, until somebody changes or retries it',
+    'version 3 of /teams/payments was rolled back; nodes run version 2',
+    'version 1 of /teams/new was rolled back; nodes run without this path',
+    'to continue, apply a new change or run: konor rollout retry payments',
   ])
 })
 
@@ -125,9 +127,9 @@ test('a change that went back before anybody looked is told, and one that has it
   const { notes, follow } = setUp(coming, { ...steady, held: [held], wentBack })
   await t.throwsAsync(follow(60_000), {
     code: 'KONOR_CLI_ROLLOUT_FAILED',
-    message: 'payments: the newest change, revision 2, went back: rejected: n1: no',
+    message: 'payments: the latest change (revision 2) was rolled back: rejected: n1: no',
   })
-  t.is(notes[0], 'payments steady 4/4 applied; job j2 comes next')
+  t.is(notes[0], 'waiting for job j2 to start')
 })
 
 test('the advice for a hung process is to restart it', async t => {

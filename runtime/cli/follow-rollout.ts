@@ -2,7 +2,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupNodeView, GroupView, RevisionView, WaveView } from '../control/views.ts'
 import { waveText } from '../control/wave-text.ts'
 import { groupColumns } from '../kinds/group/columns.ts'
-import { spreadOf, troubleOf } from '../kinds/group/spread.ts'
+import { troubleOf } from '../kinds/group/spread.ts'
 import { type Client, patientClient } from './client/client.ts'
 import { heldText, wentBackText } from './output/held-text.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
@@ -12,7 +12,8 @@ import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { type CliIo, type Style, tellOnInterrupt } from './cli-io.ts'
 import { comingJob } from './condition.ts'
-import { createWaiting, timeOfDay } from './output/tell-waiting.ts'
+import { progressText, RolloutProgress } from './output/rollout-progress.ts'
+import { timeOfDay } from './output/tell-waiting.ts'
 
 const POLL_MS = 200
 
@@ -29,7 +30,10 @@ export async function followRollout(
 ): Promise<void> {
   const { io } = session
   const route = `/api/v1/groups/${encodeURIComponent(name)}`
-  const stopTelling = tellOnInterrupt(io, `the rollout goes on by itself: konor rollout status ${name}`)
+  const stopTelling = tellOnInterrupt(
+    io,
+    `the rollout continues; follow it with: konor rollout status ${name}`,
+  )
   const { group, rolled } = await untilStill(session, client, {
     name,
     route,
@@ -38,12 +42,15 @@ export async function followRollout(
   }).finally(stopTelling)
   io.progress(undefined)
   await session.print(oneOf(group, groupColumns, `group/${name}`))
-  const { policy, unproved, wave } = group.rollout ?? {}
-  if (wave !== undefined) io.note(`${name}: ${waveProgress(wave)}`)
-  if (unproved !== undefined) io.note(`${name}: the policy ${policy} is not proved: ${unproved}`)
-  const waitsFor = follow ? undefined : group.rollout?.waitsFor
-  for (const why of new Set([waitsFor, group.frozen])) if (why !== undefined) io.note(`${name}: ${why}`)
+  const { policy, unproved } = group.rollout ?? {}
+  if (group.rollout !== undefined) io.note(progressText(group))
+  if (unproved !== undefined)
+    io.note(`${name}: policy ${policy} has not passed a full policy check: ${unproved}`)
+  if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
+    io.note(`${name}: ${group.frozen}`)
   for (const held of group.held) io.note(heldText(held))
+  if (group.held.some(({ job }) => job === undefined))
+    io.note(`to continue, apply a new change or run: konor rollout retry ${name}`)
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
   const { wentBack } = group
@@ -85,7 +92,7 @@ async function untilStill(
   { name, route, follow, watch }: Followed,
 ): Promise<{ readonly group: GroupView; readonly rolled: number | undefined }> {
   const client = patientClient(asked, io, timeoutMs)
-  const waiting = createWaiting(client)
+  const progress = new RolloutProgress(io, client)
   const isOver = createPatience(timeoutMs)
   let group = await client.get<GroupView>(route)
   let rolled = group.candidate?.revision ?? group.rollout?.revision
@@ -94,9 +101,11 @@ async function untilStill(
     if (isOver(group)) {
       io.progress(undefined)
       const waits = group.rollout?.needsPerson === true ? (group.rollout.waitsFor ?? '') : ''
-      const hint = hintOf(group) || (waits === '' ? '' : `; ${waits}`)
-      const still = isMoving(group) ? `is still ${group.state}` : `still waits for job ${comingJob(group)}`
-      throw new KonorError('KONOR_CLI_TIMED_OUT', `group ${name} ${still}${hint}`)
+      const hint = hintOf(group) || waits
+      const still = isMoving(group)
+        ? `is still ${group.state}`
+        : `is still waiting for job ${comingJob(group)}`
+      throw new KonorError('KONOR_CLI_TIMED_OUT', `group ${name} ${still}${hint && `; ${hint}`}`)
     }
     if (watch) {
       const nodes = await client.list<GroupNodeView>(`${route}/nodes`)
@@ -104,14 +113,10 @@ async function untilStill(
       if (io.watched) io.frame(lines)
       else if (lines.join('\n') !== told) io.note(lines.join('\n'))
       told = lines.join('\n')
-    } else {
-      const line = [lineOf(group), await waiting(group)].filter(part => part !== '').join('; ')
-      if (io.watched) io.progress(line)
-      else if (line !== told) io.note(line)
-      told = line
-    }
+    } else await progress.show(group.rollout === undefined ? [] : [group], statusLines(group))
     await sleep(POLL_MS)
     group = await client.get<GroupView>(route)
+    progress.commit(name, group.rollout === undefined ? group.committed?.revision : undefined)
     // While older content is put back, that is what rolls, and not what was followed.
     rolled = group.candidate?.revision ?? rolled
   }
@@ -122,21 +127,17 @@ function isMoving({ state }: GroupView): boolean {
   return state === 'rolling' || state === 'paused'
 }
 
-function lineOf(group: GroupView): string {
-  const { name, state, rollout, reason } = group
-  const what = rollout === undefined ? '' : ` r${rollout.revision} ${rollout.phase}`
-  const why = rollout?.reason ?? reason
-  const { done, of, words } = spreadOf(group)
-  const because = why === undefined ? '' : ` (${why})`
-  const next = isMoving(group) ? rollout?.waitsFor : (group.frozen ?? `job ${comingJob(group)} comes next`)
-  const waits = next === undefined ? '' : `; ${next}`
-  const end = `${because}${waits}${hintOf({ name, state })}`
-  return `${name} ${state}${what} ${done}/${of} ${words}${end}`
+/** The lines above the progress of a rollout: why it has not started, and how to continue it. */
+function statusLines(group: GroupView): readonly string[] {
+  if (!isMoving(group)) return [group.frozen ?? `waiting for job ${comingJob(group)} to start`]
+  return [group.rollout === undefined ? progressText(group) : '', hintOf(group)].filter(line => line !== '')
 }
 
 /** A paused rollout waits for a person, who may be the one that looks. */
 function hintOf({ name, state }: Pick<GroupView, 'name' | 'state'>): string {
-  return state === 'paused' ? `; go on with: konor rollout resume ${name}, or abort` : ''
+  return state === 'paused'
+    ? `continue with: konor rollout resume ${name}; or roll back with: konor rollout abort ${name}`
+    : ''
 }
 
 /** Nodes of a tree; the others are counted. */
@@ -146,7 +147,7 @@ const MARKS: Readonly<Record<string, readonly [mark: string, style: Style]>> = {
   applied: ['✔', 'green'],
   rejected: ['✘', 'red'],
   offline: ['○', 'red'],
-  'has it': ['✔', 'dim'],
+  delivered: ['✔', 'dim'],
 }
 
 /** A rollout as a tree: what it waits for, its wave, and the nodes that may have it, those in trouble first. */
@@ -173,10 +174,10 @@ function rolloutTree(
     ...(more > 0 ? [`and ${more} more`] : []),
   ]
   return [
-    `${head}, revision ${revision} by ${policy}`,
+    `${head}, revision ${revision}, policy ${policy}`,
     ...branches.map(text => `├─ ${text}`),
     ...leaves.map((text, index) => `│  ${index === leaves.length - 1 ? '└─' : '├─'} ${text}`),
-    `└─ ${later === 0 ? 'nobody waits for a later wave' : `${later} ${later === 1 ? 'node waits' : 'nodes wait'} for a later wave`}`,
+    `└─ ${later === 0 ? 'no nodes' : `${later} ${later === 1 ? 'node' : 'nodes'}`} in later waves`,
   ]
 }
 
@@ -189,7 +190,7 @@ function phaseOf({ liveness, progress, processes, programs }: GroupNodeView, rev
   if (progress?.revision !== revision) return 'waiting'
   if (progress.phase !== 'applied') return progress.phase
   // Where no program runs nobody has applied anything: its agent has it.
-  return troubleOf(processes) ?? (programs === 'none' ? 'has it' : 'applied')
+  return troubleOf(processes) ?? (programs === 'none' ? 'delivered' : 'applied')
 }
 
 /** Trouble first, then what is awaited, then what is done. */
@@ -199,7 +200,7 @@ function rank(node: GroupNodeView, revision: number): number {
     ? 0
     : phase === 'offline'
       ? 1
-      : phase === 'applied' || phase === 'has it'
+      : phase === 'applied' || phase === 'delivered'
         ? 3
         : 2
 }

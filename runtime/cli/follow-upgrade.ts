@@ -15,23 +15,24 @@ import { ExitWith } from './run-program.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { catalog } from './things/deployments.ts'
+import { displayName } from './output/display-name.ts'
 
 /** An upgrade takes a step a second at most. */
 const POLL_MS = 500
 
 const waveColumns: readonly Column<UpgradeView['waves'][number] & { readonly wave: string }>[] = [
   { title: 'WAVE', cell: ({ wave }) => wave },
-  { title: 'REACHES', cell: ({ reach }) => reach },
+  { title: 'TARGET', cell: ({ reach }) => reach },
   { title: 'PLANNED', cell: ({ planned }) => planned },
-  { title: 'ORDERED', cell: ({ ordered }) => ordered },
+  { title: 'STARTED', cell: ({ ordered }) => ordered },
   { title: 'UPGRADED', cell: ({ upgraded }) => upgraded },
   { title: 'FAILED', cell: ({ failed }) => failed },
 ]
 
 const behindColumns: readonly Column<UpgradeView['deployments'][number]>[] = [
   { title: 'PATH', cell: ({ path }) => path },
-  { title: 'IS', cell: ({ is }) => is },
-  { title: 'WHY', cell: ({ reason }) => reason },
+  { title: 'STATUS', cell: ({ is }) => displayName(is) },
+  { title: 'REASON', cell: ({ reason }) => reason },
 ]
 
 /** The name in `offer/NAME`; undefined for every other word. */
@@ -60,8 +61,8 @@ export async function steerUpgrade(
   if (plan !== undefined || to !== undefined) {
     const why =
       to === undefined
-        ? '--plan is for one deployment'
-        : '--to: each deployment goes back to the version it had'
+        ? '--plan applies only to a deployment'
+        : '--to does not apply to an offer: each deployment rolls back to its previous version'
     throw new KonorError('KONOR_CLI_USAGE', why)
   }
   const route = `${catalog.route(offer)}/${upgradeTail(action)}`
@@ -87,7 +88,10 @@ export async function followUpgrade(
   wanted: UpgradeState = 'succeeded',
 ): Promise<void> {
   const first = await session.client().get<UpgradeView>(upgradeRoute(offer))
-  const stopTelling = tellOnInterrupt(session.io, `it goes on by itself: konor rollout status offer/${offer}`)
+  const stopTelling = tellOnInterrupt(
+    session.io,
+    `the upgrade continues; follow it with: konor rollout status offer/${offer}`,
+  )
   const view = await (follow ? untilStill(session, first) : Promise.resolve(first)).finally(stopTelling)
   await session.print({ data: view, names: [`offer/${offer}`], text: isWide => upgradeText(view, isWide) })
   if (OPEN_UPGRADE_STATES.includes(view.state)) {
@@ -95,9 +99,9 @@ export async function followUpgrade(
   } else if (![wanted, 'none', 'committed'].includes(view.state))
     throw new KonorError(
       'KONOR_CLI_ROLLOUT_FAILED',
-      `the upgrade of ${offer} to version ${view.version} is ${view.state}`,
+      `the upgrade of ${offer} to version ${view.version} ended in state ${displayName(view.state)}`,
       {
-        help: `\`konor get deployments --uses ${offer} --behind\` lists those that do not run it.`,
+        help: `Run \`konor get deployments --uses ${offer} --behind\` to list the deployments that were not upgraded.`,
       },
     )
 }
@@ -119,13 +123,13 @@ async function untilStill(session: Session, first: UpgradeView): Promise<Upgrade
 }
 
 function headline({ offer, version, state, reason, until }: UpgradeView): string {
-  const how = state === 'none' ? 'no upgrade' : state
+  const how = state === 'none' ? 'no upgrade' : displayName(state)
   return `offer/${offer} version ${version}, ${how}: ${reason}${until === undefined ? '' : ` until ${until}`}`
 }
 
 function countsText({ counts }: UpgradeView): string {
   const some = Object.entries(counts).filter(([, count]) => count > 0)
-  return some.map(([is, count]) => `${count} ${is}`).join(', ') || 'no deployments'
+  return some.map(([is, count]) => `${count} ${displayName(is)}`).join(', ') || 'no deployments'
 }
 
 function upgradeText(view: UpgradeView, isWide: boolean): string {
@@ -138,10 +142,10 @@ function upgradeText(view: UpgradeView, isWide: boolean): string {
   const more = behind - deployments.length
   return [
     `${headline(view)}\n${countsText(view)}\n`,
-    titledTable(`Waves, by the policy ${policy}`, waves, waveColumns, isWide),
+    titledTable(`Waves (policy ${policy})`, waves, waveColumns, isWide),
     titledTable('Not upgraded', deployments, behindColumns, isWide),
     more > 0
-      ? `${more} more are not listed: konor get deployments --uses ${view.offer} --behind has those that you may see\n`
+      ? `${more} more not shown; list those that you can read with: konor get deployments --uses ${view.offer} --behind\n`
       : '',
   ]
     .filter(part => part !== '')

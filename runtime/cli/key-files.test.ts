@@ -19,7 +19,7 @@ test('the keys of the backup before may be there already, and others are never l
   writeFileSync(join(dataDir, 'cluster.key'), 'two')
   t.throws(() => keysToBackUp(dataDir, file), {
     code: 'KONOR_JOURNAL_TARGET_EXISTS',
-    message: /monday\.backup\.keys is there already, with other keys/,
+    message: /monday\.backup\.keys already exists with different keys/,
   })
   t.is(readFileSync(file, 'utf8'), before)
 })

@@ -15,7 +15,7 @@ test('a machine joins with one line, gains and loses services untouched, and fol
     writeFileSync(join(home, 'group.yaml'), manifests(group))
     const diff = await konor(['diff', '-f', 'group.yaml'])
     if (/ 1 node/.test(diff.out))
-      t.notRegex((await konor(['plan', '-f', 'group.yaml'])).err, /no process gets another value/)
+      t.notRegex((await konor(['plan', '-f', 'group.yaml'])).err, /no values change for any process/)
     t.is((await konor(['apply', '-f', 'group.yaml', '--wait'])).code, 0)
     return diff.out
   }
@@ -32,14 +32,14 @@ test('a machine joins with one line, gains and loses services untouched, and fol
   const token = (await konor(['token', 'create', '--label', 'role=web', '--uses', '50'])).out.trim()
   const first = await agent('n1', token)
   await serves('shop')
-  t.regex(await declare('search', 'web'), /group\/search comes to 1 node: n1/)
+  t.regex(await declare('search', 'web'), /group\/search gains 1 node: n1/)
   await serves('search')
   t.is(first.stderr.split('central welcomed this node').length, 2, 'on the link that it had')
 
   const moved = `127.0.0.1:${await freePort()}`
   await first.stop()
-  t.regex((await konor(['centrals', 'announce', moved])).out, /not linked.*n1/)
-  t.regex(await declare('shop'), /group\/shop is taken at once from 1 node: n1/)
+  t.regex((await konor(['centrals', 'announce', moved])).out, /not connected.*n1/)
+  t.regex(await declare('shop'), /group\/shop immediately loses 1 node: n1/)
   const refusedName = async () =>
     JSON.parse((await konor(['get', 'node', 'n1', '-o', 'json'])).out).refusedName
   const misnamed = await agent('n1', undefined, ['--name', 'n2'])

@@ -71,7 +71,7 @@ async function sourcesIn(name: string): Promise<readonly ManifestSource[]> {
     if (name === '-') return [{ file: 'stdin', text: textOf(await buffer(process.stdin), 'standard input') }]
     const files = statSync(name).isDirectory() ? filesIn(name, []) : [name]
     if (files.length === 0)
-      throw new KonorError('KONOR_CLI_USAGE', `${name} holds no .yaml, .yml or .json file`)
+      throw new KonorError('KONOR_CLI_USAGE', `${name} contains no .yaml, .yml or .json file`)
     return files.map(file => ({ file, text: readText(file, 'the manifest') }))
   } catch (cause) {
     if (cause instanceof KonorError) throw cause
@@ -105,7 +105,7 @@ function hasOurVersion(file: string): boolean {
 
 /** `-f`, repeatable: a file, a directory, or `-`. */
 export function fileOption(): Option {
-  return new Option('-f, --file <path>', 'a manifest file, a directory, or - for standard input; repeatable')
+  return new Option('-f, --file <path>', 'manifest file or directory, or - for standard input (repeatable)')
     .argParser((path: string, before: string[] | undefined) => [...(before ?? []), path])
     .makeOptionMandatory()
 }

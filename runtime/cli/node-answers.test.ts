@@ -37,7 +37,7 @@ test('a retry lasts until the nodes that refused have answered again', async t =
   const again = await watchRetry({ io, followTimeoutMs: 60_000 }, clientOf(...steps, [bad('3')]), 'shop')
   const thrown = await t.throwsAsync(again(nothingRolled), { code: 'KONOR_CLI_ROLLOUT_FAILED' })
   t.like(thrown, {
-    message: 'shop: 1 node refuses what the group is to run',
+    message: 'shop: 1 node rejected the committed revision',
     errors: [{ message: 'n1: exited 3' }],
   })
 
@@ -48,7 +48,7 @@ test('a retry lasts until the nodes that refused have answered again', async t =
   const silent = await watchRetry({ io, followTimeoutMs: -1 }, clientOf([bad('1')]), 'shop')
   await t.throwsAsync(silent(nothingRolled), {
     code: 'KONOR_CLI_TIMED_OUT',
-    message: /no answer yet from n1/,
+    message: /no response yet from n1/,
   })
 })
 

@@ -38,7 +38,7 @@ export async function watchRetry(
     for (let asked = nodes.filter(isAsked); asked.length > 0; asked = nodes.filter(isAsked)) {
       const who = asked.map(({ node }) => node).slice(0, NODES_TOLD_MAX)
       if (nodeClock.monotonicMs() > deadlineMs)
-        throw new KonorError('KONOR_CLI_TIMED_OUT', `${name}: no answer yet from ${who.join(', ')}`)
+        throw new KonorError('KONOR_CLI_TIMED_OUT', `${name}: no response yet from ${who.join(', ')}`)
       io.progress(`${name}: waiting for ${who.join(', ')}`)
       await sleep(POLL_MS)
       nodes = await reads.list<GroupNodeView>(route)
@@ -73,11 +73,11 @@ function refused(
   reason = 'the group is degraded',
 ): KonorError {
   const refusing = nodes.filter(isRefusing)
-  const count = refusing.length === 1 ? '1 node refuses' : `${refusing.length} nodes refuse`
+  const count = refusing.length === 1 ? '1 node' : `${refusing.length} nodes`
   const errors = refusing
     .slice(0, NODES_TOLD_MAX)
     .map(({ node, progress }) => ({ message: `${node}: ${progress?.reason ?? 'no reason given'}` }))
-  const what = refusing.length === 0 ? reason : `${count} what the group is to run`
+  const what = refusing.length === 0 ? reason : `${count} rejected the committed revision`
   return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}`, {
     errors,
     ...hungProcessHelp([what, ...errors.map(({ message }) => message)]),

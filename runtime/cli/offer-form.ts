@@ -92,7 +92,7 @@ export function chosenIn(form: Form, entries: readonly string[], from: readonly 
   let chosen: Values = {}
   for (const { key, path, value } of settings) {
     const place = JSON.stringify(path.map(({ name }) => name))
-    if (places.has(place)) throw new KonorError('KONOR_CLI_USAGE', `${key} is given twice: which is it?`)
+    if (places.has(place)) throw new KonorError('KONOR_CLI_USAGE', `${key} is specified twice`)
     places.add(place)
     chosen = withValue(chosen, path, key, value)
   }
@@ -192,21 +192,21 @@ function typeOf(value: unknown): string {
 
 export const fieldColumns: readonly Column<Field>[] = [
   { title: 'FIELD', cell: ({ name }) => name },
-  { title: 'TAKES', cell: takesText },
+  { title: 'TYPE', cell: takesText },
   {
     title: 'DEFAULT',
     cell: ({ shape, isRequired }) => wordOf(shape.default) ?? (isRequired ? '(required)' : undefined),
   },
-  { title: 'ABOUT', cell: ({ shape }) => shape.description ?? shape.title },
+  { title: 'DESCRIPTION', cell: ({ shape }) => shape.description ?? shape.title },
 ]
 
 function takesText({ types, choices, shape: { minimum, maximum, pattern } }: Field): string {
   if (choices.length > 0) return choices.map(wordOf).join(' | ')
   return [
-    types.join(' | ') || 'anything',
+    types.join(' | ') || 'any',
     ...(minimum === undefined ? [] : [`from ${minimum}`]),
     ...(maximum === undefined ? [] : [`up to ${maximum}`]),
-    ...(pattern === undefined ? [] : [`like ${pattern}`]),
+    ...(pattern === undefined ? [] : [`matching ${pattern}`]),
   ].join(' ')
 }
 

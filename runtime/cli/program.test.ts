@@ -46,3 +46,22 @@ test('what is suggested for a verb of another tool exists', t => {
     }
   }
 })
+
+test('help for a command shows its own options and examples, and only points to the global options', async t => {
+  const helpOf = async (...words: string[]): Promise<string> => {
+    let text = ''
+    const program = createKonor()
+    const command = words.reduce((at, word) => at.commands.find(one => one.name() === word) ?? at, program)
+    command.configureOutput({ writeOut: written => void (text += written) })
+    await program.parseAsync([...words, '--help'], { from: 'user' }).catch(() => undefined)
+    return text
+  }
+  const help = await helpOf('config', 'set')
+  t.regex(
+    help,
+    /^Usage: konor config set .*\n\nSet keys in one job\.\n[^]*\nOptions:\n[^]*--seal[^]*\nExamples:\n/,
+  )
+  t.regex(help, /\nRun "konor --help" for the global options.*\n$/)
+  t.notRegex(help, /--api-key-file/)
+  t.regex(await helpOf(), /--api-key-file/)
+})

@@ -56,7 +56,7 @@ type DeclareVerb = (program: Command, parts: ProgramParts) => void
  * loads when it runs.
  */
 const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
-  'Start:': [declareDemo, declareUp, declareToken, declareAgent],
+  'Get started:': [declareDemo, declareUp, declareToken, declareAgent],
   'Change configuration:': [
     declareApply,
     declareDiff,
@@ -65,18 +65,18 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareDelete,
     declareRequest,
   ],
-  'Order infrastructure:': [declareDeploy, declareOffer, declareState, declareSource],
-  'Look at what runs:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
-  'Steer or stop a change:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
-  'Use configuration on a node:': [declareRead, declareRun],
-  'Try before it counts:': [
+  'Deploy infrastructure:': [declareDeploy, declareOffer, declareState, declareSource],
+  'Inspect the cluster:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
+  'Control rollouts:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
+  'Read configuration on a node:': [declareRead, declareRun],
+  'Test changes and policies:': [
     (program, { simulator }) => simulator.declareRehearse(program),
     declarePolicy,
     declareRule,
     (program, { simulator }) => simulator.declareSimulate(program),
   ],
-  'Access and secrets:': [declareLogin, declareLogout, declareWhoAmI, declareKey, declareSeal],
-  'Look after the cluster:': [
+  'Manage access and secrets:': [declareLogin, declareLogout, declareWhoAmI, declareKey, declareSeal],
+  'Operate the cluster:': [
     declareCentrals,
     declareClusterKey,
     declareGossip,
@@ -85,7 +85,12 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
     declareJournal,
     declareReplay,
   ],
-  'This program:': [declareContext, declareCompletion, declareVersion, program => program.helpCommand(true)],
+  'Other commands:': [
+    declareContext,
+    declareCompletion,
+    declareVersion,
+    program => program.helpCommand(true),
+  ],
 }
 
 /** The command tree of `konor`. */

@@ -2,18 +2,24 @@ import { Command } from 'commander'
 import { programVersion } from './program-version.ts'
 import { declareSettings } from './settings/resolve-settings.ts'
 import { refuseHelpOfUnknownVerbs, suggestCommands } from './unknown-verbs.ts'
+import { descriptionOf } from './verb.ts'
+
+const GLOBAL_OPTIONS = 'Run "konor --help" for the global options, such as --url, --timeout and -o.'
 
 /** `konor` with its global flags and the given verbs. Usage errors throw `CommanderError` and end no process. */
 export function createRootCommand(
   declareVerbs: (program: Command) => void,
-  beginning = 'Begin with: konor up, then konor apply -f FILE, then konor token create GROUP.',
+  beginning = 'To get started, run konor demo. To set up a cluster, run konor up.',
 ): Command {
   const program = new Command('konor')
-    .description('Rolls configuration out to every process on every node, safely, and can show that it did.')
-    .version(programVersion(), '-V, --version', 'the version of this program')
-    .showHelpAfterError('(konor VERB --help shows arguments and an example)')
-    .configureHelp({ showGlobalOptions: true, sortSubcommands: false })
+    .description(
+      'Roll out configuration to the processes on your nodes, and roll it back when they reject it.',
+    )
+    .version(programVersion(), '-V, --version', 'Print the version.')
+    .showHelpAfterError('Run "konor COMMAND --help" for usage and examples.')
+    .configureHelp({ commandDescription: descriptionOf, sortSubcommands: false })
     .addHelpText('after', `\n${beginning}`)
+    .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : `\n${GLOBAL_OPTIONS}`))
   declareSettings(program, 'client')
   declareVerbs(program)
   throwUsageErrors(program)

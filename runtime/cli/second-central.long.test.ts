@@ -82,7 +82,7 @@ test('a restored backup only looks; taking over is a rollout that a person can s
   t.like(await (await apply(NEWER)).json(), { code: 'KONOR_ENGINE_LOOKING' })
   const diff = await konor(['diff'])
   t.is(diff.code, 1)
-  t.regex(diff.err, /only looks/)
+  t.regex(diff.err, /recovery mode/)
   t.regex(
     diff.out,
     /policy by-hand\n-rate-limit: 2000\n\+rate-limit: 1000\n2 of 2 nodes.*\n.*new tokens: later/,

@@ -58,7 +58,7 @@ export async function openSession(command: Command): Promise<Session> {
       trace: io.detail,
       onLooking: () =>
         io.note(
-          'this central only looks: nodes and rollouts are as its data last knew them, not as they are now',
+          'central is in read-only recovery mode: node and rollout status comes from its stored data and may be out of date',
         ),
     })
   return {
@@ -112,7 +112,7 @@ function chosenUrl(settings: Settings, context: Context | undefined, isNamed: bo
   if (url.split(',').every(one => URL.canParse(one.trim()) && /^\s*https?:/.test(one))) return url
   throw new KonorError(
     'KONOR_CLI_USAGE',
-    `${JSON.stringify(url)} is no address of a central; try http://HOST:PORT`,
+    `invalid central URL ${JSON.stringify(url)}: expected http://HOST:PORT`,
   )
 }
 
@@ -127,7 +127,7 @@ function chosenCredential(settings: Settings, { url, context, isNamed }: Endpoin
   if (file !== undefined)
     return readKey(
       file,
-      settings.origin('api-key-file') === 'variable' ? 'the API key of KONOR_API_KEY_FILE' : undefined,
+      settings.origin('api-key-file') === 'variable' ? 'the API key (KONOR_API_KEY_FILE)' : undefined,
     )
   const hasOwnKey = context?.apiKeyFile !== undefined && centralOf(context.url) === centralOf(url)
   if (login !== undefined && !hasOwnKey) return login

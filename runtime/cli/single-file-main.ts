@@ -7,9 +7,9 @@ import { declareRun } from './verbs/run.ts'
 import { declareVersion } from './verbs/version.ts'
 
 const OTHER_VERBS =
-  'This konor has the verbs of a node. The others, such as up and get, are in the package konorkestra.'
+  'This binary has only the node commands. For the others, such as up and get, install the konorkestra package.'
 
 const program = createRootCommand(root => {
   for (const declare of [declareAgent, declareRun, declareRead, declareVersion]) declare(root)
-}, `Begin with: konor agent install --token TOKEN. ${OTHER_VERBS}`)
+}, `To get started, run konor agent install --token TOKEN. ${OTHER_VERBS}`)
 await runProgram(program.showHelpAfterError(OTHER_VERBS))

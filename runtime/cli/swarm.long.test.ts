@@ -30,6 +30,6 @@ test('a swarm is asked for, and its nodes are addresses', async t => {
   const home = tempDir(t)
   const missing = await runKonor(home, ['up', '--data', 'x', '--swarm-bootstrap', '127.0.0.1:1'])
   t.is(missing.code, 2)
-  t.regex(missing.err, /--swarm is what makes it so/)
+  t.regex(missing.err, /requires --swarm/)
   t.is((await runKonor(home, ['up', '--data', 'x', '--swarm', '--swarm-bootstrap', 'nowhere'])).code, 2)
 })

@@ -13,5 +13,5 @@ test('of a file with sixty keys the one that changed is told', async t => {
     return (await konor(['config', 'import', '/shop', file])).err
   }
   t.regex(await take('old'), /^60 new keys: SETTING_0, SETTING_1, .* and 55 more\nnew path \/shop/)
-  t.regex(await take('new'), /^SETTING_59 changed\n59 keys stay as they were\n/)
+  t.regex(await take('new'), /^SETTING_59 changed\n59 keys unchanged\n/)
 })

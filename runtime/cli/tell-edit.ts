@@ -45,11 +45,10 @@ export async function watchEdit(
     const unchanged = lines.filter(one => one === undefined).length + same
     for (const line of lines.flatMap(one => one ?? [])) io.note(line)
     if (more > 0) io.note(`and ${more} more keys`)
-    if (unchanged > 0)
-      io.note(unchanged === 1 ? 'one key stays as it was' : `${unchanged} keys stay as they were`)
+    if (unchanged > 0) io.note(unchanged === 1 ? '1 key unchanged' : `${unchanged} keys unchanged`)
     const isUnused = job.groups.length === 0 && !(await isListed(client, path))
     if (head === undefined) io.note(`new path ${path}${isUnused ? ', no group uses it' : ''}`)
-    else if (isUnused) io.note(`no group uses ${path}: there is nothing to roll out`)
+    else if (isUnused) io.note(`no group uses ${path}, so nothing rolls out`)
   }
 }
 

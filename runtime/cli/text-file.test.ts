@@ -18,15 +18,19 @@ test('each way in which a file cannot be read has its reason and a next step of 
   const cases: readonly (readonly [why: RegExp, next: RegExp, read: () => unknown])[] = [
     [/no such file/, /Check the path/, () => readText(join(home, 'gone.env'), 'the configuration')],
     [/is a folder/, /Name a file/, () => readText(join(home, 'folder'), 'the configuration')],
-    [/line 2 .*Latin-1/, /Save as/, () => readText(file('old.env', Buffer.from('A=1\nB=é', 'latin1')), '')],
+    [
+      /line 2 .*Latin-1/,
+      /Save the file as UTF-8/,
+      () => readText(file('old.env', Buffer.from('A=1\nB=é', 'latin1')), ''),
+    ],
     [
       /"€" in Windows/,
-      /Save as/,
+      /Binary files are not supported/,
       () => readText(file('a.properties', Buffer.from([0x61, 0x3d, 0x80])), '', 'latin1'),
     ],
-    [/is empty/, /was it saved/, json('empty.json', '\n')],
-    [/line 1: /, /correct this line/, json('comma.json', '{ "a": 1,, "b": 2 }')],
-    [/should hold the token alone/, /as it was shown/, () => readWord(file('token', ''), 'the token')],
+    [/is empty/, /you saved it/, json('empty.json', '\n')],
+    [/line 1: /, /Fix this line/, json('comma.json', '{ "a": 1,, "b": 2 }')],
+    [/must contain only the token/, /as it was printed/, () => readWord(file('token', ''), 'the token')],
   ]
   for (const [why, next, read] of cases) {
     const { message, help = '' } = (await t.throwsAsync(async () => read(), { instanceOf: KonorError })) ?? {}

@@ -33,9 +33,16 @@ export function textOf(bytes: Uint8Array, name: string): string {
       help:
         compressionOf(bytes) !== undefined
           ? 'Try again with the unpacked file. Nothing was changed.'
-          : 'Editors have it under "Save as", or "Encoding". Then try again: nothing was changed.',
+          : isBinary(bytes)
+            ? 'Binary files are not supported. Encode the file as text, for example with base64. Nothing was changed.'
+            : 'Save the file as UTF-8 and try again. Nothing was changed.',
     })
   }
+}
+
+/** UTF-16 also contains zero bytes, but it starts with a byte order mark. */
+function isBinary(bytes: Uint8Array): boolean {
+  return bytes.includes(0) && !/^(fffe|feff)/.test(Buffer.from(bytes.subarray(0, 2)).toString('hex'))
 }
 
 /**
@@ -46,8 +53,8 @@ export function readWord(file: string, what: string): string {
   const words = lines.map(line => line.trim()).filter(line => line !== '' && !line.startsWith('#'))
   const [word] = words
   if (word !== undefined && words.length === 1 && /^[\x21-\x7e]+$/.test(word)) return word
-  const found = word === undefined ? 'is empty' : 'holds more than that'
-  throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} should hold ${what} alone, and ${found}`, {
-    help: 'Write it into the file as it was shown, on one line. Lines with a # in front are comments.',
+  const found = word === undefined ? 'is empty' : 'has other text'
+  throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} must contain only ${what}, but it ${found}`, {
+    help: 'Put the value on one line, exactly as it was printed. Lines that start with # are comments.',
   })
 }

@@ -8,8 +8,7 @@ export function typedEntries(entries: readonly string[], asText: boolean): Recor
   const typed: Record<string, unknown> = Object.create(null)
   for (const entry of entries) {
     const [key, text] = keyAndText(entry)
-    if (Object.hasOwn(typed, key))
-      throw new KonorError('KONOR_CLI_USAGE', `${key} is given twice: which is it?`)
+    if (Object.hasOwn(typed, key)) throw new KonorError('KONOR_CLI_USAGE', `${key} is specified twice`)
     typed[key] = asText ? text : text.startsWith('@') ? textIn(key, text.slice(1)) : typedValue(text)
   }
   return typed
@@ -44,10 +43,10 @@ export function typedValue(text: string): unknown {
   if (isTooDeep(text))
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      `${text.slice(0, 80)}: expected at most ${SYNTAX_DEPTH_MAX} lists and maps inside each other`,
+      `${text.slice(0, 80)}: expected at most ${SYNTAX_DEPTH_MAX} levels of nested lists and maps`,
     )
   if (hasEachKeyOnce(text, value)) return value
-  throw new KonorError('KONOR_CLI_USAGE', `${text.slice(0, 80)}: a key stands twice in one object`)
+  throw new KonorError('KONOR_CLI_USAGE', `${text.slice(0, 80)}: duplicate key in one object`)
 }
 
 /** What a number that stayed text would have been, in case the number was meant. */
@@ -67,7 +66,7 @@ function textIn(key: string, file: string): string {
     if (!(cause instanceof KonorError)) throw cause
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', cause.message, {
       cause,
-      help: `${cause.help} For a text that begins with @, say --string.`,
+      help: `${cause.help} To set a string that starts with @, use --string.`,
     })
   }
 }

@@ -17,9 +17,17 @@ const lessons = new WeakMap<Command, Lesson>()
 /** Adds examples and the next step to the help of a verb, and keeps them for the reference. */
 export function teach(command: Command, lesson: Lesson): Command {
   lessons.set(command, lesson)
-  const width = Math.max(...lesson.examples.map(([line]) => line.length))
-  const examples = lesson.examples.map(([line, does]) => `  $ ${line.padEnd(width)}   # ${does}`)
+  const examples = lesson.examples.map(([line, does]) => `  # ${capitalized(does)}\n  $ ${line}`)
   return command.addHelpText('after', `\nExamples:\n${examples.join('\n')}\n\nNext: ${lesson.next}`)
+}
+
+/** The description of a command. Without one, its summary as a sentence. */
+export function descriptionOf(command: Command): string {
+  return command.description() || (command.summary() && `${capitalized(command.summary())}.`)
+}
+
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
 export function lessonOf(command: Command): Lesson | undefined {

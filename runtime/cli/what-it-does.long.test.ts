@@ -14,12 +14,12 @@ test('a change says what it does, and what stands in its way says how it goes on
   const manifest = 'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /teams/payments }\n'
   const input = `${manifest}spec: { entries: { rate-limit: 2000, region: eu } }\n`
   const again = await konor(['apply', '-f', '-'], { input })
-  t.regex(again.err, /declared as version 2, but payments went back from it and still runs version 1 of it\n/)
+  t.regex(again.err, /payments: version 2 of \S+ was rolled back; nodes run version 1\n/)
   t.regex(again.err, /konor rollout retry payments\n/)
   t.is((await konor(['apply', '-f', '-', '-q'], { input })).err, '')
 
   const plan = await konor(['plan', '-f', '-'], { input: input.replace('2000', '3000') })
-  t.regex(plan.err, /^payments, which has no nodes yet:\n {2}rate-limit 1000 → 3000\n$/)
+  t.regex(plan.err, /^payments \(no nodes yet\):\n {2}rate-limit 1000 → 3000\n$/)
 
   await konor(['freeze'])
   const frozen = await konor(limit(4000))

@@ -12,7 +12,10 @@ test('keys of people: what each may do, and what the history and the audit tell 
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
   const ana = await konor(['key', 'create', 'ana', '--expires', '90d', '--team', 'payments-devs'])
   t.regex(ana.out, /^konor_[\w-]{43}\n$/)
-  t.regex(ana.err, /^key\/ana may do everything until 2\d{3}-[^;]*; the key is not shown again\n$/)
+  t.regex(
+    ana.err,
+    /^key\/ana has read-write access to all paths until 2\d{3}-[^;]*; the key is not shown again\n$/,
+  )
   const board = await konor(['key', 'create', 'board', '--read-only', '-q'])
   const as = (key: string, ...args: string[]) => konor(args, { env: { KONOR_API_KEY: key.trim() } })
 

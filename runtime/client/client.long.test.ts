@@ -68,7 +68,7 @@ test('through kill -9 a write is done once and no event is lost; after a restore
   const count = Math.min(followed.length, unbroken.length)
   t.deepEqual(followed.slice(0, count), unbroken.slice(0, count))
   await watch.waitForOutput(new RegExp(`job\\.ended.*${job.id}`))
-  t.regex(watch.stderr, /connection lost.*connected again/s)
+  t.regex(watch.stderr, /connection lost.*reconnected/s)
 
   await konor.getConfigPathKey({ path, key: 'once' })
   await central.kill()

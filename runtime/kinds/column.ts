@@ -2,6 +2,8 @@
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => string | number | boolean | null | undefined
+  /** Marks a column of timestamps. Without `-o wide` the table shows their ages, under this title. */
+  readonly age?: string
   /** Only with `-o wide`. */
   readonly wide?: boolean
   /** Only where some row has a cell in it. */

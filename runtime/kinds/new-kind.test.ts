@@ -98,7 +98,7 @@ test.serial('a kind of one file goes from its manifest to every surface, and out
     ['berth/harbour/north', 'crew/night'],
   )
   t.regex(await first.konor('apply', '-f', file, '--plan', plan.digest, '--wait'), /succeeded/)
-  t.is(await first.konor('diff', '-f', file), 'nothing differs\n')
+  t.is(await first.konor('diff', '-f', file), 'no changes\n')
   writeFileSync(file, MANIFEST.replace('[ana, bo]', '[ana]'))
   await first.konor('apply', '-f', file, '--wait')
   await first.close()
@@ -117,7 +117,7 @@ test.serial('a kind of one file goes from its manifest to every surface, and out
   for (const [index, args] of [['crews'], ['berths'], ['berth', '/harbour/north']].entries()) {
     const printed = join(home, `printed-${index}.yaml`)
     writeFileSync(printed, await konor('get', ...args, '-o', 'yaml'))
-    t.is(await konor('diff', '-f', printed), 'nothing differs\n', 'what is printed can be declared')
+    t.is(await konor('diff', '-f', printed), 'no changes\n', 'what is printed can be declared')
   }
   t.regex(await konor('describe', 'crew', 'night'), /\nSpec\nmembers:\n {2}- ana\n/)
   t.regex(await konor('get', 'actors', '-o', 'name'), /^actor\/crew\/night$/m)

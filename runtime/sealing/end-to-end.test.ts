@@ -78,14 +78,14 @@ test('a sealed value reaches processes, with central or without it, and no file 
   await ask('seal', 'status')
   const partly = await ask('seal', 'renew', '--wait')
   t.is(partly.code, 8, 'its key is lost')
-  t.regex(partly.err, /stays as it is/)
+  t.regex(partly.err, /skipped \//)
   t.notRegex(partly.err, /everything/)
   writeFileSync(keys, kept)
   t.is((await ask('backup', 'monday.backup', '--data', 'central')).code, 0)
   t.is((await konor(['config', 'get', '/shop/password', '--reveal'])).out, `${SECRET}-2\n`)
   t.regex(
     (await ask('config', 'export', '/shop', '--as', 'env')).err,
-    /^sealed, .*: password; say --reveal\n/,
+    /^sealed values .*: password; use --reveal to export them\n/,
   )
 
   await central.stop()

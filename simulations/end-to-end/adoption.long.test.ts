@@ -50,7 +50,7 @@ withTerraform('a Terraform state is adopted without a change, edited by hand, an
   await cluster.agent('r1', ((await answer.json()) as { token: string }).token, ['--engine', 'terraform'])
 
   t.regex((await konor(0, `deploy db ${DB} --dry-run`)).out, /add 2[^]*backend is ignored.*--state FILE/)
-  t.regex((await konor(0, `deploy db ${DB} --state saved.tfstate --dry-run`)).out, /would change no resource/)
+  t.regex((await konor(0, `deploy db ${DB} --state saved.tfstate --dry-run`)).out, /no resource changes/)
   await konor(0, `deploy db ${DB} --state saved.tfstate --wait`)
   t.like(await view(), { state: 'ready', plan: { add: 0, change: 0 }, outputs: { id } })
   await konor(0, `diff deployment ${DB}`)

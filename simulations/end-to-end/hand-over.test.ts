@@ -50,7 +50,7 @@ testWithNats(
     const named = await cluster.konor(second, 'centrals', 'hand-over', nameOf(third))
     t.regex(
       named.stdout,
-      new RegExp(`^${nameOf(third)} leads now, epoch \\d+; ${nameOf(first)} follows`),
+      new RegExp(`^${nameOf(third)} is now the leader, epoch \\d+; ${nameOf(first)} is a follower`),
       named.stderr,
     )
     await checkPortIsHeld(t, first)

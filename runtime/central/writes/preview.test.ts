@@ -35,7 +35,7 @@ test('diff and plan tell every change of a policy or a group, and the digest of 
     })
   t.regex(
     (await preview(manifests())).text,
-    /\npolicy\/careful is new\npolicy\/own is new\ngroup\/web begins/,
+    /\npolicy\/careful is new\npolicy\/own is new\ngroup\/web starts at/,
   )
   await engine.apply(manifests())
   const same = await preview(manifests())

@@ -25,7 +25,7 @@ test('a central that restarts is waited for, and that is said once', async t => 
   const client = patient(60_000)
   t.is(await client.get('/'), 'before')
   t.is(await client.get('/'), 'after')
-  t.deepEqual(notes, ['no central answers; waiting until central answers again …'])
+  t.deepEqual(notes, ['no central answers; retrying until central responds …'])
 })
 
 test('one that never answered, one that refuses and one that stays away are errors', async t => {

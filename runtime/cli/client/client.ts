@@ -134,7 +134,7 @@ export function patientClient(
         if (!isThere || !isAway(error)) throw error
         const nowMs = nodeClock.monotonicMs()
         if (awayUntilMs === undefined)
-          io.note(`${(error as Error).message}; waiting until central answers again …`)
+          io.note(`${(error as Error).message}; retrying until central responds …`)
         awayUntilMs ??= Math.min(nowMs + AWAY_MS_MAX, endMs)
         if (nowMs >= awayUntilMs) throw error
         await sleep(RETRY_MS)

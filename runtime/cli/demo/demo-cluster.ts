@@ -99,7 +99,10 @@ class DemoHost implements DemoCluster {
   check(): void {
     const gone = this.#processes.find(one => !one.running)
     if (gone === undefined) return
-    throw new KonorError('KONOR_CLI_DEMO_FAILED', `${gone.name} ended early:\n${gone.tail.join('\n')}`)
+    throw new KonorError(
+      'KONOR_CLI_DEMO_FAILED',
+      `${gone.name} exited unexpectedly:\n${gone.tail.join('\n')}`,
+    )
   }
 
   async stop(): Promise<void> {
@@ -172,7 +175,7 @@ class DemoHost implements DemoCluster {
       if (await check()) return
       await sleep(READY_POLL_MS)
     }
-    throw new KonorError('KONOR_CLI_DEMO_FAILED', `waited too long until ${what}`)
+    throw new KonorError('KONOR_CLI_DEMO_FAILED', `timed out waiting until ${what}`)
   }
 
   #socketOf(node: string): string {

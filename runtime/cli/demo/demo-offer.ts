@@ -7,7 +7,7 @@ const PROGRAMS = {
   plan: `if [ ! -e "$KONOR_STATE" ]; then echo add database
 elif [ "$(cat "$KONOR_STATE")" != "$KONOR_WITH_SIZE" ]; then echo replace database its size cannot be changed in place
 fi`,
-  apply: `echo "> making a $KONOR_WITH_SIZE database"
+  apply: `echo "> creating a $KONOR_WITH_SIZE database"
 echo "$KONOR_WITH_SIZE" >"$KONOR_STATE"`,
   destroy: 'rm "$KONOR_STATE"',
   outputs: `printf '{ "${DEMO_ADDRESS}": "%s.%s.example:5432" }' "$KONOR_WITH_SIZE" "$KONOR_NAME"`,
@@ -16,12 +16,16 @@ echo "$KONOR_WITH_SIZE" >"$KONOR_STATE"`,
 /** An offer for the engine `script` that needs no cloud: all that it makes is a line in its state. */
 export function demoOffer(runners: string): object {
   const files = Object.entries(PROGRAMS).map(([name, text]) => [`database/${name}`, `#!/bin/sh\n${text}\n`])
-  const size = { enum: ['small', 'large'], default: 'small', description: 'another size replaces it' }
+  const size = {
+    enum: ['small', 'large'],
+    default: 'small',
+    description: 'changing the size replaces the database',
+  }
   return {
     kind: 'Offer',
     metadata: { name: DEMO_OFFER },
     spec: {
-      about: 'A stand-in for a database: four shell scripts that give out an address.',
+      about: 'A mock database: four shell scripts that output an address.',
       form: { properties: { size } },
       engines: [{ script: 'database', runners }],
       files: Object.fromEntries(files),

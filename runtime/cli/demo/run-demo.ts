@@ -34,7 +34,7 @@ export interface DemoOptions {
  */
 export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<void> {
   let changed = false
-  say(io, 'Starting a central, three agents, and two processes on each (ten programs, all on loopback) …')
+  say(io, 'Starting one central, three agents and two sample processes per agent, all on loopback …')
   const cluster = await startDemoCluster(() => {
     changed = true
   })
@@ -48,7 +48,7 @@ export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<v
     await invite(cluster, io)
     await watch(cluster, io, takeChanged, interrupted)
   } finally {
-    io.note('Stopping everything and removing its data …')
+    io.note('Stopping the demo and removing its data …')
     await cluster.stop()
   }
 
@@ -68,33 +68,36 @@ async function invite({ client }: DemoCluster, io: CliIo): Promise<void> {
 async function tell(cluster: DemoCluster, io: CliIo): Promise<void> {
   say(
     io,
-    `\n${io.paint('bold', '1. Everything is up.')} Every process reads its configuration from the agent on its node:`,
+    `\n${io.paint('bold', '1. The cluster is up.')} Each process reads its configuration from the agent on its node:`,
   )
   show(cluster, io)
 
-  say(io, `\n${io.paint('bold', '2. A change rolls.')}  konor config set /teams/payments rate-limit=250`)
+  say(io, `\n${io.paint('bold', '2. Roll out a change.')}  konor config set /teams/payments rate-limit=250`)
   const good = await put(cluster, 'rate-limit', 250)
   await settled(cluster, values => values['rate-limit'] === 250)
   say(
     io,
-    `   job ${good.id} ${good.state}: one node had it for two seconds, then all; each process said that it applied it`,
+    `   job ${good.id} ${good.state}: the change baked on one node for two seconds, then reached all nodes. Every process acknowledged it.`,
   )
   show(cluster, io)
   expect(good.state === 'succeeded', 'the good change should have succeeded')
 
   say(
     io,
-    `\n${io.paint('bold', '3. A bad change.')}  konor config set /teams/payments payment-provider=broken`,
+    `\n${io.paint('bold', '3. Roll out a bad change.')}  konor config set /teams/payments payment-provider=broken`,
   )
   const bad = await put(cluster, 'payment-provider', 'broken')
   await settled(cluster, values => values['payment-provider'] === 'acme')
   say(io, `   job ${bad.id} ${bad.state}: ${bad.reason ?? ''}`)
   const group = await cluster.client.get<GroupView>(`/api/v1/groups/${DEMO_GROUP}`)
   for (const { node, process, reason } of cluster.refusals)
-    say(io, `   ${io.paint('red', 'x')} ${node}/${process} refused revision 3: ${reason ?? ''}`)
+    say(io, `   ${io.paint('red', 'x')} ${node}/${process} rejected revision 3: ${reason ?? ''}`)
   const refusing = new Set(cluster.refusals.map(({ node }) => node))
-  say(io, `   It went to ${[...refusing].join(' and ')} first, and so to nobody else.`)
-  say(io, `   revision ${group.committed?.revision} puts the content before it back:`)
+  say(io, `   Only ${[...refusing].join(' and ')} received the bad change.`)
+  say(
+    io,
+    `   Central rolled it back automatically. Revision ${group.committed?.revision} restores the previous values:`,
+  )
   show(cluster, io)
   for (const held of group.held) say(io, `   ${heldText(held)}`)
   expect(bad.state === 'failed', 'the bad change should have failed')
@@ -104,16 +107,16 @@ async function tell(cluster: DemoCluster, io: CliIo): Promise<void> {
 
 async function order(cluster: DemoCluster, io: CliIo): Promise<void> {
   const line = `konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=small --for ${DEMO_GROUP}`
-  say(io, `\n${io.paint('bold', '4. A database is ordered.')}  ${line}`)
+  say(io, `\n${io.paint('bold', '4. Deploy a database.')}  ${line}`)
   const wanted = { path: DEMO_DEPLOYMENT, uses: DEMO_OFFER, with: { size: 'small' }, for: [DEMO_GROUP] }
   const job = await cluster.client.write<JobView>('POST', '/api/v1/apply', {
     body: jsonBody(deploymentDocument(wanted)),
     headers: { prefer: `wait=${WAIT_SECONDS}` },
   })
-  expect(job.state === 'succeeded', 'the order should have succeeded')
+  expect(job.state === 'succeeded', 'the deployment should have succeeded')
   say(
     io,
-    `   job ${job.id} ${job.state}: a script on ${DEMO_RUNNER} made a stand-in, whose address rolls like any change`,
+    `   job ${job.id} ${job.state}: a script on ${DEMO_RUNNER} created a mock database. Its address rolls out like any other change.`,
   )
   await settled(cluster, values => DEMO_ADDRESS in values)
   show(cluster, io)
@@ -144,14 +147,17 @@ async function settled(
     if ([...cluster.sightings.values()].every(({ values }) => holds(values))) return
     await sleep(SETTLE_POLL_MS)
   }
-  throw new KonorError('KONOR_CLI_DEMO_FAILED', 'not every process came to run what its group committed')
+  throw new KonorError(
+    'KONOR_CLI_DEMO_FAILED',
+    'timed out waiting for every process to apply the committed revision',
+  )
 }
 
 function explain(cluster: DemoCluster, io: CliIo): void {
   say(
     io,
     `
-${io.paint('bold', 'It goes on running.')} The API is at ${cluster.url}/api/v1 (${cluster.url}/health/ready). In another terminal:
+${io.paint('bold', 'The demo goes on running.')} The API is at ${cluster.url}/api/v1 (health: ${cluster.url}/health/ready). Try these commands in another terminal:
 
   export KONOR_URL=${cluster.url} KONOR_API_KEY_FILE=${cluster.adminKeyFile}
   npx konor get nodes
@@ -161,11 +167,11 @@ ${io.paint('bold', 'It goes on running.')} The API is at ${cluster.url}/api/v1 (
   npx konor ui
   npx konor read ${DEMO_GROUP} --socket ${cluster.socket}
 
-Programs of yours read the same with an SDK for Node, Java or Python; docs/guides/develop/node.md begins with each:
+Your own applications can read the same values with the Node, Java or Python SDK. See docs/guides/develop/, and set:
 
   export KONOR_SOCKET=${cluster.socket}
 
-Ctrl-C ends it and removes its data.`,
+Press Ctrl-C to stop the demo and remove its data.`,
   )
 }
 
@@ -220,7 +226,7 @@ function drawBoard(sightings: Iterable<DemoReading>, io: CliIo): string {
 
 /** Shape, word and colour: each alone is enough. */
 function mark(event: string, io: CliIo): string {
-  if (event === 'refused') return io.paint('red', 'x refused')
+  if (event === 'refused') return io.paint('red', 'x rejected')
   if (event === 'applied') return io.paint('green', '* applied')
   return io.paint('dim', '- started')
 }

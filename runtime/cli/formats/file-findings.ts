@@ -49,10 +49,10 @@ export class FileFindings {
     const [first] = this.#faults
     if (first === undefined) return
     const more = this.#faultCount - 1
-    const message = `${this.#file} cannot be read as ${format}: line ${first.line}: ${first.message}`
+    const message = `cannot parse ${this.#file} as ${format}: line ${first.line}: ${first.message}`
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${message}${more > 0 ? ` (and ${more} more)` : ''}`, {
       errors: more > 0 ? this.#faults : [],
-      help: `Nothing was set: correct ${more > 0 ? 'these lines' : 'this line'}, and import the file again.`,
+      help: `Nothing was imported. Fix ${more > 0 ? 'these lines' : 'this line'} and import the file again.`,
     })
   }
 }

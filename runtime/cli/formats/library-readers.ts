@@ -12,7 +12,10 @@ export function readYaml(text: string, findings: FileFindings): unknown {
   )
   const [first, second] = documents
   if (second !== undefined)
-    findings.refuse(second.lineOf(''), 'another document begins here: give each a file and a path of its own')
+    findings.refuse(
+      second.lineOf(''),
+      'a second document starts here: import each document from its own file into its own path',
+    )
   for (const { pointer, message } of first?.asides ?? []) findings.note(stepsOf(pointer).join('.'), message)
   return first?.value
 }
@@ -31,8 +34,9 @@ export async function readJson(text: string, findings: FileFindings): Promise<un
 
 /** `CommaExpected`: `comma expected`. */
 function wordsOf(code: string): string {
-  if (code === 'InvalidSymbol') return 'JSON has texts in double quotes, numbers, true, false and null alone'
-  if (code === 'EndOfFileExpected') return 'another value begins here: give each a file and a path of its own'
+  if (code === 'InvalidSymbol') return 'expected a double-quoted string, a number, true, false or null'
+  if (code === 'EndOfFileExpected')
+    return 'a second value starts here: import each value from its own file into its own path'
   return code.replaceAll(/(?!^)[A-Z]/g, letter => ` ${letter}`).toLowerCase()
 }
 
@@ -51,7 +55,7 @@ function valueOf(node: JsonNode, reading: Reading, at: string): unknown {
   if (type === 'number') {
     const isExact = Number.isFinite(value) && (Number.isSafeInteger(value) || !Number.isInteger(value))
     if (isExact) return value === 0 ? 0 : value
-    reading.findings.note(at, 'a text from here on, since many programs would round the number')
+    reading.findings.note(at, 'imported as a string, because many programs would round the number')
     return reading.text.slice(offset, offset + length)
   }
   if (type !== 'object') return value
@@ -60,7 +64,7 @@ function valueOf(node: JsonNode, reading: Reading, at: string): unknown {
     if (key === undefined || member === undefined) continue
     const name = String(key.value)
     if (members.has(name))
-      reading.findings.refuse(reading.lineAt(begin), `the key ${name} stands twice in one object: keep one`)
+      reading.findings.refuse(reading.lineAt(begin), `duplicate key ${name} in one object: remove one`)
     members.set(name, valueOf(member, reading, above + name))
   }
   return Object.fromEntries(members)
@@ -87,7 +91,7 @@ export async function readToml(text: string, findings: FileFindings): Promise<un
   }
 }
 
-const NO_JSON = 'a text from here on, since JSON holds no such'
+const NO_JSON = 'imported as a string, because JSON cannot represent such'
 
 function plainTable(value: unknown, at: string, findings: FileFindings): unknown {
   const isTime = typeof value === 'string' && value.startsWith(TIME_MARK)
@@ -122,16 +126,16 @@ export async function readProperties(text: string, findings: FileFindings): Prom
     if (node.type === 'COMMENT' && /^[#!]---\s*$/.test(text.slice(begin, node.range[1])))
       findings.refuse(
         line,
-        'Spring reads another document from here on: give each a file and a path of its own',
+        'Spring starts a second document here: import each document from its own file into its own path',
       )
     if (node.type !== 'PAIR') continue
     const { key, value } = node as Pair
     if (BROKEN_ESCAPE.test(text.slice(begin, end)))
       findings.refuse(line, `${key} has a \\u without four hexadecimal digits: write \\\\ for a backslash`)
-    if (/\s$/.test(value)) findings.note(key, 'with the blank at its end, as Java reads it')
+    if (/\s$/.test(value)) findings.note(key, 'imported with its trailing space, as Java reads it')
     const earlier = entries.get(key)
     if (earlier !== undefined && earlier.value !== value)
-      findings.note(key, `stands in lines ${earlier.line} and ${line}; the last one counts`)
+      findings.note(key, `defined on lines ${earlier.line} and ${line}; the last value is used`)
     entries.set(key, { line, value })
   }
   return Object.fromEntries([...entries].map(([key, { value }]) => [key, value]))

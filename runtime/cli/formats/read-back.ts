@@ -27,7 +27,10 @@ export function withDots<Value>(values: Readonly<Record<string, Value>>): Record
   const flat = new Map<string, Value>()
   for (const [key, value] of leavesOf(values, '')) {
     if (flat.has(key))
-      throw new KonorError('KONOR_CLI_USAGE', `--nested dots: ${key} comes out twice; say --nested json`)
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        `--nested dots produces the key ${key} twice; use --nested json`,
+      )
     flat.set(key, value)
   }
   return Object.fromEntries(flat)

@@ -8,8 +8,8 @@ const LINE =
   /^[^\S\n]*(?!#)(?=\S)(?:(?:export[^\S\n]+)?([^\s=#'"`:]+)[^\S\n]*(?:=|:(?=[^\S\n]))[^\S\n]*(?:'([^']*)'|"((?:[^"\\]|\\[^])*)")?)?(.*)$/gm
 
 const NOTES = {
-  dollar: 'its $ as it stands, where shells and Docker Compose put in a value: single quotes keep it for all',
-  backslashes: 'its backslashes as a shell reads them, where some programs differ',
+  dollar: '$ is imported literally, but shells and Docker Compose expand it. Single quotes prevent that',
+  backslashes: 'backslashes are read as a shell reads them; some parsers differ',
 } as const
 
 /**
@@ -23,8 +23,8 @@ export function readEnv(text: string, findings: FileFindings): Record<string, st
   for (const { index, 1: name, 2: single, 3: double, 4: rest = '' } of text.matchAll(LINE)) {
     const line = lineAt(index)
     if (name === undefined || !/^[\w.-]+$/.test(name)) {
-      const what = name === undefined ? 'it is no NAME=value' : `${name} is no name of a variable`
-      findings.refuse(line, `${what}: correct it, or put a # in front`)
+      const what = name === undefined ? 'expected NAME=value' : `${name} is not a valid variable name`
+      findings.refuse(line, `${what}: fix the line, or comment it out with #`)
       continue
     }
     const inQuotes = single ?? double?.replaceAll(/\\([\\"$`nr])/g, unescaped)
@@ -36,7 +36,7 @@ export function readEnv(text: string, findings: FileFindings): Record<string, st
     if (single === undefined && /\$[A-Za-z_]/.test(value)) findings.note(name, NOTES.dollar)
     const earlier = variables.get(name)
     if (earlier !== undefined && earlier.value !== value)
-      findings.note(name, `stands in lines ${earlier.line} and ${line}; the last one counts`)
+      findings.note(name, `defined on lines ${earlier.line} and ${line}; the last value is used`)
     variables.set(name, { line, value })
   }
   return Object.fromEntries([...variables].map(([name, { value }]) => [name, value]))
@@ -44,17 +44,17 @@ export function readEnv(text: string, findings: FileFindings): Record<string, st
 
 /** What is wrong with a value that stands without quotes. */
 function faultOf(name: string, rest: string): string | undefined {
-  if (/^["'`]/.test(rest)) return `${name} begins with a quote that does not close: put the value in '…'`
+  if (/^["'`]/.test(rest)) return `${name} has an unclosed quote: put the value in '…'`
   const [value = ''] = rest.split(/\s#/, 1)
   return value.includes('#')
-    ? `some programs read the value of ${name} only up to its #: put it in quotes, a comment on its own line`
+    ? `some parsers cut the value of ${name} at #: quote the value, or move the comment to its own line`
     : undefined
 }
 
 function faultBehind(name: string, rest: string): string | undefined {
   return /^\s*$|^\s+#/.test(rest)
     ? undefined
-    : `${name} has text behind its quotes: put all of the value in them`
+    : `${name} has text after its closing quote: quote the whole value`
 }
 
 /** Line breaks as every reader but shells has them, the rest as shells do. */

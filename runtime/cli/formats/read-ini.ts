@@ -20,14 +20,14 @@ const BARE_KEY = /^(\w[\w.-]*)(?:\s+[#;].*)?$/
 
 /** What Python, PHP and Windows would each read otherwise. */
 const NOTES = {
-  colon: "its colon belongs to the key, which Python's configparser ends there",
-  quotes: "without the quotes around it, which Python's configparser would keep",
-  breaks: 'its \\n is a line break, which for some programs is a backslash and an n',
+  colon: "the colon is imported as part of the key, but Python's configparser ends the key there",
+  quotes: "imported without its quotes, which Python's configparser would keep",
+  breaks: '\\n is imported as a line break, but some parsers read it literally',
   bare: 'has no value and is read as true, as MySQL and Git read it',
-  list: 'a list, as PHP reads it',
-  lines: 'over several lines, as Python reads it',
-  whole: 'whole, where some programs read only up to its # or ;',
-  names: 'as it stands, where some programs put values for its %(…)s, %% or ${…}',
+  list: 'imported as a list, as PHP reads it',
+  lines: 'imported as a multi-line value, as Python reads it',
+  whole: 'imported in full, but some parsers cut the value at # or ;',
+  names: 'imported literally, but some parsers expand %(…)s, %% or ${…}',
 } as const
 
 /**
@@ -82,7 +82,7 @@ class IniReader {
     const valuesOf = (texts: Texts) => [...texts].map(([key, { text }]) => [key, text] as const)
     for (const [name, { line }] of this.#sections)
       if (this.#own.has(name))
-        this.#findings.refuse(line, `[${name}] is the name of a key as well: rename one of them`)
+        this.#findings.refuse(line, `section [${name}] has the same name as a key: rename one of them`)
     const sections = [...this.#sections].map(
       ([name, { texts }]) => [name, Object.fromEntries(valuesOf(texts))] as const,
     )
@@ -95,7 +95,7 @@ class IniReader {
     if (open === undefined || indent <= open.indent || this.#isOurs) return false
     const hasBegun = open.lines.length > 1 || open.lines[0] === ''
     if (!hasBegun && /[=:]|^\[/.test(content)) {
-      const why = `a key for some programs, and for Python more of ${open.key}: take the blanks in front of it away`
+      const why = `Python reads this line as a continuation of ${open.key}, and other parsers as a key: remove the indentation`
       this.#findings.refuse(at, why)
     }
     open.lines.push(...Array.from({ length: this.#emptyLines }, () => ''), content)
@@ -109,7 +109,10 @@ class IniReader {
     }
     const earlier = this.#sections.get(name)
     if (earlier !== undefined)
-      this.#findings.refuse(at, `[${name}] began in line ${earlier.line}: put its keys together there`)
+      this.#findings.refuse(
+        at,
+        `section [${name}] already started on line ${earlier.line}: move these keys there`,
+      )
     const section = earlier ?? { line: at, texts: new Map() }
     this.#sections.set(name, section)
     this.#texts = section.texts
@@ -126,8 +129,7 @@ class IniReader {
     const end = this.#endOfKey(content)
     const key = content.slice(0, Math.max(0, end)).trim()
     if (key === '') {
-      const why =
-        end < 0 ? 'it has no =: for a switch that is on write KEY = true' : 'it has no key in front of its ='
+      const why = end < 0 ? 'missing =: to enable a switch, write KEY = true' : 'missing key before ='
       this.#findings.refuse(at, why)
       return
     }
@@ -157,8 +159,11 @@ class IniReader {
     if (earlier === undefined) this.#texts.set(key, { line: open.line, text: isList ? [text] : text })
     else if (isList && Array.isArray(earlier.text)) earlier.text.push(text)
     else {
-      const why = `${key} stands in line ${earlier.line}, too: some programs take the first, others the last or both`
-      this.#findings.refuse(open.line, `${why}. Keep one, or write a list as ${key}[] = …, a line for each`)
+      const why = `${key} is also defined on line ${earlier.line}, and parsers disagree on which value to use`
+      this.#findings.refuse(
+        open.line,
+        `${why}. Remove one, or write a list with one ${key}[] = … line per item`,
+      )
     }
   }
 
@@ -186,7 +191,11 @@ class IniReader {
     // Git and npm write line breaks so, as `konor config export` does.
     const broken = /^([A-Za-z]:|\\)/.test(text) ? value : textOfIniValue(`"${text}"`)
     if (broken.includes('\n')) this.#findings.note(key, NOTES.breaks)
-    else this.#findings.refuse(line, `programs differ in the backslashes of ${key}: write it without quotes`)
+    else
+      this.#findings.refuse(
+        line,
+        `parsers disagree on the backslashes in ${key}: write the value without quotes`,
+      )
     return broken
   }
 
@@ -194,8 +203,8 @@ class IniReader {
     const at = value.search(/\s[#;]|^[#;](?!\S)/)
     if (at >= 0 && this.#comments === 'inline') return value.slice(0, at).trim()
     if (at >= 0 && this.#comments === undefined) {
-      const why = `what follows the # or ; in ${key} is a comment for some programs and part of the value for others`
-      this.#findings.refuse(line, `${why}: say --comments inline for a comment, --comments lines for a part`)
+      const why = `the text after # or ; in ${key} is a comment for some parsers and part of the value for others`
+      this.#findings.refuse(line, `${why}: use --comments inline to drop it, or --comments lines to keep it`)
     }
     if (/[#;]/.test(value)) this.#findings.note(key, NOTES.whole)
     return value

@@ -52,8 +52,8 @@ test('the files of other programs are read as those read them', async t => {
 test('what cannot be read is named with its line, and nothing is left out in silence', async t => {
   for (const [text, file, words] of [
     ['A=1\nmy/key=2\n', '.env', /line 2: my\/key/],
-    ['A=1 # one\nPASSWORD=abc#def\n', '.env', /line 2: some programs read the value of PASSWORD/],
-    ['{"a": 1,\n "a": 2}', 'a.json', /line 2: the key a stands twice/],
+    ['A=1 # one\nPASSWORD=abc#def\n', '.env', /line 2: some parsers cut the value of PASSWORD/],
+    ['{"a": 1,\n "a": 2}', 'a.json', /line 2: duplicate key a/],
     ['{\n"a": }', 'a.json', /line 2/],
     ['a: [1', 'a.yaml', /line 1/],
     ['[1]', 'a.json', /no keys/],

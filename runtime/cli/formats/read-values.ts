@@ -45,13 +45,13 @@ export async function readValues(
   if (isTooDeep(found))
     throw new KonorError(
       'KONOR_CLI_FILE_UNREADABLE',
-      `${file} has more than ${SYNTAX_DEPTH_MAX} lists and maps inside each other`,
-      { help: `Nothing was set: a value may have ${VALUE_DEPTH_MAX} of them inside each other.` },
+      `${file} has more than ${SYNTAX_DEPTH_MAX} levels of nested lists and maps`,
+      { help: `Nothing was imported. A value may have at most ${VALUE_DEPTH_MAX} levels.` },
     )
   for (const note of findings.notes) options.note?.(note)
   if (typeof found === 'object' && found !== null && !Array.isArray(found) && Object.keys(found).length > 0)
     return found as Values
-  throw withoutKeys(file, 'holds no keys with values')
+  throw withoutKeys(file, 'contains no keys with values')
 }
 
 /** Reports a Markdown fence instead of the faults that it causes. */
@@ -82,7 +82,7 @@ function isTooDeep(value: unknown, left: number = SYNTAX_DEPTH_MAX): boolean {
 
 function withoutKeys(file: string, what: string): KonorError {
   return new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} ${what}`, {
-    help: 'Nothing was set. Is it the right file, and was it saved? Keys stand at the top, not within a list.',
+    help: 'Nothing was imported. Check that this is the right file and that you saved it. Keys must be at the top level, not in a list.',
   })
 }
 
@@ -96,10 +96,7 @@ const READERS: Readonly<Record<FileFormat, Reader>> = {
     const variables = readEnv(text, findings)
     const expanded = options.isExpanded === true ? expandReferences(variables) : variables
     for (const key of keysWithReferences(expanded))
-      findings.note(
-        key,
-        `programs get \${…} as it stands; ${options.isExpanded === true ? NOT_DEFINED : HOW}`,
-      )
+      findings.note(key, `\${…} is imported literally; ${options.isExpanded === true ? NOT_DEFINED : HOW}`)
     return typed(withoutTwins(expanded), options)
   },
   async properties(text, findings, options) {
@@ -107,8 +104,8 @@ const READERS: Readonly<Record<FileFormat, Reader>> = {
   },
   ini: (text, findings, options) => typed(readIni(text, findings, options.comments), options, listIn),
 }
-const NOT_DEFINED = 'the file does not define it'
-const HOW = '--expand puts in what the file defines'
+const NOT_DEFINED = 'the file does not define that variable'
+const HOW = 'use --expand to substitute the variables that the file defines'
 
 /** Texts as what they read as. Quotes of a `.env` say nothing of a type: programs get all of it as text. */
 function typed(
@@ -173,8 +170,9 @@ export function formatOf(file: string, named: string | undefined): FileFormat {
       ? ENDINGS.find(([ending]) => ending.test(basename(file)))?.[1]
       : FILE_FORMATS.find(format => format === named)
   if (found !== undefined) return found
-  const what = named === undefined ? `${file}: its name does not say how it is written` : `--as ${named}`
-  throw new KonorError('KONOR_CLI_USAGE', `${what}; say --as ${FILE_FORMATS.join(' | ')}`)
+  const what =
+    named === undefined ? `cannot detect the format of ${file} from its name` : `unknown format ${named}`
+  throw new KonorError('KONOR_CLI_USAGE', `${what}; use --as ${FILE_FORMATS.join(' | ')}`)
 }
 
 /** `${NAME}`, and `${NAME:-default}`. */
@@ -194,9 +192,13 @@ function expandReferences(variables: Readonly<Record<string, string>>): Record<s
       const value = (isKnown ? variables[name] : undefined) ?? ''
       length += 1 + value.length
       if (length > EXPANDED_LENGTH_MAX)
-        throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `its references come to ${length} characters`, {
-          help: 'Nothing was set. Do some of its variables name one another? Without --expand they stay as they are.',
-        })
+        throw new KonorError(
+          'KONOR_CLI_FILE_UNREADABLE',
+          `the variable references expand to more than ${EXPANDED_LENGTH_MAX} characters`,
+          {
+            help: 'Nothing was imported. Check for variables that reference each other, or omit --expand to import them literally.',
+          },
+        )
       if (value !== '') return expand(value, [...within, name])
       return otherwise ?? (isKnown ? '' : reference)
     })

@@ -37,7 +37,7 @@ test('an .ini value is whole or refused: its readers differ in #, ;, quotes, bac
     ['a.ini', 'a = "x y" ; c\nb = "C:\\data"\nc = \'" \'\n', { a: 'x y', b: 'C:\\data', c: '" ' }, 'a, b, c'],
     ['a.ini', 'a = 1\ndir = "C:\\new"\n', [2, /without quotes/]],
     ['a.ini', '[a]\nhosts =\n  b\n\n  c=d\n', { a: { hosts: '\nb\n\nc=d' } }, 'hosts'],
-    ['a.ini', '[a]\nx = 1\n  y = 2\n', [3, /more of x/]],
+    ['a.ini', '[a]\nx = 1\n  y = 2\n', [3, /continuation of x/]],
     ['a.ini', 'Log:Level = info\nurl: http://a/?b=c\n', { 'Log:Level': 'info', url: 'http://a/?b=c' }, 'Log'],
     ['a.ini', 'p = %(home)s/x\nempty =\n', { p: '%(home)s/x', empty: '' }, 'p'],
     ['a.ini', '[DEFAULT]\na = 1\n[a.b]\nc = 1.10\n', { a: 1, 'a.b': { c: '1.10' } }],
@@ -45,8 +45,8 @@ test('an .ini value is whole or refused: its readers differ in #, ;, quotes, bac
 
 test('a key of an .ini that stands twice is refused, and a list is a list', t =>
   judge(t, [
-    ['a.ini', 'to = a\nto = b\n', [2, /stands in line 1, too/]],
-    ['a.ini', '[a]\nb = 1\n[c]\n[a]\nd = 1\n', [4, /began in line 1/]],
+    ['a.ini', 'to = a\nto = b\n', [2, /also defined on line 1/]],
+    ['a.ini', '[a]\nb = 1\n[c]\n[a]\nd = 1\n', [4, /already started on line 1/]],
     ['a.ini', 'a = 1\n[a]\nb = 1\n', [2, /name of a key/]],
     ['a.ini', 'to[] = a\nto[] = 2\n', { to: ['a', 2] }, 'to'],
     [
@@ -71,10 +71,10 @@ test('a line of a .env that some reader cuts or passes over is refused', t =>
       'A=two words # c\nB=" x\n y"\nC=\'$5\'\nD="a\\nb"\n',
       { A: 'two words', B: ' x\n y', C: '$5', D: 'a\nb' },
     ],
-    ['.env', 'P=a b#c\n', [1, /up to its #/]],
-    ['.env', 'P="a"b\n', [1, /behind its quotes/]],
-    ['.env', "A=1\nP='a\n", [2, /does not close/]],
-    ['.env', 'A=1\nset -a\n', [2, /no NAME=value/]],
+    ['.env', 'P=a b#c\n', [1, /cut the value of P at #/]],
+    ['.env', 'P="a"b\n', [1, /after its closing quote/]],
+    ['.env', "A=1\nP='a\n", [2, /unclosed quote/]],
+    ['.env', 'A=1\nset -a\n', [2, /expected NAME=value/]],
     ['.env', 'A=pa$word\nB="\\"q\\""\n', { A: 'pa$word', B: '"q"' }, 'A B'],
   ]))
 
@@ -95,7 +95,7 @@ test('YAML is read where 1.1 and 1.2 agree; a text that 1.1 takes for something 
     ['a.yaml', 'a: &x { b: 1, c: 2 }\nd: { <<: *x, c: 3 }\n', { a: { b: 1, c: 2 }, d: { b: 1, c: 3 } }],
     ['a.yaml', 'a: .inf\nb: 12345678901234567890\n', { a: '.inf', b: '12345678901234567890' }, 'a, b'],
     ['a.yaml', 'a: 1\nb: 1\na: 2\n', [3, /duplicate/]],
-    ['a.yaml', 'a: 1\n---\nb: 2\n', [3, /another document/]],
+    ['a.yaml', 'a: 1\n---\nb: 2\n', [3, /second document/]],
     ['a.yaml', 'a: !!binary aGk=\n', [1, /binary/]],
     ['a.yaml', 'a:\n\tb: 1\n', [2, /begins with a tab/]],
     ['a.yaml', '```yaml\ra: 1\r```', { a: 1 }],
@@ -125,10 +125,10 @@ test('a time of TOML is the text that stands there, to the microsecond', t =>
 
 test('JSON and .properties say which line is wrong, and what to write', t =>
   judge(t, [
-    ['a.json', '{ "a": 1,\n"b": NaN }', [2, /null alone/]],
+    ['a.json', '{ "a": 1,\n"b": NaN }', [2, /false or null/]],
     ['a.json', '{"a": 1}\n{"b": 2}', [2, /another value/]],
     ['a.json', '{ "a": { "b": 1,\n "b": 2 } }', [2, /twice/]],
     ['a.json', '{ "a": 12345678901234567890 }', { a: '12345678901234567890' }, 'a'],
     ['a.properties', 'a=1\nb=C:\\users\n', [2, /write \\\\/]],
-    ['a.properties', 'a=1\n#---\na=2\n', [2, /another document/]],
+    ['a.properties', 'a=1\n#---\na=2\n', [2, /second document/]],
   ]))

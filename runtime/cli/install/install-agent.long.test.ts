@@ -27,7 +27,7 @@ test('the log of a real agent tells install that it joined, was refused, ended, 
 
   const first = await agent('n1', token)
   t.like(await until(first, /"joined"/), { state: 'joined', node: 'n1' })
-  t.like(await until(await agent('n2', token), /refused the token: \w/), { state: 'failed' })
+  t.like(await until(await agent('n2', token), /rejected the token: \w/), { state: 'failed' })
   const without = spawnKonor(t, ['agent', '--data', 'n3', '--socket', 'n3.sock'], { cwd: home })
   t.like(await until(without, /KONOR_AGENT_NOT_JOINED/), { state: 'failed' })
 
@@ -46,17 +46,20 @@ test('a dry run shows no token, and bad input is refused before the machine is l
 
   const { out, err } = await install('--token', token, '--name', 'n7')
   // The second is for a checkout in a home folder, which no service could run from.
-  t.regex(out + err, /--name=n7|its unit hides home folders/)
+  t.regex(out + err, /--name=n7|its unit hides home directories/)
   t.false((out + err).includes(token))
   t.is(existsSync(PATHS.dropIn), wasThere)
 
   t.regex((await install('--token', 'nonsense')).err, /KONOR_AGENT_BAD_TOKEN/)
   t.regex((await install('--token-file', 'absent')).err, /cannot read the token in absent/)
-  t.regex((await install('--token', token, '--token', token)).err, /takes one token/)
-  t.regex((await install('--token', token, '--data', 'here')).err, /--data: the service keeps/)
+  t.regex((await install('--token', token, '--token', token)).err, /accepts one token/)
+  t.regex((await install('--token', token, '--data', 'here')).err, /--data: the service always stores/)
   writeFileSync(join(home, 'node.yaml'), 'agent: { name: n7 }')
-  t.regex((await install('--token', token, '--config', 'node.yaml')).err, /would not get name in .*node.yaml/)
+  t.regex(
+    (await install('--token', token, '--config', 'node.yaml')).err,
+    /would not receive name in .*node.yaml/,
+  )
   const named = await konor(['agent', 'install', '--dry-run'], { env: { ...env, KONOR_NAME: 'n7' } })
-  t.regex(named.err, /would not get KONOR_NAME/)
-  t.regex((await konor(['agent', 'copy', 'there'])).err, /not the single file/)
+  t.regex(named.err, /would not receive KONOR_NAME/)
+  t.regex((await konor(['agent', 'copy', 'there'])).err, /not the standalone binary/)
 })

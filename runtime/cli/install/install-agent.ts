@@ -33,9 +33,9 @@ const SERVICE_SETTINGS = `/etc/konor/${DEFAULT_FILE}`
 /** Tokens are taken from any source, and a shell has the others set for other verbs. */
 const NOT_MISSED = ['token', 'token-file', 'data', 'socket', 'log-level']
 const NOT_FOR_SERVICE: Readonly<Record<string, string>> = {
-  data: `the service keeps its data in ${PATHS.data}`,
-  socket: `the service has its socket at ${PATHS.socket}`,
-  apps: 'the service may not use Docker; `konta install` writes a unit that may',
+  data: `the service always stores its data in ${PATHS.data}`,
+  socket: `the service always uses the socket ${PATHS.socket}`,
+  apps: 'the service has no access to Docker; use `konta install` instead',
 }
 
 export async function installAgent(session: Session, settings: Settings, isDryRun: boolean): Promise<void> {
@@ -46,7 +46,7 @@ export async function installAgent(session: Session, settings: Settings, isDryRu
   if (token === undefined && installed.token === undefined && !existsSync(PATHS.data))
     throw new KonorError(
       'KONOR_AGENT_NOT_JOINED',
-      'this machine has not joined yet: give --token or --token-file',
+      'this machine has not joined yet: pass --token or --token-file',
     )
   const wanted = {
     ...programOfService(),
@@ -58,21 +58,25 @@ export async function installAgent(session: Session, settings: Settings, isDryRu
   const steps = installSteps(wanted, installed)
   if (isDryRun) return showSteps(session, steps)
   takeSteps(session, steps)
-  session.io.progress('waiting for central to welcome this node')
+  session.io.progress('waiting for this node to join')
   const joining = await watchJoining(session.timeoutMs ?? JOIN_TIMEOUT_MS)
   if (joining.state === 'failed') {
     if (steps.length > 0) stepsBack(installed).forEach(takeStep)
     const now = installed.isActive
-      ? 'The agent runs with the token and flags of before.'
-      : 'The service is off.'
+      ? 'The agent is running with its previous token and flags.'
+      : 'The service is disabled.'
     throw new KonorError('KONOR_CLI_INSTALL_FAILED', joining.why, {
-      help: `${now} Mend the cause and run this again; \`journalctl -u ${SERVICE}\` has the whole log.`,
+      help: `${now} Fix the cause and run the command again. \`journalctl -u ${SERVICE}\` shows the full log.`,
     })
   }
   if (joining.state === 'unknown')
-    throw new KonorError('KONOR_CLI_TIMED_OUT', `the agent runs, and was not seen to join: ${joining.why}`, {
-      help: `It goes on trying; \`journalctl -fu ${SERVICE}\` shows how that goes.`,
-    })
+    throw new KonorError(
+      'KONOR_CLI_TIMED_OUT',
+      `the agent is running but has not joined yet: ${joining.why}`,
+      {
+        help: `The agent keeps retrying. Follow its log with \`journalctl -fu ${SERVICE}\`.`,
+      },
+    )
   const { central, node } = joining
   await session.print({
     data: { service: SERVICE, node, central, socketPath: PATHS.socket, changed: steps.length > 0 },
@@ -92,22 +96,24 @@ export async function uninstallAgent(session: Session, purge: boolean, isDryRun:
   await session.print({
     data: { service: SERVICE, changed: steps.length > 0 },
     names: [`service/${SERVICE}`],
-    text: () => `${SERVICE} does not run, and does not start at boot\n`,
+    text: () => `${SERVICE} is stopped and disabled\n`,
   })
   if (existsSync(PATHS.data))
-    session.io.note(`${PATHS.data} stays, with the key of the node; --purge removes it`)
+    session.io.note(`kept ${PATHS.data}, which contains the node's key; use --purge to remove it`)
   if (lstatSync(PATHS.program, { throwIfNoEntry: false })?.isFile() === true)
     session.io.note(
-      `${PATHS.program} stays, because programs may use it; delete it before you install a package`,
+      `kept ${PATHS.program}, because other services may use it; delete it before you install a package`,
     )
-  session.io.note('next: konor node remove NAME where central is, if this node is gone for good')
+  session.io.note(
+    'next: if this node will not return, run konor node remove NAME on a machine that has an API key',
+  )
 }
 
 /** Copies the single file to `target`, or into it when that is a folder. */
 export function copyProgram(session: Session, target: string): void {
   if (!isSingleFile())
-    throw new KonorError('KONOR_CLI_USAGE', 'this konor is a folder of files, and not the single file', {
-      help: 'The image and the packages named konorkestra-agent have the single file.',
+    throw new KonorError('KONOR_CLI_USAGE', 'cannot copy this konor: it is not the standalone binary', {
+      help: 'The standalone binary is in the konorkestra-agent image and packages.',
     })
   const isFolder = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true
   takeSteps(session, [
@@ -120,14 +126,14 @@ function mustBeRootWithSystemd(verb: string): void {
   if (!existsSync('/run/systemd/system'))
     throw new KonorError(
       'KONOR_CLI_INSTALL_FAILED',
-      'systemd does not run on this machine; nothing was changed',
+      'systemd is not running on this machine; nothing was changed',
       {
-        help: 'Have what starts programs here run `konor agent --token-file FILE`. --dry-run shows the steps for systemd.',
+        help: 'Configure your process supervisor to run `konor agent --token-file FILE`. --dry-run prints the steps for systemd.',
       },
     )
   if (process.getuid?.() !== 0)
     throw new KonorError('KONOR_CLI_INSTALL_FAILED', `only root may ${verb} a service; nothing was changed`, {
-      help: 'Run it again with sudo. --dry-run shows what it would do.',
+      help: 'Run the command again with sudo. --dry-run prints the steps.',
     })
 }
 
@@ -159,9 +165,9 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
     if (hidden === undefined) return { program, copyFrom: undefined }
     throw new KonorError(
       'KONOR_CLI_INSTALL_FAILED',
-      `the service could not run ${hidden}: its unit hides home folders and /tmp`,
+      `the service cannot run ${hidden}: its unit hides home directories and /tmp`,
       {
-        help: 'Use the single file or a package, or install Node and konorkestra for the whole machine.',
+        help: 'Use the standalone binary or a package, or install Node and konorkestra system-wide.',
       },
     )
   }
@@ -170,8 +176,8 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
   const isLink = existsSync(PATHS.program) && lstatSync(PATHS.program).isSymbolicLink()
   const other = isLink ? PATHS.program : [PACKAGED_PROGRAM].find(existsSync)
   if (other !== undefined)
-    throw new KonorError('KONOR_CLI_INSTALL_FAILED', `this machine has another konor, ${other}`, {
-      help: `Run \`${other} agent install\`, or remove that one first.`,
+    throw new KonorError('KONOR_CLI_INSTALL_FAILED', `another konor is already installed at ${other}`, {
+      help: `Run \`${other} agent install\`, or remove that installation first.`,
     })
   const isThere = existsSync(PATHS.program) && readFileSync(PATHS.program).equals(readFileSync(execPath))
   return { program: [PATHS.program], copyFrom: isThere ? undefined : execPath }
@@ -188,8 +194,8 @@ function mustReachService(settings: Settings, file: string): void {
     const origin = settings.origin(name)
     if (origin !== 'variable' && (origin !== 'file' || file === SERVICE_SETTINGS)) continue
     const place = origin === 'file' ? `${name} in ${file}` : variableOf(setting)
-    throw new KonorError('KONOR_CLI_USAGE', `the service would not get ${place}; nothing was changed`, {
-      help: `Give it as --${name}, or move it under agent: in ${SERVICE_SETTINGS}.`,
+    throw new KonorError('KONOR_CLI_USAGE', `the service would not receive ${place}; nothing was changed`, {
+      help: `Pass it as --${name}, or move it under agent: in ${SERVICE_SETTINGS}.`,
     })
   }
 }
@@ -234,7 +240,10 @@ async function tokenOf(settings: Settings): Promise<string | undefined> {
   )
   const [token, another] = tokens
   if (another !== undefined)
-    throw new KonorError('KONOR_CLI_USAGE', 'install takes one token: run it again for each further one')
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      'install accepts one token: run it again for each additional token',
+    )
   if (token === undefined) return undefined
   decodeToken(token)
   return `${token.trim()}\n`

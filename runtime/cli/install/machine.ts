@@ -46,7 +46,7 @@ export function ask(file: string, ...args: string[]): string | undefined {
 
 function mustRun(line: readonly [string, ...string[]]): void {
   const { status, stderr, error } = run(line)
-  if (status !== 0) throw error ?? new Error(stderr.trim() || `it ended with code ${status}`)
+  if (status !== 0) throw error ?? new Error(stderr.trim() || `exit code ${status}`)
 }
 
 function run([file, ...args]: readonly [string, ...string[]]) {

@@ -18,7 +18,7 @@ export const PATHS = {
 export const SERVICE_GROUP_SOCKET = /^[^=]+=\/run\/konor\/(?:(\w[\w.-]*)\/)?\w[\w.-]*$/
 
 const MARK =
-  '# Written by `konor agent install`, and anew at its next run. Change it with `systemctl edit konor-agent`.'
+  '# Written by `konor agent install`, which overwrites it on each run. To customize it, run `systemctl edit konor-agent`.'
 
 /** What the machine has now. The texts of files that are absent are undefined. */
 export interface Installed {

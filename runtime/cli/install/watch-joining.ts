@@ -46,10 +46,10 @@ export function joiningOf(log: string, hasEnded: boolean): Joining {
   const refusal = records.findLast(({ msg, about }) => msg === 'central refused' && about !== undefined)
   const isRedeemed = records.some(({ tokenId }) => tokenId !== undefined && tokenId === refusal?.about)
   if (refusal !== undefined && !isRedeemed)
-    return { state: 'failed', why: `central refused the token: ${refusal.reason}` }
+    return { state: 'failed', why: `central rejected the token: ${refusal.reason}` }
   if (hasEnded) {
     const words = lines.filter(line => !line.startsWith('{')).slice(-LAST_WORDS_MAX)
-    return { state: 'failed', why: `the agent ended: ${words.join('\n') || 'its log does not say why'}` }
+    return { state: 'failed', why: `the agent exited: ${words.join('\n') || 'its log has no reason'}` }
   }
   const last = records.findLast(
     ({ msg, reason, since }) =>
@@ -57,7 +57,7 @@ export function joiningOf(log: string, hasEnded: boolean): Joining {
   )
   if (last?.central !== undefined)
     return { state: 'joined', central: last.central, node: records.findLast(one => one.node)?.node }
-  return { state: 'unknown', why: last?.reason ?? 'its log says nothing of central' }
+  return { state: 'unknown', why: last?.reason ?? 'its log shows no connection to central' }
 }
 
 type LogRecord = Partial<

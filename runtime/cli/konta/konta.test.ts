@@ -84,7 +84,7 @@ test('a webhook wakes it when it is signed and for its branch; SIGHUP reads its 
   t.is(await post('main', 'd'), 202)
   writeFileSync(secret, 'renewed\n')
   watching.signal('SIGHUP')
-  await watching.waitForOutput(/took up the settings/)
+  await watching.waitForOutput(/updated the application settings/)
   t.deepEqual([await post('main', 'e'), await post('main', 'f', 'renewed')], [401, 202])
 })
 
@@ -116,7 +116,7 @@ test('a service is not installed without the secrets that this shell alone has',
   const lost = await install('repository: { url: /repository }\n', { KONTA_WEBHOOK_SECRET: 'hush' })
   t.is(lost.code, 2)
   t.is(lost.stdout, '')
-  t.regex(lost.stderr, /KONTA_TOKEN is in this shell alone.*repository\.token_file/)
+  t.regex(lost.stderr, /KONTA_TOKEN is set only in this shell.*repository\.token_file/)
   t.regex(lost.stderr, /webhook\.secret_file/)
   const kept = await install(`repository: { url: /repository, token_file: ${secret} }\n`)
   t.regex(kept.stdout, /^ExecStart=.* watch /m, kept.stderr)
@@ -127,7 +127,7 @@ test('a repository that does not answer is told by the status, too', async t => 
   t.is((await run('run')).code, 6)
   const { code, stderr } = await run('status')
   t.is(code, 0)
-  t.regex(stderr, /the repository is not followed since \d.*: \/nowhere does not answer/)
+  t.regex(stderr, /repository not followed since \d.*: \/nowhere does not answer/)
 })
 
 test('where a group says which commit may run, the difference is to that one', async t => {

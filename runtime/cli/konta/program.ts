@@ -21,6 +21,7 @@ import { Bell, LEAVE_MS, watchRepository } from '../../konta/watch.ts'
 import { readSettings, reloadedSettings } from './read-settings.ts'
 import { refuseSecretsOfShell, unitOf } from './service-unit.ts'
 import { FollowedGroups } from './followed-groups.ts'
+import { descriptionOf } from '../verb.ts'
 
 /**
  * A command that steers an application waits for a pass under way, which may wait for another one to become
@@ -37,17 +38,18 @@ interface Common {
 export function createKonta(): Command {
   const program = new Command('konta')
     .description(
-      'Keeps the Docker Compose applications of a server as they are in a folder of a Git repository.',
+      'Deploy the Docker Compose applications in a Git repository to this server, and keep them in sync.',
     )
-    .version(programVersion(), '-V, --version', 'the version of this program')
-    .addHelpText('after', '\nBegin with: konta run --dry-run, then konta run, then konta install.')
+    .version(programVersion(), '-V, --version', 'print the version')
+    .configureHelp({ commandDescription: descriptionOf })
+    .addHelpText('after', '\nTo get started, run konta run --dry-run, then konta run, then konta install.')
   declarePasses(program)
   declareReads(program)
   declareSteering(program)
   for (const command of program.commands)
     command
-      .option('--config <file>', 'the settings', '/etc/konta/config.yaml')
-      .option('--data <dir>', 'where releases and the state are', '/var/lib/konta')
+      .option('--config <file>', 'configuration file', '/etc/konta/config.yaml')
+      .option('--data <dir>', 'directory for releases and state', '/var/lib/konta')
       .exitOverride()
   return program.exitOverride()
 }
@@ -61,11 +63,11 @@ interface RunOptions extends Common {
 function declarePasses(program: Command): void {
   program
     .command('run')
-    .summary('one pass: bring every application to what the repository says')
-    .argument('[apps...]', 'only these')
-    .option('--dry-run', 'only say what would be done; exit 1 when there is something')
-    .option('--prune', 'remove applications although most of them are gone at once')
-    .option('--json', 'answer as JSON')
+    .summary('sync every application with the repository once')
+    .argument('[apps...]', 'sync only these applications')
+    .option('--dry-run', 'print the planned actions; exit with code 1 if there are any')
+    .option('--prune', 'remove applications even if most of them disappeared from the repository at once')
+    .option('--json', 'print the result as JSON')
     .action(async (only: readonly string[], options: RunOptions) => {
       const { dryRun = false, prune = false, json = false } = options
       const { notRead, ...report } = await passOnce(options, { only, dryRun, prune })
@@ -74,12 +76,12 @@ function declarePasses(program: Command): void {
       else out(sentenceOf(report, dryRun))
       if (dryRun && report.steps.some(isSomething)) throw new ExitWith(1)
       if (report.failed.length > 0)
-        throw new KonorError('KONOR_APPS_FAILED', `${report.failed.join(', ')}: not as the repository says`)
+        throw new KonorError('KONOR_APPS_FAILED', `failed to sync ${report.failed.join(', ')}`)
     })
   program
     .command('watch')
-    .summary('stay, and follow the repository; SIGHUP reads the settings anew')
-    .option('--listen <host:port>', 'for webhooks (POST /hooks/git) and metrics (GET /metrics)')
+    .summary('sync continuously; SIGHUP reloads the configuration')
+    .option('--listen <host:port>', 'address for webhooks (POST /hooks/git) and metrics (GET /metrics)')
     .action(async (options: Common & { readonly listen?: string }) => {
       const reloads = new SignalledReloads()
       const ended = new AbortController()
@@ -100,62 +102,64 @@ function declarePasses(program: Command): void {
     })
   program
     .command('install')
-    .summary('write the unit by which systemd runs `konta watch`')
-    .option('--unit <file>', 'where; - prints it', '/etc/systemd/system/konta.service')
+    .summary('write a systemd unit that runs `konta watch`')
+    .option(
+      '--unit <file>',
+      'unit file to write, or - for standard output',
+      '/etc/systemd/system/konta.service',
+    )
     .action(async ({ config, data, unit }: Common & { readonly unit: string }) => {
       await refuseSecretsOfShell(config, process.env)
       if (unit === '-') return out(unitOf(config, data))
       await writeFile(unit, unitOf(config, data))
-      return note(
-        `${unit} is written; start it with: systemctl daemon-reload && systemctl enable --now konta`,
-      )
+      return note(`wrote ${unit}; start it with: systemctl daemon-reload && systemctl enable --now konta`)
     })
 }
 
 const statusColumns: readonly Column<AppReport>[] = [
   { title: 'APP', cell: ({ name }) => name },
   { title: 'STATE', cell: ({ state }) => state },
-  { title: 'RUNS', cell: ({ applied }) => applied?.slice(0, 12) },
+  { title: 'CURRENT', cell: ({ applied }) => applied?.slice(0, 12) },
   { title: 'SERVICES', cell: ({ services }) => services.map(one => `${one.name}:${one.health}`).join(' ') },
-  { title: 'WHY', cell: ({ reason }) => reason },
+  { title: 'REASON', cell: ({ reason }) => reason },
 ]
 
 const historyColumns: readonly Column<HistoryEntry>[] = [
-  { title: 'WHEN', cell: ({ at }) => at },
+  { title: 'TIME', cell: ({ at }) => at },
   { title: 'COMMIT', cell: ({ commit }) => commit.slice(0, 12) },
   { title: 'OUTCOME', cell: ({ outcome }) => outcome },
-  { title: 'BECAUSE OF', cell: ({ why }) => why },
-  { title: 'WHY', cell: ({ detail }) => detail },
+  { title: 'TRIGGER', cell: ({ why }) => why },
+  { title: 'DETAIL', cell: ({ detail }) => detail },
 ]
 
 function declareReads(program: Command): void {
   program
     .command('status')
-    .summary('what runs, and what is in the way of the rest')
-    .option('--json', 'answer as JSON')
+    .summary('show the status of each application')
+    .option('--json', 'print the status as JSON')
     .action(async ({ config, data, json }: Common & { readonly json?: boolean }) => {
       const status = await readStatus(data, await readSettings(config, process.env))
       if (json === true) return out(`${JSON.stringify(status, null, 2)}\n`)
       out(renderTable(status.apps, statusColumns, false))
       for (const { repository, since, reason } of status.troubles)
-        note(`${repository === '' ? 'the repository' : repository} is not followed since ${since}: ${reason}`)
+        note(`${repository === '' ? 'repository' : repository} not followed since ${since}: ${reason}`)
       return note(
-        `commit ${status.commit?.slice(0, 12) ?? 'none yet'}, looked at ${status.checkedAt ?? 'never'}`,
+        `commit ${status.commit?.slice(0, 12) ?? 'none yet'}, last polled ${status.checkedAt ?? 'never'}`,
       )
     })
   program
     .command('history')
-    .summary('what an application ran, and could go back to')
-    .argument('<app>')
+    .summary('list the releases of an application')
+    .argument('<app>', 'application name')
     .action(async (app: string, { data }: Common) => {
       const found = (await readState(data)).apps[app]
-      if (found === undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `there is no application ${app}`)
+      if (found === undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `application ${app} not found`)
       out(renderTable(found.history, historyColumns, false))
     })
   program
     .command('diff')
-    .summary('what the repository changes in an application; exit 1 when it is something')
-    .argument('<app>')
+    .summary('show the pending changes to an application; exit with code 1 if there are any')
+    .argument('<app>', 'application name')
     .action(async (app: string, { config, data }: Common) => {
       const before = (await readState(data)).apps
       const known = before[app]
@@ -166,7 +170,7 @@ function declareReads(program: Command): void {
         const wanted = looked.apps.find(({ name }) => name === app)
         const [notRead] = looked.unread.values()
         if (wanted === undefined && notRead !== undefined) throw notRead
-        if (wanted === undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `there is no application ${app}`)
+        if (wanted === undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `application ${app} not found`)
         const difference = await wanted.source.difference(
           (known?.pin ?? known?.good)?.content,
           wanted.content,
@@ -184,7 +188,7 @@ function declareSteering(program: Command): void {
     program
       .command(action)
       .summary(summary)
-      .argument('<app>')
+      .argument('<app>', 'application name')
       .action(async (app: string, options: Common & { readonly to?: string }) => {
         const { to } = options
         await steerApp(options.data, { app, action, ...(to === undefined ? {} : { to }) })
@@ -193,41 +197,38 @@ function declareSteering(program: Command): void {
         // A release that is here needs no repository.
         if (notRead !== undefined && action !== 'rollback' && action !== 'resume') throw notRead
         const { pin = null, pausedAt } = (await readState(options.data)).apps[app] ?? {}
-        if (pausedAt) return out(`${app} is paused: this is done with konta resume ${app}\n`)
+        if (pausedAt) return out(`${app} is paused; this takes effect after konta resume ${app}\n`)
         out(
           pin === null
             ? sentenceOf(report, false)
-            : `${app} stays at ${pin.commit.slice(0, 12)} until konta unpin ${app}\n`,
+            : `${app} is pinned to ${pin.commit.slice(0, 12)} until konta unpin ${app}\n`,
         )
         if (report.failed.includes(app))
           throw new KonorError('KONOR_APPS_FAILED', `${app} did not become healthy`)
         return undefined
       })
-  steer('rollback', 'go back to a release that was healthy, and stay there').option(
+  steer('rollback', 'roll back to a healthy release and pin it').option(
     '--to <commit>',
-    'the one before unless said: see `konta history APP`',
+    'release from `konta history APP` (default: the previous release)',
   )
-  steer('unpin', 'follow the repository again')
-  steer('retry', 'try content again that did not become healthy')
+  steer('unpin', 'resume deploying from the repository')
+  steer('retry', 'retry a release that did not become healthy')
   program
     .command('pause')
-    .summary('touch nothing of an application until it is resumed')
-    .argument('<app>')
+    .summary('stop syncing an application until it is resumed')
+    .argument('<app>', 'application name')
     .action(async (app: string, { data }: Common) => {
       await steerApp(data, { app, action: 'pause' })
       await takeAsked(data, PATIENCE_MS).catch(tellKept)
-      out(`${app} is left alone until konta resume ${app}\n`)
+      out(`${app} is paused until konta resume ${app}\n`)
     })
-  steer('resume', 'keep an application again that was paused')
+  steer('resume', 'resume syncing a paused application')
 }
 
 /** The command has been noted, although another pass goes on for longer than it waits. */
 function tellKept(thrown: unknown): never {
   if (!isKonorError(thrown, 'KONOR_APPS_BUSY')) throw thrown
-  throw new KonorError(
-    thrown.code,
-    `${thrown.message}: what you asked for is kept, and the next pass does it`,
-  )
+  throw new KonorError(thrown.code, `${thrown.message}: your request is queued for the next sync`)
 }
 
 async function passOnce(
@@ -267,7 +268,7 @@ function sentenceOf({ commit, steps, failed }: PassReport, isDry: boolean): stri
   const removed = steps.filter(step => step.do === 'remove' && !failed.includes(step.app)).length
   const all = steps.length - removed
   const well = all - failed.length
-  return `${commit.slice(0, 12)}: ${well} of ${all} applications are as they should be${removed === 0 ? '' : `, ${removed} removed`}\n`
+  return `${commit.slice(0, 12)}: ${well} of ${all} applications in sync${removed === 0 ? '' : `, ${removed} removed`}\n`
 }
 
 function addressOf(text: string): { readonly host: string; readonly port: number } {

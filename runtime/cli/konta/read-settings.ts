@@ -46,15 +46,15 @@ export type Environment = Readonly<Record<string, string | undefined>>
 export async function readSettings(file: string, env: Environment): Promise<KontaSettings> {
   const { parse } = await import('yaml')
   if (!existsSync(file))
-    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `there is no configuration at ${file}`, {
-      help: 'Write one: `docs/guides/konta/compose-apps.md` begins with it. Or name yours with `--config FILE`.',
+    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `configuration file ${file} not found`, {
+      help: 'Create it as described in `docs/guides/konta/compose-apps.md`, or specify another file with `--config FILE`.',
     })
   const text = readText(file, 'the configuration')
   let found: unknown
   try {
     found = parse(text)
   } catch (cause) {
-    throw invalid(file, [`it is not YAML: ${(cause as Error).message}`])
+    throw invalid(file, [`invalid YAML: ${(cause as Error).message}`])
   }
   const reading = new Reading()
   const root = reading.map(found, '', KNOWN.root)
@@ -63,7 +63,7 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
   const webhook = reading.map(root['webhook'] ?? {}, 'webhook', ['secret_file'])
   const logging = reading.map(root['logging'] ?? {}, 'logging', KNOWN.logging)
   if (!reading.flag(deploy, 'deploy', 'atomic'))
-    reading.problems.push('deploy.atomic: a release is always there whole or not at all; leave this out')
+    reading.problems.push('deploy.atomic: releases are always atomic; remove this setting')
   if ((root['version'] ?? 'v1') !== 'v1') reading.problems.push('version: expected v1')
   const several = repositoriesIn(root, reading)
   const settings = {
@@ -104,7 +104,7 @@ export async function reloadedSettings(
   onChanged: () => void,
 ): Promise<() => KontaSettings> {
   let settings = await readSettings(file, env)
-  reloads.add('the settings of applications', async () => {
+  reloads.add('the application settings', async () => {
     const before = settings
     settings = await readSettings(file, env)
     if (isDeepStrictEqual(settings, before)) return false
@@ -132,7 +132,7 @@ function repositoriesIn(root: Fields, reading: Reading): readonly (readonly [Fie
   if (several === undefined)
     return [[reading.map(root['repository'] ?? {}, 'repository', REPOSITORY), 'repository']]
   if (root['repository'] !== undefined)
-    reading.problems.push('repository: it stands beside repositories; put it into that list')
+    reading.problems.push('repository: cannot be combined with repositories; move it into that list')
   if (!Array.isArray(several) || several.length === 0) {
     reading.problems.push('repositories: expected a list')
     return []
@@ -146,12 +146,12 @@ function repositoriesIn(root: Fields, reading: Reading): readonly (readonly [Fie
 function repositoryIn(fields: Fields, place: string, reading: Reading, env: Environment): RepositorySettings {
   const { problems } = reading
   const { url, ...own } = withoutPassword(reading.text(fields, place, 'url'))
-  if (url === '') problems.push(`${place}.url: expected the address of a Git repository`)
+  if (url === '') problems.push(`${place}.url: expected a Git repository URL`)
   // What begins with a dash would be taken for an option by git.
-  if (url.startsWith('-')) problems.push(`${place}.url: it cannot begin with -`)
+  if (url.startsWith('-')) problems.push(`${place}.url: must not start with -`)
   const branch = reading.text(fields, place, 'branch', 'main')
   if (!/^[\w][\w./-]*$/.test(branch) || branch.includes('..'))
-    problems.push(`${place}.branch: expected the name of a branch`)
+    problems.push(`${place}.branch: expected a branch name`)
   const path = reading.text(fields, place, 'path').replace(/^[/.]+|\/+$/g, '')
   if (path.split('/').includes('..')) problems.push(`${place}.path: expected a folder in the repository`)
   const from = fields['commit_from']
@@ -161,7 +161,7 @@ function repositoryIn(fields: Fields, place: string, reading: Reading, env: Envi
     key: reading.text(entry, `${place}.commit_from`, 'key', 'commit'),
   }
   if (from !== undefined && commitFrom.group === '')
-    problems.push(`${place}.commit_from.group: expected the name of a group`)
+    problems.push(`${place}.commit_from.group: expected a group name`)
   // With several repositories each has its own: a token is for one host.
   const given = place === 'repository' ? env['KONTA_TOKEN'] : undefined
   const token =
@@ -204,7 +204,7 @@ function decoded(text: string): string {
 function refuseTwins(repositories: readonly RepositorySettings[], { problems }: Reading): void {
   const names = repositories.map(({ name }) => name)
   const twin = names.find((name, index) => names.indexOf(name) !== index)
-  if (twin !== undefined) problems.push(`repositories: two have the name ${twin}`)
+  if (twin !== undefined) problems.push(`repositories: duplicate name ${twin}`)
 }
 
 function hooksIn(hooks: Fields, { problems }: Reading): KontaSettings['hooks'] {
@@ -213,7 +213,7 @@ function hooksIn(hooks: Fields, { problems }: Reading): KontaSettings['hooks'] {
     const file = hooks[name]
     if (file === undefined) continue
     if (typeof file === 'string' && /^[\w][\w.-]*$/.test(file)) named[name] = file
-    else problems.push(`hooks.${name}: expected the name of a file in the folder hooks`)
+    else problems.push(`hooks.${name}: expected the name of a file in the hooks folder`)
   }
   return named
 }
@@ -240,13 +240,13 @@ function receiversIn(list: unknown, reading: Reading): readonly Receiver[] {
 
 function secretIn(fields: Fields, name: string): string | undefined {
   const file = fields[name]
-  return typeof file === 'string' ? readText(file, `the secret of ${name}`).trim() : undefined
+  return typeof file === 'string' ? readText(file, `the secret (${name})`).trim() : undefined
 }
 
 function invalid(file: string, problems: readonly string[]): KonorError {
   return new KonorError('KONOR_CLI_CONFIG_INVALID', `${file}: ${problems[0]}`, {
     errors: problems.map(message => ({ file, message })),
-    help: 'Nothing was changed. docs/guides/konta/compose-apps.md shows the settings.',
+    help: 'Nothing was changed. See docs/guides/konta/compose-apps.md for the settings.',
   })
 }
 
@@ -267,7 +267,7 @@ export class Reading {
     for (const name of Object.keys(value))
       if (!known.includes(name))
         this.problems.push(
-          `${place === '' ? '' : `${place}.`}${name}: unknown; known are ${known.join(', ')}`,
+          `${place === '' ? '' : `${place}.`}${name}: unknown setting; expected ${known.join(', ')}`,
         )
     return value as Fields
   }
@@ -275,7 +275,7 @@ export class Reading {
   text(fields: Fields, place: string, name: string, fallback = ''): string {
     const value = fields[name] ?? fallback
     if (typeof value === 'string') return value
-    this.problems.push(`${place}.${name}: expected a text`)
+    this.problems.push(`${place}.${name}: expected a string`)
     return fallback
   }
 
@@ -299,7 +299,9 @@ export class Reading {
     const value = fields[name] ?? fallback
     const ms = typeof value === 'number' ? value * 1_000 : parseDuration(String(value))
     if (ms !== undefined && ms >= 1_000 && ms <= DAY_MS) return ms
-    this.problems.push(`${place}.${name}: expected 1s to 1d, such as 90s, 2m or 1h30m; a number is seconds`)
+    this.problems.push(
+      `${place}.${name}: expected 1s to 1d, such as 90s, 2m or 1h30m; a plain number means seconds`,
+    )
     return durationMs(fallback)
   }
 }

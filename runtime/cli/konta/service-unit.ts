@@ -25,12 +25,12 @@ export async function refuseSecretsOfShell(config: string, env: Environment): Pr
     secret => secret.in(here) !== undefined && secret.in(there) === undefined,
   ).map(({ variable, setting }) => ({
     file: config,
-    message: `${variable} is in this shell alone: write it into a file, and name that file as ${setting}`,
+    message: `${variable} is set only in this shell: write its value to a file and set ${setting} to that file`,
   }))
   if (errors.length === 0) return
   throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${config}: ${errors[0]?.message}`, {
     errors,
-    help: 'No unit was written: the service would start without it.',
+    help: 'No unit was written, because the service would start without this secret.',
   })
 }
 

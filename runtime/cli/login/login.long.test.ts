@@ -37,7 +37,7 @@ test('a person signs in by a code, stays signed in under many commands at once, 
   const { provider, url, konor, file, letExpire } = await withProvider(t)
   t.regex((await konor('whoami', '--url', url)).err, /konor login/)
   const login = await konor('login', 'prod', '--url', url, '-v')
-  t.is(login.out, 'signed in as ana@example.com, of devs\n', login.err)
+  t.is(login.out, 'signed in as ana@example.com (teams: devs)\n', login.err)
   t.is(statSync(file()).mode & 0o777, 0o600)
 
   letExpire()
@@ -77,7 +77,7 @@ test('a sign-in takes the place of no key that a script uses', async t => {
   t.regex((await konor('whoami', '--context', 'prod')).out, /^person\//)
 
   await konor('context', 'set', 'ci', '--url', url, '--api-key-file', join(home, 'central', 'admin.key'))
-  t.regex((await konor('login', 'ci')).err, /the context ci has a key file/)
+  t.regex((await konor('login', 'ci')).err, /context ci has a key file/)
   t.regex((await konor('whoami', '--context', 'ci')).out, /^key\//)
 })
 

@@ -85,12 +85,12 @@ export class SavedLogin {
   async #renew(old: Login): Promise<string> {
     const { provider, refreshToken } = old
     try {
-      if (refreshToken === undefined) throw this.#ended('the provider gave nothing to renew it with')
+      if (refreshToken === undefined) throw this.#ended('the provider issued no refresh token')
       const { TerminalSignIn } = await import('../../identity/terminal-sign-in.ts')
       const tokens = await (await TerminalSignIn.discover(provider, nodeClock)).refresh(refreshToken)
       if (tokens.token === undefined) {
         this.#write({ ...old, refreshToken: undefined })
-        throw this.#ended('the provider renews no ID tokens')
+        throw this.#ended('the provider does not refresh ID tokens')
       }
       this.#write(
         loginOf(old.url, provider, { ...tokens, refreshToken: tokens.refreshToken ?? refreshToken }),
@@ -103,12 +103,12 @@ export class SavedLogin {
   }
 
   #ended(why: string): KonorError {
-    return new KonorError('KONOR_CLI_LOGIN', `your sign-in at ${this.#url} has ended: ${why}`)
+    return new KonorError('KONOR_CLI_LOGIN', `your session for ${this.#url} has expired: ${why}`)
   }
 
   #read(): Login {
     const login = this.#parsed()
-    if (login === undefined) throw this.#ended(`${this.#file} is gone or damaged`)
+    if (login === undefined) throw this.#ended(`${this.#file} is missing or damaged`)
     return login
   }
 
@@ -144,6 +144,9 @@ export class SavedLogin {
         await release()
       }
     }
-    throw new KonorError('KONOR_CLI_TIMED_OUT', `another konor is renewing your sign-in at ${this.#url}`)
+    throw new KonorError(
+      'KONOR_CLI_TIMED_OUT',
+      `another konor process is refreshing your session for ${this.#url}`,
+    )
   }
 }

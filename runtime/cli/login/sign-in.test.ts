@@ -72,7 +72,7 @@ test('Keycloak: a user without offline access signs in without that scope', asyn
   const { terminal } = await providerWith(t, { refusesOffline: true })
   const [first, second]: [string[], string[]] = [[], []]
   t.truthy((await byDevice(terminal, first)).token)
-  t.regex(first[1] ?? '', /refused offline access/)
+  t.regex(first[1] ?? '', /denied offline access/)
   t.truthy((await byDevice(terminal, second, { offlineAccess: false })).token)
   t.is(second.length, 1)
 })

@@ -33,7 +33,7 @@ export async function signIn(terminal: TerminalClient, options: SignInOptions): 
   } catch (thrown) {
     if (!provider.asksOfflineAccess || !OFFLINE_REFUSALS.includes(oauthErrorOf(thrown))) throw thrown
     options.say(
-      'the provider refused offline access: sign in again without it (--no-offline-access skips this step)',
+      'the provider denied offline access: sign in again without it (--no-offline-access skips this step)',
     )
     return signIn(terminal, { ...options, offlineAccess: false })
   }
@@ -47,7 +47,7 @@ async function signInOnce(
   const { way = provider.hasDeviceFlow && !hasBrowser() ? 'device' : 'browser', say } = options
   const { host } = new URL(terminal.issuer)
   if (way === 'device' && !provider.hasDeviceFlow)
-    throw new KonorError('KONOR_CLI_USAGE', `${host} has no device flow: use --browser`)
+    throw new KonorError('KONOR_CLI_USAGE', `${host} does not support the device flow: use --browser`)
   const signal = AbortSignal.timeout(options.timeoutMs)
   try {
     if (way === 'browser') return await byBrowser(provider, options, signal)
@@ -56,7 +56,7 @@ async function signInOnce(
     return await finish(signal)
   } catch (thrown) {
     if (!signal.aborted) throw thrown
-    throw new KonorError('KONOR_CLI_TIMED_OUT', `nobody signed in at ${host} in time`)
+    throw new KonorError('KONOR_CLI_TIMED_OUT', `timed out waiting for sign-in at ${host}`)
   }
 }
 
@@ -67,7 +67,7 @@ async function byBrowser(
 ): Promise<Tokens> {
   const server = createServer()
   await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause: unknown) => {
-    throw new KonorError('KONOR_CLI_USAGE', `port ${port} is not free: give another --port`, { cause })
+    throw new KonorError('KONOR_CLI_USAGE', `cannot listen on port ${port}: choose another --port`, { cause })
   })
   try {
     const returnTo = `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`
@@ -86,16 +86,18 @@ async function byBrowser(
 /** The query of the request that belongs to this sign-in. Any page can call loopback, and such a call ends nothing. */
 function comingBack(server: Server, state: string, signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
-    signal.addEventListener('abort', () => reject(new Error('the time is over')))
+    signal.addEventListener('abort', () => reject(new Error('sign-in timed out')))
     server.on('request', (request, response) => {
       const url = URL.parse(request.url ?? '', 'http://127.0.0.1')
       const headers = { 'content-type': 'text/plain; charset=utf-8', 'cache-control': 'no-store' }
       if (url?.pathname !== '/callback' || url.searchParams.get('state') !== state)
-        return void response.writeHead(404, headers).end('This is not the sign-in that konor waits for.\n')
+        return void response
+          .writeHead(404, headers)
+          .end('This request does not match the pending konor sign-in.\n')
       response.once('close', () => resolve(url.search))
       response
         .writeHead(200, headers)
-        .end('You can close this page. The terminal says how the sign-in went.\n')
+        .end('You can close this page. Return to the terminal for the result.\n')
     })
   })
 }

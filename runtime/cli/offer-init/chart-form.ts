@@ -44,11 +44,11 @@ function notesOf({ secrets, unresolved, isCut }: ChartSchema): readonly string[]
   return [
     ...listed(
       secrets,
-      'These password fields are not in the form, because orders are stored in plain text. Use the',
+      'These password fields are not in the form, because inputs are stored in plain text. Use the',
       "chart's setting for an existing Secret, or add the field and pass a sealed output with --from:",
     ),
-    ...listed(unresolved, 'These fields take any value, because their $ref is remote or recursive:'),
-    ...(isCut ? ['The whole schema is too large for an offer. The deepest objects take any field.'] : []),
+    ...listed(unresolved, 'These fields accept any value, because their $ref is remote or recursive:'),
+    ...(isCut ? ['The full schema is too large for an offer. The deepest objects accept any field.'] : []),
   ]
 }
 

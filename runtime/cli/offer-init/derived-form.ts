@@ -41,7 +41,7 @@ export function readJsonFile(file: string): unknown {
 
 export function invalidFile(place: string, why: string): KonorError {
   return new KonorError('KONOR_CLI_FILE_UNREADABLE', `${place}: ${why}`, {
-    help: 'Correct that, and run the command again.',
+    help: 'Fix the file and run the command again.',
   })
 }
 

@@ -26,7 +26,7 @@ export async function initOffer(folder: string, givenName: string | undefined): 
   if (givenName !== undefined && !isName(givenName))
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      `--name: expected up to ${NAME_LENGTH_MAX} lower-case letters, digits, "-", "." and "_", as in postgres`,
+      `--name: expected up to ${NAME_LENGTH_MAX} lower-case letters, digits, "-", "." and "_", such as postgres`,
     )
   const [engine, { form: whole, about, notes }] = await derive(folder)
   const form = shrunk(whole)

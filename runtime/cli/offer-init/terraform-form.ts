@@ -44,7 +44,7 @@ export async function terraformForm(folder: string, names: readonly string[]): P
     if (isRequired) required.push(name)
   }
   const advice = [
-    'Sensitive and ephemeral variables are not in the form, because orders are stored in plain text.',
+    'Sensitive and ephemeral variables are not in the form, because inputs are stored in plain text.',
     "Set them in the runner's environment:",
   ]
   return {

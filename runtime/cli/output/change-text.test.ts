@@ -25,7 +25,7 @@ test('a change in one line: from, to, and what a typing mistake would look like'
     'greeting "hello you" → bye',
     'hook {"$secret":"vault://a#b"} → {"$secret":"vault://a#c"}',
     'same stays 1',
-    'password stays as it was, sealed',
+    'password unchanged (sealed)',
     'password sealed anew, its value stayed',
     'password changed, its value is sealed',
   ])
@@ -49,7 +49,7 @@ test('what looks like a secret is told without its value, and what stands beside
     'new key DB_PASSWORD',
     'DB_PASSWORD changed',
     'DB_PASSWORD removed',
-    'DB_PASSWORD stays as it was',
+    'DB_PASSWORD unchanged',
     'url changed',
     'db.host: a → b',
     'db.password changed',
@@ -75,7 +75,7 @@ test('what came from a file is told without its value', t => {
   t.deepEqual(lines, [
     'new key password',
     'password changed',
-    'password stays as it was',
+    'password unchanged',
     'pin changed (text became a number)',
     'password changed (text became a sealed value)',
   ])

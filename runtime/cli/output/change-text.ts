@@ -40,16 +40,16 @@ export function tellChange(change: ValueChange, options: TellOptions = {}): read
   const { paint = unpainted, context = 3 } = options
   const { key, before, after } = change
   if (before === undefined && after === undefined && change.resealed === undefined)
-    return [told(`${key} was not there`)]
+    return [told(`${key} was not set`)]
   const { parts, unshown } = diffValues(change, { ...BOUNDS, context })
-  if (parts.length === 0) return [told(`${key} stays ${sameText(change)}`)]
-  const more = unshown === 0 ? [] : [told(`… and ${unshown.toLocaleString('en')} more places in ${key}`)]
+  if (parts.length === 0) return [told(`${key} unchanged${sameText(change)}`)]
+  const more = unshown === 0 ? [] : [told(`… and ${unshown.toLocaleString('en')} more changes in ${key}`)]
   return [...parts.map(part => tellPart(part, key, paint)), ...more]
 }
 
 function sameText({ key, after, isHidden = looksSecret(key, after) }: ValueChange): string {
-  if (isSealed(after)) return 'as it was, sealed'
-  return isHidden ? 'as it was' : cutText(plainText(after), BOUNDS.lengthMax)
+  if (isSealed(after)) return ' (sealed)'
+  return isHidden ? '' : `: ${cutText(plainText(after), BOUNDS.lengthMax)}`
 }
 
 /** What happens to several keys at once. */
@@ -77,7 +77,7 @@ function tellPart({ path, op, before, after, note, text }: DiffPart, key: string
   const value = before ?? after ?? (text && `${(text.added + text.removed).toLocaleString('en')} lines`)
   if (op === 'added')
     return told(`new ${isWhole ? 'key ' : ''}${path}${value === undefined ? '' : `: ${value}`}`)
-  if (op === 'removed') return told(`${path} removed${value === undefined ? '' : `, it was ${value}`}`)
+  if (op === 'removed') return told(`${path} removed${value === undefined ? '' : ` (was ${value})`}`)
   if (text !== undefined) return told(`${path}: ${extentText(text)}`, textDiffLines(text, paint))
   if (before === undefined) return told(`${path} ${note}`)
   return told(`${path}${isWhole ? '' : ':'} ${before} → ${after}${note === undefined ? '' : ` (${note})`}`)
@@ -92,7 +92,7 @@ const STYLES = { removed: 'red', added: 'green' } as const
 
 /** The lines that differ, with what is around them, as `diff -u` has them. */
 export function textDiffLines({ hunks, unshown }: TextDiff, paint: Paint): readonly string[] {
-  const more = unshown === 0 ? [] : [`… and ${unshown.toLocaleString('en')} more lines that differ`]
+  const more = unshown === 0 ? [] : [`… and ${unshown.toLocaleString('en')} more changed lines`]
   return [
     ...hunks.flatMap(hunk => [paint('cyan', headOf(hunk)), ...hunk.lines.map(line => lineText(line, paint))]),
     ...more,

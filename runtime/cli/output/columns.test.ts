@@ -1,6 +1,7 @@
 import test from 'ava'
 import type { JobView } from '../../control/views.ts'
 import { jobColumns } from './columns.ts'
+import { renderTable } from './print.ts'
 
 test('the cell of a wide job names the group that failed, and counts what it leaves out', t => {
   const groups = Array.from({ length: 2_000 }, (_, at) => ({
@@ -9,4 +10,25 @@ test('the cell of a wide job names the group that failed, and counts what it lea
   }))
   const cell = jobColumns.find(({ title }) => title === 'GROUPS')?.cell({ groups } as unknown as JobView)
   t.regex(String(cell), /^g1500:rolled-back,(g\d+:committed,){19}\+1980$/)
+})
+
+const job = {
+  id: 'j1',
+  kind: 'apply',
+  state: 'succeeded',
+  groups: [{ group: 'edge', outcome: 'committed' }],
+  by: 'key/ana',
+  createdAt: '2020-01-01T00:00:00.000Z',
+} as unknown as JobView
+
+test('the job table shows the change, its author and its age', t => {
+  const table = renderTable([{ ...job, summary: '/edge: set rate-limit' }], jobColumns, false)
+  t.regex(table, /^ID +KIND +STATE +GROUPS +CHANGE +BY +AGE\n.* \/edge: set rate-limit +key\/ana +\d+y\w*\n$/)
+})
+
+test('a wide table shows timestamps, and a job without a summary shows its kind and group', t => {
+  t.regex(
+    renderTable([job], jobColumns, true),
+    / CREATED .*\n.* apply edge +key\/ana +2020-01-01T00:00:00\.000Z /,
+  )
 })

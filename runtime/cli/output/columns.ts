@@ -8,6 +8,7 @@ import type { AuditView, GroupOutcome, JobView, NodeView, StepView, TokenView } 
 import type { Column } from '../../kinds/column.ts'
 import { looksSecret } from '../../manifest/looks-secret.ts'
 import { isSealed } from '../../sealing/sealed-value.ts'
+import { displayName } from './display-name.ts'
 
 /** The columns of what is not declared: first its name, last its time. */
 
@@ -22,13 +23,13 @@ export const nodeColumns: readonly Column<NodeView>[] = [
   },
   { title: 'LABELS', cell: node => pairs(node.labels), wide: true },
   { title: 'PLATFORM', cell: ({ platform }) => platformText(platform), wide: true },
-  { title: 'SINCE', cell: node => node.since },
-  { title: 'BOUND', cell: ({ bound }) => bound && labelsText(bound) },
-  { title: 'REFUSED-NAME', cell: node => node.refusedName },
+  { title: 'SINCE', age: 'SINCE', cell: node => node.since },
+  { title: 'TOKEN-LABELS', cell: ({ bound }) => bound && labelsText(bound) },
+  { title: 'IGNORED-NAME', cell: node => node.refusedName, sparse: true },
 ]
 
 export const gossipMemberColumns: readonly Column<GossipMemberView>[] = [
-  { title: 'NODE', cell: ({ node }) => node ?? '(of no node)' },
+  { title: 'NODE', cell: ({ node }) => node ?? '(unknown)' },
   { title: 'STATUS', cell: ({ status }) => status },
   { title: 'ADDRESS', cell: ({ address }) => address },
   { title: 'RTT', cell: ({ roundTripMs }) => roundTripMs && `${roundTripMs.toFixed(1)} ms` },
@@ -37,11 +38,11 @@ export const gossipMemberColumns: readonly Column<GossipMemberView>[] = [
 
 export const centralColumns: readonly Column<CentralView>[] = [
   { title: 'NAME', cell: ({ name }) => name },
-  { title: 'ROLE', cell: ({ role }) => role },
+  { title: 'ROLE', cell: ({ role }) => displayName(role) },
   { title: 'EPOCH', cell: ({ epoch }) => epoch },
-  { title: 'BEHIND', cell: ({ behind }) => behind },
+  { title: 'LAG', cell: ({ behind }) => behind },
   { title: 'URL', cell: ({ url }) => url },
-  { title: 'SINCE', cell: ({ since }) => since },
+  { title: 'SINCE', age: 'SINCE', cell: ({ since }) => since },
 ]
 
 export const appColumns: readonly Column<AppView>[] = [
@@ -49,9 +50,9 @@ export const appColumns: readonly Column<AppView>[] = [
   { title: 'LIVENESS', cell: ({ liveness }) => liveness },
   { title: 'APP', cell: ({ name }) => name },
   { title: 'STATE', cell: ({ state }) => state },
-  { title: 'RUNS', cell: ({ applied }) => applied?.slice(0, 12) },
-  { title: 'WANTED', cell: ({ wanted }) => wanted?.slice(0, 12) },
-  { title: 'WHY', cell: ({ reason }) => reason },
+  { title: 'CURRENT', cell: ({ applied }) => applied?.slice(0, 12) },
+  { title: 'DESIRED', cell: ({ wanted }) => wanted?.slice(0, 12) },
+  { title: 'REASON', cell: ({ reason }) => reason },
   {
     title: 'SERVICES',
     cell: ({ services }) => services.map(one => `${one.name}:${one.health}`).join(' '),
@@ -65,10 +66,11 @@ export const jobColumns: readonly Column<JobView>[] = [
   { title: 'STATE', cell: job => job.state },
   { title: 'GROUPS', cell: job => outcomesText(job.groups) },
   { title: 'DEPLOYMENTS', cell: ({ deployments }) => deployments && outcomesText(deployments), sparse: true },
+  { title: 'CHANGE', cell: changeText },
+  { title: 'BY', cell: job => job.by },
+  { title: 'CREATED', age: 'AGE', cell: job => job.createdAt },
   { title: 'REASON', cell: job => job.reason, wide: true },
-  { title: 'BY', cell: job => job.by, wide: true },
   { title: 'TRACE', cell: job => job.traceId, wide: true },
-  { title: 'CREATED', cell: job => job.createdAt },
   { title: 'MESSAGE', cell: job => job.message, wide: true },
 ]
 
@@ -87,20 +89,20 @@ export const tokenColumns: readonly Column<TokenView>[] = [
   { title: 'STATE', cell: token => token.state },
   { title: 'USED', cell: token => `${token.used}/${token.uses}${token.ephemeral ? ' at a time' : ''}` },
   { title: 'BY', cell: token => token.by, wide: true },
-  { title: 'EXPIRES', cell: token => token.expiresAt },
-  { title: 'BINDS', cell: ({ binds }) => binds && labelsText(binds) },
+  { title: 'EXPIRES', age: 'EXPIRES', cell: token => token.expiresAt },
+  { title: 'LABELS', cell: ({ binds }) => binds && labelsText(binds) },
   { title: 'REASON', cell: token => token.reason, sparse: true },
 ]
 
 export const apiKeyColumns: readonly Column<ApiKeyView>[] = [
   { title: 'ID', cell: key => key.id },
   { title: 'STATE', cell: key => key.state },
-  { title: 'MAY', cell: key => (key.readOnly ? 'read' : 'everything') },
+  { title: 'ACCESS', cell: key => (key.readOnly ? 'read-only' : 'read-write') },
   { title: 'TEAMS', cell: key => key.teams.join(',') },
-  { title: 'PERSON', cell: key => key.person, wide: true },
+  { title: 'USER', cell: key => key.person, wide: true },
   { title: 'BY', cell: key => key.by, wide: true },
   { title: 'CREATED', cell: key => key.createdAt, wide: true },
-  { title: 'EXPIRES', cell: key => key.expiresAt ?? 'never' },
+  { title: 'EXPIRES', age: 'EXPIRES', cell: key => key.expiresAt ?? 'never' },
 ]
 
 export const actorColumns: readonly Column<ActorView | ActorDetailView>[] = [
@@ -108,7 +110,7 @@ export const actorColumns: readonly Column<ActorView | ActorDetailView>[] = [
   { title: 'STATE', cell: actor => actor.state },
   { title: 'MACHINE', cell: actor => explainKind(actor.machine) },
   { title: 'TIMERS', cell: ({ timers }) => (typeof timers === 'number' ? timers : timers.length) },
-  { title: 'CHANGED', cell: actor => actor.changedSeq },
+  { title: 'LAST-SEQ', cell: actor => actor.changedSeq },
 ]
 
 export const auditColumns: readonly Column<AuditView>[] = [
@@ -116,10 +118,10 @@ export const auditColumns: readonly Column<AuditView>[] = [
   { title: 'ACTOR', cell: record => record.actor },
   { title: 'ACTION', cell: record => record.action },
   { title: 'RESOURCE', cell: record => record.resource },
-  { title: 'OUTCOME', cell: record => record.outcome },
+  { title: 'OUTCOME', cell: record => displayName(record.outcome) },
   { title: 'CODE', cell: record => record.code, wide: true },
   { title: 'DETAIL', cell: record => JSON.stringify(record.detail), wide: true },
-  { title: 'AT', cell: record => record.at },
+  { title: 'TIME', age: 'AGE', cell: record => record.at },
   { title: 'MESSAGE', cell: record => record.message },
 ]
 
@@ -135,13 +137,23 @@ export const entryColumns: readonly Column<EntryRow>[] = [
   {
     title: 'VALUE',
     cell: ({ value, isCovered = false }) =>
-      isCovered ? 'covered' : isSealed(value) ? 'sealed' : JSON.stringify(value),
+      isCovered ? 'redacted' : isSealed(value) ? 'sealed' : JSON.stringify(value),
   },
 ]
 
 /** Entries for a terminal, where others may look on: what looks like a secret is covered. */
 export function coveredEntries(entries: readonly EntryRow[]): readonly EntryRow[] {
   return entries.map(entry => ({ ...entry, isCovered: looksSecret(entry.key, entry.value) }))
+}
+
+/** An older central returns no summary. Neither does the response to a write. */
+function changeText({ summary, kind, groups, deployments = [] }: JobView): string {
+  if (summary !== undefined) return summary
+  const [first = '', ...others] = [
+    ...groups.map(({ group }) => group),
+    ...deployments.map(({ path }) => path),
+  ]
+  return `${kind} ${first}${others.length === 0 ? '' : ` and ${others.length} more`}`.trimEnd()
 }
 
 function pairs(map: Readonly<Record<string, string>>): string {

@@ -19,11 +19,10 @@ import { visibleText } from '../../ports/printable-text.ts'
 export function previewText(preview: EnginePreview): string {
   const name = `deployment${preview.path}`
   if ('unplanned' in preview)
-    return block(`${name}: not planned, so what would change is not known`, [preview.unplanned])
-  const denied = block(`${name}: the order would fail at this plan`, preview.denied ?? [])
-  if (!mayChange(preview))
-    return `${name}: its engine would change no resource\n${notesText(preview)}${denied}`
-  return planText(`${name}: its engine would`, preview) + denied
+    return block(`${name}: no engine plan, so the changes are unknown`, [preview.unplanned])
+  const denied = block(`${name}: this plan would be denied`, preview.denied ?? [])
+  if (!mayChange(preview)) return `${name}: no resource changes\n${notesText(preview)}${denied}`
+  return planText(`${name}: the engine would`, preview) + denied
 }
 
 /** Whether a plan waits for a publisher. An apply that was aborted half way is `paused` too. */
@@ -37,11 +36,11 @@ export function troubleText(view: DeploymentView, plan: EnginePlanView | undefin
   return [
     block('Delivery', view.delivery === undefined ? [] : deliveryLines(view.delivery)),
     plan === undefined ? notesText(view) : newestPlanText(view, plan),
-    block('Errors of its engine', diagnostics.flatMap(diagnosticLines)),
-    block('Not known whether this happened', unknown.map(changeLine)),
-    block('Waits for', waitsFor === undefined ? [] : [waitsFor]),
+    block('Engine errors', diagnostics.flatMap(diagnosticLines)),
+    block('Changes with an unknown outcome', unknown.map(changeLine)),
+    block('Waiting for', waitsFor === undefined ? [] : [waitsFor]),
     block('Held', held === undefined ? [] : [held]),
-    block('Unlooked', view.unlooked === undefined ? [] : [view.unlooked]),
+    block('Drift check error', view.unlooked === undefined ? [] : [view.unlooked]),
     block('Overridden', (view.overridden ?? []).map(overriddenText)),
   ]
     .filter(part => part !== '')
@@ -54,16 +53,16 @@ function deliveryLines({ source, url, branch, folder, commit, argocd, unwatched 
     `repository: ${url} (source ${source}), branch ${branch}, folder ${folder}`,
     `commit: ${commit ?? 'none yet'}`,
     argocd &&
-      `Argo CD: ${argocd.application} was ${argocd.sync}${at} and ${argocd.health}, seen ${argocd.seenAt}`,
+      `Argo CD: ${argocd.application} was ${argocd.sync}${at} and ${argocd.health}, last seen ${argocd.seenAt}`,
     argocd?.message,
     unwatched,
   ].filter(line => line !== undefined)
 }
 
 function newestPlanText(view: DeploymentView, plan: EnginePlanView): string {
-  if (isAtGate(view)) return planText(`The plan at the gate, ${shortDigest(plan)}, would`, plan)
-  if (view.state === 'drifted') return planText('To put it right, its engine would', plan)
-  return block(`Newest plan: ${countsText(plan)}`, plan.changes.map(changeLine)) + notesText(plan)
+  if (isAtGate(view)) return planText(`Plan ${shortDigest(plan)} needs approval. It would`, plan)
+  if (view.state === 'drifted') return planText('To repair the drift, the engine would', plan)
+  return block(`Latest plan: ${countsText(plan)}`, plan.changes.map(changeLine)) + notesText(plan)
 }
 
 /** Enough of its digest for `konor rollout promote --plan`. */
@@ -80,7 +79,7 @@ function planText(title: string, plan: EnginePlanView): string {
   return (
     block(`${title} ${countsText(plan)}`, said) +
     notesText(plan) +
-    block('Would be lost', [...losses, ...(more > 0 ? [`and ${more} more`] : [])])
+    block('Destructive changes', [...losses, ...(more > 0 ? [`and ${more} more`] : [])])
   )
 }
 

@@ -9,19 +9,20 @@ import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../kinds/column.ts'
 import { nodeColumns } from './columns.ts'
 import { renderTable } from './print.ts'
+import { displayName } from './display-name.ts'
 
 /** Bars in one line of history. */
 const BARS_MAX = 60
 
 export const alertColumns: readonly Column<AlertView>[] = [
-  { title: 'KIND', cell: alert => alert.kind },
+  { title: 'KIND', cell: alert => displayName(alert.kind) },
   { title: 'SUBJECT', cell: alert => alert.subject },
   { title: 'SEVERITY', cell: alert => alert.severity },
   { title: 'STATE', cell: alert => alert.state },
   { title: 'SUMMARY', cell: alert => alert.summary },
   { title: 'UNDELIVERED', cell: alert => alert.deliveries.undelivered, wide: true },
   { title: 'CLEARED', cell: alert => alert.clearedAt, wide: true },
-  { title: 'RAISED', cell: alert => alert.raisedAt },
+  { title: 'RAISED', age: 'AGE', cell: alert => alert.raisedAt },
 ]
 
 /** A node in a list, with how it does where that is known. */
@@ -29,13 +30,13 @@ export type NodeRow = NodeView & { readonly health?: VitalsView | undefined }
 
 const HEALTH_COLUMNS: readonly Column<NodeRow>[] = [
   { title: 'HEALTH', cell: ({ health }) => health?.state },
-  { title: 'WHERE', cell: ({ health }) => health && whereText(health) },
+  { title: 'HOST-TYPE', cell: ({ health }) => health && whereText(health) },
   { title: 'RTT', cell: ({ health }) => msText(health?.roundTripMs ?? health?.centralRoundTripMs) },
   { title: 'LOSS', cell: ({ health }) => percentText(health?.loss) },
   { title: 'LAG', cell: ({ health }) => msText(health?.loopLagP99Ms) },
   { title: 'LOAD', cell: ({ health }) => health?.load1?.toFixed(2) },
   { title: 'RSS', cell: ({ health }) => mebibytesText(health?.rssBytes) },
-  { title: 'HEARD', cell: ({ health }) => health?.heardAt },
+  { title: 'LAST-SEEN', cell: ({ health }) => health?.heardAt },
 ]
 
 /** The wide columns of nodes: what they are, how they do, and last their time. */
@@ -52,16 +53,16 @@ export function renderNodeHealth(health: NodeHealthView, io: Pick<CliIo, 'paint'
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['liveness', health.liveness],
     ['version', health.version],
-    ['where', whereText(health) ?? 'unknown'],
-    ['heard', health.heardAt],
-    ['by gossip', health.heardByGossipAt],
-    ['by link', health.heardByLinkAt],
+    ['host type', whereText(health) ?? 'unknown'],
+    ['last seen', health.heardAt],
+    ['last seen by gossip', health.heardByGossipAt],
+    ['last seen by link', health.heardByLinkAt],
     ['round trip', msText(health.roundTripMs)],
-    ['from central', msText(health.centralRoundTripMs)],
-    ['loss', percentText(health.loss)],
+    ['round trip from central', msText(health.centralRoundTripMs)],
+    ['packet loss', percentText(health.loss)],
     ['loop lag', lagText(health)],
     ['load', health.load1?.toFixed(2)],
-    ['processor', percentText(health.cpuShare)],
+    ['CPU', percentText(health.cpuShare)],
     ['memory', mebibytesText(health.rssBytes)],
     ['processes', health.processes?.toString()],
   ]
@@ -85,21 +86,21 @@ function historyText({ history: { resolution, from, to, buckets } }: NodeHealthV
     ['loss', bucket => bucket.loss?.mean, percentText],
     ['loop lag', bucket => bucket.loopLagMs?.max, msText],
     ['load', bucket => bucket.load1?.mean, value => value?.toFixed(2)],
-    ['heard', bucket => bucket.heard, value => value?.toString()],
+    ['heartbeats', bucket => bucket.heard, value => value?.toString()],
   ]
   const rendered = lines.flatMap(([name, valueOf, textOf]) => {
     const values = shown.map(valueOf)
     const measured = values.filter(value => value !== undefined)
     if (measured.length === 0) return []
     const highest = textOf(Math.max(...measured)) ?? ''
-    return [`  ${name.padEnd(10)}   ${sparkline(values)}   at most ${highest}\n`]
+    return [`  ${name.padEnd(10)}   ${sparkline(values)}   max ${highest}\n`]
   })
-  return `\n${shown.length} stretches of ${resolution} to ${shown.at(-1)?.at}\n${rendered.join('')}`
+  return `\n${shown.length} buckets of ${resolution}, up to ${shown.at(-1)?.at}\n${rendered.join('')}`
 }
 
 function lagText({ loopLagP99Ms, loopLagMaxMs }: VitalsView): string | undefined {
   const worst = msText(loopLagMaxMs)
-  return loopLagP99Ms === undefined ? undefined : `${msText(loopLagP99Ms)} (at most ${worst})`
+  return loopLagP99Ms === undefined ? undefined : `${msText(loopLagP99Ms)} (max ${worst})`
 }
 
 /** `cloud/aws/docker`, as far as the agent could tell. */

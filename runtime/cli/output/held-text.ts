@@ -7,20 +7,20 @@ import type { Session } from '../session.ts'
 
 /** A held path in one line: what nodes go on with, what was declared, and what ends it. */
 export function heldText({ path, pinned, head, job }: HeldView): string {
-  const what = pinned === null ? `${path} stays out` : `${path} stays at version ${pinned}`
-  const end = job === undefined ? 'somebody changes or retries it' : `job ${job} rolls it out`
-  return `held: ${what}, its head is ${head}, until ${end}`
+  const what = job === undefined ? 'was rolled back' : `is queued in job ${job}`
+  const running = pinned === null ? 'without this path' : `version ${pinned}`
+  return `version ${head} of ${path} ${what}; nodes run ${running}`
 }
 
 const ENDS: Readonly<Partial<Record<WentBackView['outcome'], string>>> = {
-  'rolled-back': 'went back',
+  'rolled-back': 'was rolled back',
   aborted: 'was aborted',
 }
 
 /** What became of the newest change for a group that does not run it. */
 export function wentBackText({ job, outcome, revision, reason }: WentBackView): string {
   const what = revision === undefined ? `job ${job}` : `revision ${revision}`
-  return `the newest change, ${what}, ${ENDS[outcome] ?? outcome}${reason === undefined ? '' : `: ${reason}`}`
+  return `the latest change (${what}) ${ENDS[outcome] ?? outcome}${reason === undefined ? '' : `: ${reason}`}`
 }
 
 /** A set that was just applied, and that a group does not run. */
@@ -72,10 +72,10 @@ export function tellHeld({ io }: Pick<Session, 'io'>, held: readonly HeldBack[])
   for (const one of held) {
     const { group, path, head, job } = one
     if (job === undefined) {
-      io.note(`${path} is declared as version ${head}, but ${group} went back from it and ${runs(one)}`)
-      io.note(`  try it there again with: konor rollout retry ${group}`)
+      io.note(`${group}: ${heldText(one)}`)
+      io.note(`  retry the rollout with: konor rollout retry ${group}`)
       if (one.pinned !== null) io.note(`  or keep the running version with: konor rollout keep ${group}`)
-    } else io.note(`${path} is declared as version ${head} already: ${group} gets it with job ${job}`)
+    } else io.note(`${group}: version ${head} of ${path} is already queued in job ${job}`)
   }
 }
 
@@ -99,13 +99,9 @@ export async function refuseHeld(
   const [first] = held
   if (first === undefined) return
   const groups = [...new Set(held.map(({ group }) => group))]
-  const what = `${groups.join(', ')} ${groups.length === 1 ? 'does' : 'do'} not run what was applied`
+  const what = `${groups.join(', ')} ${groups.length === 1 ? 'does' : 'do'} not run the applied configuration`
   const errors = held.map(one => ({
-    message: `${one.group} went back from version ${one.head} of ${one.path} and ${runs(one)}; try it there again with: konor rollout retry ${one.group}`,
+    message: `${one.group}: ${heldText({ path: one.path, head: one.head, pinned: one.pinned })}. Retry with: konor rollout retry ${one.group}`,
   }))
   throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', what, { errors })
-}
-
-function runs({ pinned }: HeldView): string {
-  return pinned === null ? 'runs without it' : `still runs version ${pinned} of it`
 }

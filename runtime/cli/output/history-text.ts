@@ -13,8 +13,8 @@ interface Row extends ToldChange {
 
 const columns: readonly Column<Row>[] = [
   { title: 'VERSION', cell: ({ version }) => version.version },
-  { title: 'WHEN', cell: ({ version }) => version.at },
-  { title: 'WHO', cell: ({ version }) => version.by },
+  { title: 'TIME', age: 'AGE', cell: ({ version }) => version.at },
+  { title: 'BY', cell: ({ version }) => version.by },
   { title: 'CHANGE', cell: ({ line }) => line },
   { title: 'JOB', cell: ({ version }) => version.job },
   { title: 'OUTCOME', cell: ({ version }) => outcomeText(version) },
@@ -54,5 +54,5 @@ function outcomeText({ outcome }: HistoryView): string {
   if (groups.some(one => one.outcome === 'committed'))
     return ['committed', 'pending', 'rolled-back', 'aborted', 'failed'].flatMap(inGroups).join(', ')
   if (state !== 'succeeded') return reason === undefined ? state : `${state}: ${reason}`
-  return 'declared'
+  return 'stored'
 }

@@ -25,10 +25,10 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
   const lines = [
     `digest: ${digest}`,
     ...heads.map(({ path, version, digest: entries }) =>
-      entries === null ? `${path} is deleted` : `${path} becomes version ${version}`,
+      entries === null ? `${path} will be deleted` : `${path} becomes version ${version}`,
     ),
     ...documents.map(({ address, version, digest: spec }) =>
-      spec === null ? `${address} is deleted` : `${address} becomes version ${version}`,
+      spec === null ? `${address} will be deleted` : `${address} becomes version ${version}`,
     ),
     ...others.flatMap(({ address, changes }) =>
       isNew(changes)
@@ -37,7 +37,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
     ),
     ...groups.map(groupText),
     ...(diff === undefined ? [] : nodeMoveLines(diff)),
-    ...staying.map(group => `group/${group} stays as it is`),
+    ...staying.map(group => `group/${group} is unchanged`),
   ]
   return [...lines.map(line => `${line}\n`), ...(diff?.deployments ?? []).map(previewText)].join('')
 }
@@ -53,12 +53,12 @@ function isNew(changes: readonly EntryDiff[]): boolean {
 function groupText({ group, base, generation, policy, changes, held }: PlannedGroup): string {
   const counts = Object.entries(changes).filter(([, count]) => count > 0)
   const keys = counts.map(([what, count]) => `${count} ${what}`).join(', ')
-  const from = base === null ? 'begins with' : `goes from revision ${base.revision} to`
+  const from = base === null ? 'starts at' : `moves from revision ${base.revision} to`
   const back = held.map(({ path, pinned }) =>
-    pinned === null ? `${path} is held back` : `${path} is held at version ${pinned}`,
+    pinned === null ? `${path} is held and not included` : `${path} is held at version ${pinned}`,
   )
   return [
-    `group/${group} ${from} revision ${generation.revision} by ${policy.name}`,
+    `group/${group} ${from} revision ${generation.revision} with policy ${policy.name}`,
     keys === '' ? 'no key changes' : `keys: ${keys}`,
     ...back,
   ].join('; ')
@@ -76,7 +76,7 @@ export async function tellPlan(
   const moving = groups.filter(({ changes }) => changes.length > 0)
   // What a deployment gives out is known after its apply.
   if (moving.length + hidden.length + nodes.length === 0 && (!changed || deployments.length === 0))
-    io.note(changed ? 'no process gets another value' : 'nothing would change')
+    io.note(changed ? 'no values change for any process' : 'no changes')
   // Colours follow standard output, and this goes to standard error.
   const colours = io.watched ? { paint: io.paint } : {}
   // Groups that layer the same paths get the same, which one reads once.
@@ -86,11 +86,11 @@ export async function tellPlan(
     const first = told.get(values)
     told.set(values, first ?? group)
     const where = await nodesOf(client, group)
-    io.note(`${group}, ${where}: ${first === undefined ? '' : `the same as ${first}`}`.trimEnd())
+    io.note(`${group} (${where}): ${first === undefined ? '' : `same changes as ${first}`}`.trimEnd())
     if (first === undefined) for (const line of linesOf(tellChanges(changes, colours))) io.note(`  ${line}`)
   }
   for (const group of hidden)
-    io.note(`${group}, which layers paths that are kept from you: what changes is not shown`)
+    io.note(`${group}: changes not shown, because the group includes paths that you cannot read`)
 }
 
 async function nodesOf(client: Pick<Client, 'get'>, group: string): Promise<string> {
@@ -98,11 +98,9 @@ async function nodesOf(client: Pick<Client, 'get'>, group: string): Promise<stri
   try {
     const { items, next } = await client.get<Page<GroupNodeView>>(route, { limit: NODES_NAMED_MAX })
     const names = items.map(({ node, liveness }) => (liveness === 'alive' ? node : `${node} (${liveness})`))
-    return names.length === 0
-      ? 'which has no nodes yet'
-      : `on ${names.join(', ')}${next === null ? '' : ' and more'}`
+    return names.length === 0 ? 'no nodes yet' : `on ${names.join(', ')}${next === null ? '' : ' and more'}`
   } catch (error) {
-    if (error instanceof RemoteError && error.problem.status === 404) return 'which is new'
+    if (error instanceof RemoteError && error.problem.status === 404) return 'new group'
     throw error
   }
 }

@@ -2,6 +2,8 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../kinds/column.ts'
 import { visibleText } from '../../ports/printable-text.ts'
+import { nodeClock } from '../../ports/node/node-clock.ts'
+import { ageText } from './age.ts'
 
 export type OutputFormat = 'table' | 'wide' | 'json' | 'jsonl' | 'yaml' | 'name' | 'svg' | 'xstate'
 
@@ -64,7 +66,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
 }
 
 export function noDrawing(format: OutputFormat): KonorError {
-  return new KonorError('KONOR_CLI_USAGE', `this answer has no drawing: leave out -o ${format}`)
+  return new KonorError('KONOR_CLI_USAGE', `this command does not support -o ${format}`)
 }
 
 function enveloped(data: unknown): unknown {
@@ -85,6 +87,7 @@ export function renderTable<Row>(
   const shown = columns
     .filter(column => isWide || column.wide !== true)
     .filter(({ sparse, cell }) => sparse !== true || rows.some(row => cell(row) !== undefined))
+    .map(column => (isWide ? column : withAge(column)))
   const cells = rows.map(row => shown.map(column => cellText(column.cell(row))))
   const lines = [shown.map(({ title }) => title), ...cells]
   const widths = shown.map((_, index) => Math.max(...lines.map(line => line[index]?.length ?? 0)))
@@ -97,6 +100,12 @@ export function renderTable<Row>(
   return [heading, ...rows.flatMap((row, at) => [aligned[at] ?? '', ...below(row)])]
     .map(line => `${line}\n`)
     .join('')
+}
+
+function withAge<Row>(column: Column<Row>): Column<Row> {
+  if (column.age === undefined) return column
+  const nowMs = nodeClock.wallMs()
+  return { title: column.age, cell: row => ageText(String(column.cell(row) ?? ''), nowMs) }
 }
 
 function cellText(value: string | number | boolean | null | undefined): string {

@@ -92,7 +92,7 @@ test('of a long line each place that differs is shown, and of very much that dif
   const many = (word: string): string => Array.from({ length: 10_000 }, (_, at) => `${word} ${at}\n`).join('')
   const [head, ...others] = rendered(changed('many', many('old'), many('new')))
   t.is(head, '~many: 10,000 lines changed')
-  t.is(others.at(-1), '… and 19,000 more lines that differ')
+  t.is(others.at(-1), '… and 19,000 more changed lines')
 })
 
 test('of a sealed value nothing is shown, nor of what it was before or became', t => {
@@ -112,9 +112,19 @@ test('what a group gets as it is declared is not shown twice', t => {
     sets: [{ path: '/web', changes: [limit] }],
     groups: [{ group: 'shop', changes }],
   })
-  t.regex(renderDiff(diff(limit), io), /\ngroup\/shop \(effective\): one key changes as shown above\n$/)
+  t.regex(renderDiff(diff(limit), io), /\ngroup\/shop \(effective\): 1 key changes as shown above\n$/)
   t.regex(
     renderDiff(diff(limit, { ...region, from: '/late' }), io),
     /\n-region: eu\n\+region: us {2}# from \/late\n/,
   )
+})
+
+test('a group names the path whose value takes effect', t => {
+  const [base, prod] = [changed('db', 1, 2), changed('db', 3, 4)]
+  const sets = [
+    { path: '/base', changes: [base] },
+    { path: '/prod', changes: [prod] },
+  ]
+  const groups = [{ group: 'shop', changes: [{ ...prod, from: '/prod' }] }]
+  t.regex(renderDiff({ changed: true, sets, groups }, io), /as shown above\n {2}from \/prod: db\n$/)
 })

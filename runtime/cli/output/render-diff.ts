@@ -40,13 +40,13 @@ export function renderDiff(diff: DiffView, io: Io): string {
     ...nodeMoveLines(diff).map(line => `${line}\n`),
     ...diff.groups.map(({ group, changes }) => groupSection(group, changes, told, io)),
     ...(diff.hidden ?? []).map(
-      group => `group/${group} layers paths that are kept from you: what changes there is not shown\n`,
+      group => `group/${group}: changes not shown, because the group includes paths that you cannot read\n`,
     ),
   ].filter(part => part !== '')
   const { deployments = [] } = diff
   const plans = deployments.map(previewText).join('')
   if (parts.length > 0 || deployments.some(mayChange)) return parts.join('') + plans
-  return plans + (diff.changed ? 'only metadata differs\n' : 'nothing differs\n')
+  return plans + (diff.changed ? 'only metadata differs\n' : 'no changes\n')
 }
 
 /** Names that a sentence lists; JSON has all. */
@@ -59,8 +59,8 @@ export function nodeMoveLines({ nodes = [] }: DiffView): readonly string[] {
     return names.length === 0 ? [] : [`group/${group} ${what} ${count}: ${namesText(names)}`]
   }
   return nodes.flatMap(({ group, joining, leaving }) => [
-    ...line(group, joining, 'comes to'),
-    ...line(group, leaving, 'is taken at once from'),
+    ...line(group, joining, 'gains'),
+    ...line(group, leaving, 'immediately loses'),
   ])
 }
 
@@ -74,29 +74,32 @@ export function renderFleetDiff({ groups, look }: FleetDiffView, io: Io): string
   const parts = groups.map(({ group, policy, running, changes }) => {
     const title = `group/${group}`
     const sides = [
-      `${title}: revision ${running}, on its nodes`,
-      `${title}: this data, rolled out by the policy ${policy}`,
+      `${title}: revision ${running}, running on the nodes`,
+      `${title}: this central's data, to roll out with policy ${policy}`,
     ] as const
     if (changes === undefined)
-      return `${sides[0]}, differs from this data; no node has given its values yet\n`
+      return `${sides[0]}, differs from this central's data; no node has reported its values yet\n`
     return section({ title, sides, changes }, io)
   })
   if (look === undefined) return parts.join('')
   const listed = (names: readonly string[], what: string): string =>
     names.length === 0 ? '' : `${what}: ${namesText(names)}\n`
-  const told = `${look.told} of ${look.told + look.unheard.length + look.tooOld.length} nodes have told what they run`
+  const told = `${look.told} of ${look.told + look.unheard.length + look.tooOld.length} nodes have reported their revisions`
   return [
     ...parts,
     groups.length === 0 && look.told > 0
-      ? `${told}, and none has a revision that this data lacks\n`
+      ? `${told}, and none runs a revision that this central lacks\n`
       : `${told}\n`,
-    listed(look.unheard, 'not known, since agents come here only while they have no central'),
+    listed(look.unheard, 'not reported (agents connect here only while they cannot reach an active central)'),
+    listed(look.tooOld, 'not reported (these agents are too old, and may revert without a rollout)'),
     listed(
-      look.tooOld,
-      'not known, since their agents are too old to tell; they may go back without a rollout',
+      look.unknownNodes,
+      'nodes that joined after the backup (they keep their configuration and need a new token)',
     ),
-    listed(look.unknownNodes, 'nodes that joined later keep what they have, and need a new token'),
-    listed(look.unknownGroups, 'groups that nodes joined later stay as they are there, and need new tokens'),
+    listed(
+      look.unknownGroups,
+      'groups that nodes joined after the backup (they stay unchanged there and need new tokens)',
+    ),
   ].join('')
 }
 
@@ -107,8 +110,21 @@ function groupSection(group: string, all: readonly EntryDiff[], told: ReadonlySe
   const title = `group/${group} (effective)`
   const others = section({ title, changes, isBrief: true }, io)
   if (same === 0) return others
-  const keys = same === 1 ? 'one key changes' : `${same.toLocaleString('en')} keys change`
-  return `${others}${io.paint('bold', title)}: ${keys} as shown above\n`
+  const keys = same === 1 ? '1 key changes' : `${same.toLocaleString('en')} keys change`
+  const sources = sourceLines(all.filter(change => told.has(fingerprint(change))))
+  return `${others}${io.paint('bold', title)}: ${keys} as shown above\n${sources}`
+}
+
+/** Which path supplies each value, because several changed paths can have the same key. */
+function sourceLines(changes: readonly EntryDiff[]): string {
+  const keysByPath = new Map<string, string[]>()
+  for (const { key, from } of changes)
+    if (from !== undefined)
+      keysByPath
+        .set(from, keysByPath.get(from) ?? [])
+        .get(from)
+        ?.push(key)
+  return [...keysByPath].map(([path, keys]) => visibleText(`  from ${path}: ${namesText(keys)}\n`)).join('')
 }
 
 function fingerprint({ key, before, after }: EntryDiff): string {
@@ -127,7 +143,7 @@ function section(of: Section, io: Io): string {
 function changeLines(change: EntryDiff, { path, isBrief = false }: Section, io: Io): readonly string[] {
   const { key, from, op } = change
   const { parts, unshown } = diffValues(io.covered ? change : { ...change, isHidden: false }, BOUNDS)
-  const more = unshown === 0 ? [] : [`… and ${unshown.toLocaleString('en')} more places in ${key}`]
+  const more = unshown === 0 ? [] : [`… and ${unshown.toLocaleString('en')} more changes in ${key}`]
   const origin = from === undefined || from === path ? '' : `from ${from}`
   const lines = parts.map((part, at) => {
     const [first, ...others] = partLines(part, key, at === 0 ? origin : '', io.paint)

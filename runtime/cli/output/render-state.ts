@@ -14,14 +14,14 @@ export function renderState(summary: StateSummary, isWide: boolean): string {
   return [
     `state at ${seq}, timeline ${timeline}, epoch ${epoch}, journal time ${timeMs} ms\n`,
     `hash ${stateHash}\n`,
-    `verified ${checks.records} records from ${base}, and ${checks.stateHashes} state hashes of the chain\n`,
+    `verified ${checks.records} records from ${base}, and ${checks.stateHashes} state hashes\n`,
     unverified === undefined ? '' : `${unverified}\n`,
     section('Actors', summary.actors, ACTORS, isWide),
     section(`ConfigSets${cut(summary.heads, counts.heads)}`, summary.heads, HEADS, isWide),
     section(`Groups${cut(summary.groups, counts.groups)}`, summary.groups, GROUPS, isWide),
     section(`Locks held${cut(summary.locks, counts.locks)}`, summary.locks, LOCKS, isWide),
     section(`Timers${cut(summary.timers, counts.timers)}`, summary.timers, TIMERS, isWide),
-    section(`Effects that wait${cut(summary.outbox, counts.outbox)}`, summary.outbox, OUTBOX, isWide),
+    section(`Pending effects${cut(summary.outbox, counts.outbox)}`, summary.outbox, OUTBOX, isWide),
   ].join('')
 }
 
@@ -71,7 +71,7 @@ const LOCKS: readonly Column<StateSummary['locks'][number]>[] = [
 const TIMERS: readonly Column<StateSummary['timers'][number]>[] = [
   { title: 'ACTOR', cell: row => row.address },
   { title: 'TIMER', cell: row => row.id },
-  { title: 'IN', cell: row => seconds(row.inMs) },
+  { title: 'DUE-IN', cell: row => seconds(row.inMs) },
 ]
 const OUTBOX: readonly Column<StateSummary['outbox'][number]>[] = [
   { title: 'KIND', cell: row => row.kind },

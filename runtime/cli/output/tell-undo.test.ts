@@ -18,18 +18,18 @@ function after(...contents: readonly (string | number)[]) {
 
 test('an undo tells that another one takes it back, and the second one that it does', t => {
   t.is(after('a', 'b').next, undefined, 'the first one only goes back')
-  const further = 'brings back what revision 3 had; further back is: konor rollout undo web --to 1'
+  const further = 'revision 3. For an earlier revision, run: konor rollout undo web --to 1'
   const { next, now } = after('a', 'b', 'c', 2)
-  t.is(next, `revision 4 was an undo: undoing it ${further}`)
-  t.is(now, `revision 4 of web has what revision 2 had; another undo ${further}`)
+  t.is(next, `revision 4 was itself a rollback, so this undo restores ${further}`)
+  t.is(now, `revision 4 of web restores revision 2; another undo would restore ${further}`)
 })
 
 test('what was restored more than once is named by who had it first', t => {
   const { next, now } = after('a', 'b', 'c', 2, 3)
   t.is(next, undefined, 'from there an undo goes back')
-  t.is(now, 'revision 5 of web has what revision 3 had')
-  t.regex(after('a', 'b', 'c', 2, 3, 4).now, /what revision 2 had; .* revision 3 had; .* --to 1$/)
-  t.regex(after('a', 'b', 1).now, /nothing further back$/)
+  t.is(now, 'revision 5 of web restores revision 3')
+  t.regex(after('a', 'b', 'c', 2, 3, 4).now, /restores revision 2; .* revision 3\. .* --to 1$/)
+  t.regex(after('a', 'b', 1).now, /No earlier revision exists$/)
 })
 
 test('an undo does not depend on what can be told of it', async t => {

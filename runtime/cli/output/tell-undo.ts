@@ -41,15 +41,15 @@ export function undoneUndo(group: GroupView, revisions: readonly RevisionView[])
   const { committed, candidate } = group
   if (committed?.restores === undefined || candidate !== undefined) return undefined
   const next = nextUndo(group, revisions)
-  return next && `revision ${committed.revision} was an undo: undoing it brings back ${next}`
+  return next && `revision ${committed.revision} was itself a rollback, so this undo restores ${next}`
 }
 
 /** What a group has after an undo, and what another one would do where that is a surprise. */
 export function undone(group: GroupView, revisions: readonly RevisionView[]): string {
   const { name, committed } = group
-  const now = `revision ${committed?.revision} of ${name} has what revision ${originOf(committed, revisions)} had`
+  const now = `revision ${committed?.revision} of ${name} restores revision ${originOf(committed, revisions)}`
   const next = nextUndo(group, revisions)
-  return next === undefined ? now : `${now}; another undo brings back ${next}`
+  return next === undefined ? now : `${now}; another undo would restore ${next}`
 }
 
 /** What an undo brings back, where that is newer than what runs, and how to go further back. */
@@ -65,9 +65,9 @@ function nextUndo(
   )
   const further =
     older === undefined
-      ? 'there is nothing further back'
-      : `further back is: konor rollout undo ${name} --to ${older.revision}`
-  return `what revision ${then} had; ${further}`
+      ? 'No earlier revision exists'
+      : `For an earlier revision, run: konor rollout undo ${name} --to ${older.revision}`
+  return `revision ${then}. ${further}`
 }
 
 /** The revision that had this content first: an undo of an undo restores what was restored. */

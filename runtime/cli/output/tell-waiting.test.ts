@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { GroupNodeView, GroupView, JobView, StepView } from '../../control/views.ts'
-import { hintOf, timeOfDay, waitingText } from './tell-waiting.ts'
+import { awaitedNodes, hintOf } from './tell-waiting.ts'
 
 const AT = '2026-01-01T12:00:00.000Z'
 
@@ -40,29 +40,22 @@ const group = (phase: string): GroupView => ({
   counts: { nodes: 3, live: 2, has: 1, applied: 1, programs: 1 },
 })
 
-test('who is waited for is named, the living first, and until when', async t => {
+test('who is waited for is named, the living first', async t => {
   const said = async (phase: string, ...nodes: readonly GroupNodeView[]) => {
     const client = {
       get: async <Answer>() => ({ since: AT }) as Answer,
       list: async <Item>() => [...nodes] as Item[],
     }
-    return waitingText(client, group(phase))
+    return (await awaitedNodes(client, group(phase))).names
   }
-  const until = `until ${timeOfDay(AT)}`
   const away = node('n3', 'offline')
-  t.is(
-    await said('staging', node('n1', 'alive', 'staged'), node('n2', 'alive', 'staging'), away),
-    `waiting for n2 (staging), ${until}`,
-  )
-  t.is(
-    await said('staging', node('n1', 'alive', 'staged'), away),
-    `waiting for n3 (offline since ${timeOfDay(AT)}), ${until}`,
-  )
+  t.is(await said('staging', node('n1', 'alive', 'staged'), node('n2', 'alive', 'staging'), away), 'n2')
+  t.is(await said('staging', node('n1', 'alive', 'staged'), away), 'n3 (offline since 12:00:00 UTC)')
   t.is(
     await said('applying', ...['n1', 'n2', 'n3', 'n4', 'n5'].map(name => node(name, 'alive', 'activated'))),
-    `waiting for n1 (activated), n2 (activated), n3 (activated), 2 more, ${until}`,
+    'n1, n2, n3, 2 more',
   )
-  t.is(await said('applying', node('n1', 'alive', 'applied')), until)
+  t.is(await said('applying', node('n1', 'alive', 'applied')), '')
 })
 
 test('a paused job says how to go on with those of its groups that are paused', t => {
@@ -87,7 +80,7 @@ test('a paused job says how to go on with those of its groups that are paused', 
   })
   t.is(
     hintOf(job('running', 'paused')),
-    'go on with: konor rollout resume g1; or give up with: konor rollout abort g1',
+    'continue with: konor rollout resume g1; or roll back with: konor rollout abort g1',
   )
   t.is(hintOf(job('running', 'running')), '')
 })
@@ -98,6 +91,9 @@ test('a process that the rollout already names is not described a second time', 
   const client = { get: async <Answer>() => ({}) as Answer, list: async <Item>() => nodes as Item[] }
   const baking = group('rebaking')
   const rollout = { ...baking.rollout, waitsFor: 'shop on n3 restarted 7 times' }
-  t.regex(await waitingText(client, baking), /^waiting for n3 \(shop is gone\), until/)
-  t.regex(await waitingText(client, { ...baking, rollout } as GroupView), /^waiting for n3, until/)
+  t.regex((await awaitedNodes(client, baking)).names, /^n3 \(shop [a-z ]+\)$/)
+  t.deepEqual(await awaitedNodes(client, { ...baking, rollout } as GroupView), {
+    names: 'n3',
+    isRoutine: false,
+  })
 })

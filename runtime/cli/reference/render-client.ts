@@ -88,7 +88,7 @@ function parametersOf({ operationId, parameters = [], requestBody }: Operation):
     members.push({ name: 'body', type, isRequired: requestBody.required === true })
   }
   if (new Set(members.map(({ name }) => name)).size < members.length)
-    throw new Error(`${operationId} has two parameters of one name, which the client cannot tell apart`)
+    throw new Error(`${operationId} has two parameters with the same name`)
   return members
 }
 

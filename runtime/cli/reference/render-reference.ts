@@ -5,7 +5,7 @@ import { KINDS } from '../../kinds/kinds.ts'
 import { manifestSchema } from '../../manifest/manifest-schema.ts'
 import { releaseVersion } from '../program-version.ts'
 import { renderClient } from './render-client.ts'
-import { lessonOf } from '../verb.ts'
+import { capitalized, descriptionOf, lessonOf } from '../verb.ts'
 import { type Setting, type SettingSection, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
 import { errors } from '../../../actors/vocabulary/errors/index.ts'
@@ -36,16 +36,16 @@ export const REFERENCE_FOLDER = new URL('../../../../docs/reference/', import.me
 function renderCliReference(program: Command): string {
   const exits = Object.entries(EXIT_MEANINGS).map(([code, meaning]) => `| ${code} | ${meaning} |`)
   return [
-    '# `konor`: the command line',
-    'Generated from the verbs themselves; see `konor VERB --help`.',
-    'Answers go to standard output, everything else to standard error. With `-o json` standard output is JSON alone.',
-    '## Global flags',
+    '# CLI reference',
+    'This page is generated from the definitions of the `konor` commands. `konor COMMAND --help` prints the same information.',
+    'Results go to standard output. Notes, progress and errors go to standard error. With `-o json`, standard output contains only JSON. Tables show ages such as `3m`, and `-o wide` shows timestamps.',
+    '## Global options',
     optionsTable(program),
-    'Each is also a `KONOR_` variable and a key of `konor.yaml`: see [the configuration reference](config.md).',
+    'Each option is also a `KONOR_` environment variable, and most are keys in `konor.yaml`. See the [configuration reference](config.md).',
     '## Exit codes',
     ['| code | meaning |', '|---|---|', ...exits].join('\n'),
-    'What only shows something (`get`, `describe`, `job show`) ends with 0, whatever it shows. Whether a change is through ' +
-      'say `--wait`, `konor wait` and `konor rollout status`.',
+    'Read commands (`get`, `describe`, `job show`) exit with code 0 regardless of the state that they show. To check whether a change succeeded, ' +
+      'use `--wait`, `konor wait` or `konor rollout status`.',
     ...program.commands.flatMap(verb => sections(verb, 2)),
     '',
   ]
@@ -56,11 +56,11 @@ function renderCliReference(program: Command): string {
 
 function sections(command: Command, depth: number): string[] {
   const lesson = lessonOf(command)
-  const examples = lesson?.examples.map(([line, does]) => (does === '' ? line : `${line}   # ${does}`)) ?? []
+  const examples = lesson?.examples.map(([line, does]) => `# ${capitalized(does)}\n${line}`) ?? []
   const hasOptions = command.options.length > 0
   return [
     `${'#'.repeat(depth)} \`${usageOf(command)}\``,
-    command.description() || `${capital(command.summary())}.`,
+    descriptionOf(command),
     ...(command.registeredArguments.length > 0 ? [argumentsTable(command)] : []),
     ...(hasOptions ? [optionsTable(command)] : []),
     ...(examples.length > 0 ? [`\`\`\`sh\n${examples.join('\n')}\n\`\`\``] : []),
@@ -94,47 +94,47 @@ function optionsTable(command: Command): string {
 }
 
 function table(first: string, lines: readonly string[]): string {
-  return [`| ${first} | |`, '|---|---|', ...lines].join('\n')
+  return [`| ${first} | description |`, '|---|---|', ...lines].join('\n')
 }
 
 function row(name: string, text: string): string {
   return `| ${name.replaceAll('|', '\\|')} | ${text.replaceAll('|', '\\|')} |`
 }
 
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1)
-}
-
 const TITLES: Readonly<Record<SettingSection, string>> = {
-  client: 'All verbs',
-  up: '`konor up`: a central',
-  agent: '`konor agent`: the agent of a node',
+  client: 'All commands',
+  up: 'Central (`konor up`)',
+  agent: 'Agent (`konor agent`)',
 }
 
 /** The reference of every setting, from their one declaration. */
 function renderConfigReference(): string {
   const sections = (Object.keys(TITLES) as SettingSection[]).flatMap(section => {
     const settings = SETTINGS.filter(setting => setting.section === section)
-    const place = section === 'client' ? 'at the top' : `under \`${section}:\``
-    return [`## ${TITLES[section]}`, `In \`konor.yaml\` they stand ${place}.`, settingsTable(settings)]
+    const place = section === 'client' ? 'at the top level' : `under \`${section}:\``
+    return [
+      `## ${TITLES[section]}`,
+      `In \`konor.yaml\`, put these settings ${place}.`,
+      settingsTable(settings),
+    ]
   })
   return [
-    '# Configuration of the programs',
-    'Generated from the declaration of the settings.',
-    'A flag beats a variable, a variable beats `konor.yaml` (of the working directory, or named by `--config` or ' +
-      '`KONOR_CONFIG`), the file beats the value that holds otherwise. Unknown keys are refused. A list is repeated as ' +
-      'flag, separated by commas as variable, and a sequence in the file. A duration is written as `90s`, `1h30m` or ' +
-      '`7d`; a number alone is seconds.',
+    '# Configuration reference',
+    'This page is generated from the definitions of the settings.',
+    'The order of precedence is flag, environment variable, `konor.yaml`, default. `konor` reads `konor.yaml` from the working directory, ' +
+      'unless `--config` or `KONOR_CONFIG` specifies another file. It rejects unknown keys.',
+    'For a list, repeat the flag, separate the items with commas in the variable, or use a YAML sequence in the file. ' +
+      'Write a duration as `90s`, `1h30m` or `7d`. A plain number means seconds.',
     '```yaml\nurl: https://konor.example:7600\napi-key-file: ./admin.key\nup:\n  data: ./data\n  http: 127.0.0.1:7600\n' +
       'agent:\n  label: [zone=eu-1]\n```',
     ...sections,
     '## Contexts',
-    '`konor context set NAME --url URL --api-key-file FILE` saves an address and the place of its key in ' +
-      '`~/.config/konor/contexts.json` (mode 0600). A context that is named with `--context` or `KONOR_CONTEXT` beats ' +
-      'other variables and the file; the current one (`konor context use`) fills only what nothing else says.',
+    '`konor context set NAME --url URL --api-key-file FILE` saves a URL and the path of its API key file in ' +
+      '`~/.config/konor/contexts.json` (mode 0600). A context that you select with `--context` or `KONOR_CONTEXT` overrides ' +
+      'other variables and the file. The current context (`konor context use`) applies only to settings that have no other source.',
     '## Other variables',
-    '| variable | |\n|---|---|\n| `NO_COLOR` | no colours, when it is not empty |\n' +
-      '| `KONOR_FAULT_POINT`, `KONOR_FAULT_COUNT_FILE` | arm a named fault point: for tests that crash a program |\n',
+    '| variable | description |\n|---|---|\n| `NO_COLOR` | Disables colors when it is not empty. |\n' +
+      '| `KONOR_FAULT_POINT`, `KONOR_FAULT_COUNT_FILE` | Enable a named fault point, for crash tests. |\n',
   ]
     .join('\n\n')
     .trimEnd()
@@ -149,7 +149,11 @@ function settingsTable(settings: readonly Setting[]): string {
     const fallback = setting.fallback === undefined ? '' : `\`${setting.fallback}\``
     return `| ${flag} | \`${variableOf(setting)}\` | ${key} | ${setting.type} | ${fallback} | ${setting.help}${choices} |`
   })
-  return ['| flag | variable | key | type | otherwise | |', '|---|---|---|---|---|---|', ...rows].join('\n')
+  return [
+    '| flag | variable | key | type | default | description |',
+    '|---|---|---|---|---|---|',
+    ...rows,
+  ].join('\n')
 }
 
 /** The list of all error codes, from the error table. */
@@ -161,11 +165,11 @@ function renderErrorIndex(): string {
   })
   return `# Errors
 
-Generated from the error table. Every error has a stable code. REST answers it as a problem document (RFC 9457) with the
-status below; \`konor\` prints it on standard error and ends with the exit code. Retryable means that the same request may
+This page is generated from the error table. Every error has a stable code. The API returns a problem document (RFC 9457) with the
+HTTP status below. \`konor\` prints the error on standard error and exits with the exit code below. Retryable means that the same request may
 succeed later, unchanged.
 
-| code | status | exit | retryable | |
+| code | status | exit | retryable | description |
 |---|---|---|---|---|
 ${rows.join('\n')}
 `
@@ -180,8 +184,8 @@ interface Declared {
 function renderMetricsReference(): string {
   return `# Metrics
 
-Generated from the declaration of the metrics. A central serves them at \`GET /metrics\` in the Prometheus text format; like
-every route that tells of the cluster it needs an API key.
+This page is generated from the definitions of the metrics. Central serves them at \`GET /metrics\` in the Prometheus text format.
+The endpoint requires an API key.
 
 \`\`\`yaml
 scrape_configs:
@@ -193,9 +197,9 @@ scrape_configs:
 ${section('Counters', COUNTERS)}
 ${section('Gauges', GAUGES)}
 ${section('Histograms', HISTOGRAMS)}
-${section('Gauges of an agent', AGENT_GAUGES)}
-An agent serves them only with \`--metrics HOST:PORT\`, at \`GET /metrics\` and without a key. They name groups and programs and hold no
-value. What the agent does not know has no series.
+${section('Agent gauges', AGENT_GAUGES)}
+An agent serves these gauges at \`GET /metrics\` only if you start it with \`--metrics HOST:PORT\`. The endpoint requires no API key. The gauges contain
+group and process names, but no configuration values. The agent omits a series whose value is unknown.
 `
 }
 
@@ -204,5 +208,5 @@ function section(title: string, table: Readonly<Record<string, Declared>>): stri
     ([name, { help, labels }]) =>
       `| \`${name}\` | ${labels.map(label => `\`${label}\``).join(', ')} | ${help} |`,
   )
-  return `## ${title}\n\n| metric | labels | |\n|---|---|---|\n${rows.join('\n')}\n`
+  return `## ${title}\n\n| metric | labels | description |\n|---|---|---|\n${rows.join('\n')}\n`
 }

@@ -37,7 +37,7 @@ test('an error names the file of a token, and never a token that was given as a 
   const file = join(tempDir(t), 'token')
   writeFileSync(file, TOKEN.slice(0, 72))
   await t.throwsAsync(read(file), { message: message => message.startsWith(`the token in ${file} is cut`) })
-  const error = await t.throwsAsync(read(TOKEN), { message: /was given a token, not the name of a file/ })
+  const error = await t.throwsAsync(read(TOKEN), { message: /expects a file name but got a token/ })
   t.false(error.message.includes(TOKEN.slice(7, 30)))
 })
 
@@ -53,7 +53,7 @@ test('a token that was deleted is missed by an agent alone that never joined', a
     tokens => Promise.resolve(tokens),
   )
   t.deepEqual(started, [TOKEN])
-  t.regex(notes.join('\n'), /gone is not there/)
+  t.regex(notes.join('\n'), /gone not found/)
   const neverJoined = () => Promise.reject(new KonorError('KONOR_AGENT_NOT_JOINED', 'no token'))
   const refusal = { code: 'KONOR_CLI_FILE_UNREADABLE', message: new RegExp(gone) }
   await t.throwsAsync(

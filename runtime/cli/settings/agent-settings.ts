@@ -19,13 +19,13 @@ export async function withTokensOf<Started>(
   if (gone.some(holdsToken))
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      '--token-file was given a token, not the name of a file: write it into a file, or use --token',
+      '--token-file expects a file name but got a token: write the token to a file, or use --token',
     )
   const tokens = files.filter(file => !gone.includes(file)).map(tokenIn)
   try {
     const started = await start(tokens)
     for (const file of gone)
-      note(`${file} is not there; this agent goes on with the groups that it has joined`)
+      note(`token file ${file} not found; continuing with the groups that this agent already joined`)
     return started
   } catch (thrown) {
     if (isKonorError(thrown, 'KONOR_AGENT_NOT_JOINED')) gone.forEach(tokenIn)
@@ -38,8 +38,8 @@ function tokenIn(file: string): string {
   const lines = readText(file, 'the token').split(/\r\n?|\n/)
   const text = lines.filter(line => !line.trim().startsWith('#')).join('\n')
   if (text.trim() === '')
-    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} should hold the token, and is empty`, {
-      help: 'Write it there with `konor token create GROUP > FILE`, and look whether that command fails.',
+    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `token file ${file} is empty`, {
+      help: 'Run `konor token create GROUP > FILE` and check that the command succeeds.',
     })
   decodeToken(text, `the token in ${file}`)
   return text
@@ -57,7 +57,7 @@ export function socketAccess(settings: Pick<Settings, 'text'>): { mode?: number;
 
 function parseMode(text: string): number {
   if (/^(?:0o?)?[0-7]{3}$/.test(text)) return Number.parseInt(text.slice(-3), 8)
-  throw new KonorError('KONOR_CLI_USAGE', `--socket-mode ${text}: give three octal digits, as 0660`)
+  throw new KonorError('KONOR_CLI_USAGE', `--socket-mode ${text}: expected three octal digits, such as 0660`)
 }
 
 /** The ID of the Unix group that a flag names. Throws `KONOR_CLI_USAGE`. */
@@ -66,7 +66,7 @@ export function numberOfGroup(flag: string, group: string): number {
   const line = groupLines(group).find(one => one.startsWith(`${group}:`))
   const gid = Number(line?.split(':')[2] ?? Number.NaN)
   if (Number.isInteger(gid)) return gid
-  throw new KonorError('KONOR_CLI_USAGE', `--${flag} ${group}: this machine has no such group`)
+  throw new KonorError('KONOR_CLI_USAGE', `--${flag} ${group}: Unix group not found on this machine`)
 }
 
 /** getent also knows the groups of a directory service; the smallest containers have the file alone. */

@@ -30,7 +30,7 @@ export function tlsSettings(settings: Settings, reloads: Reloads): TlsFiles | un
   const [cert, key] = [settings.text('tls-cert'), settings.text('tls-key')]
   if (cert === undefined && key === undefined) return undefined
   if (cert === undefined || key === undefined)
-    throw new KonorError('KONOR_CLI_USAGE', '--tls-cert and --tls-key belong together')
+    throw new KonorError('KONOR_CLI_USAGE', '--tls-cert and --tls-key must be used together')
   const reread = (): TlsPair => readPair(cert, key)
   return { ...reread(), reread, reloads }
 }
@@ -41,11 +41,11 @@ function readPair(certFile: string, keyFile: string): TlsPair {
     createSecureContext(pair)
     // OpenSSL takes a key of another algorithm as that of a second certificate, and then fails every handshake.
     if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
-      throw new Error('the key is not that of the certificate')
+      throw new Error('the key does not match the certificate')
     return pair
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    const message = `--tls-cert ${certFile}, --tls-key ${keyFile}: not a pair in PEM: ${why}`
+    const message = `--tls-cert ${certFile}, --tls-key ${keyFile}: not a valid PEM certificate and key: ${why}`
     throw new KonorError('KONOR_CLI_USAGE', message, { cause })
   }
 }
@@ -81,7 +81,7 @@ export function identitySettings(settings: Settings, reloads: Reloads): OidcSett
   const cliSecretFile = settings.text('oidc-cli-client-secret-file')
   if ((issuer ?? clientId ?? cliClientId ?? cliSecretFile) === undefined) return undefined
   if (issuer === undefined || clientId === undefined)
-    throw new KonorError('KONOR_CLI_USAGE', '--oidc-issuer and --oidc-client-id belong together')
+    throw new KonorError('KONOR_CLI_USAGE', '--oidc-issuer and --oidc-client-id must be used together')
   const clientSecret = secretOf(settings, reloads)
   if (cliSecretFile !== undefined && (cliClientId ?? clientId) === clientId)
     throw new KonorError(
@@ -109,16 +109,14 @@ export function identitySettings(settings: Settings, reloads: Reloads): OidcSett
 function secretOf(settings: Settings, reloads: Reloads): (() => string) | undefined {
   const file = settings.text('oidc-client-secret-file')
   if (file !== undefined)
-    return reloadedSecret(reloads, 'the secret for the identity provider', () =>
-      readWord(file, 'the secret of the client'),
-    )
+    return reloadedSecret(reloads, 'the OIDC client secret', () => readWord(file, 'the OIDC client secret'))
   const secret = settings.text('oidc-client-secret')
   return secret === undefined ? undefined : () => secret
 }
 
 function cliSecretOf(file: string, confidential: (() => string) | undefined, reloads: Reloads): () => string {
-  return reloadedSecret(reloads, 'the secret of the client for terminals', () => {
-    const secret = readWord(file, 'the secret of the client for terminals')
+  return reloadedSecret(reloads, 'the OIDC CLI client secret', () => {
+    const secret = readWord(file, 'the OIDC CLI client secret')
     if (secret.length <= CLI_SECRET_LENGTH_MAX && secret !== confidential?.()) return secret
     throw new KonorError(
       'KONOR_CLI_USAGE',
@@ -131,7 +129,7 @@ function issuerOf(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url !== undefined && isSafeWay(url) && url.username === '' && url.search === '' && url.hash === '')
     return url
-  const expected = 'expected https://HOST[/PATH], or http on this machine'
+  const expected = 'expected https://HOST[/PATH], or http on loopback'
   throw new KonorError('KONOR_CLI_USAGE', `--oidc-issuer: ${expected}, got ${JSON.stringify(text)}`)
 }
 
@@ -149,9 +147,9 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
   if (file === undefined)
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      '--alert-webhook needs --alert-webhook-secret-file: receivers must be able to tell who speaks',
+      '--alert-webhook requires --alert-webhook-secret-file, so that receivers can verify the sender',
     )
-  const secrets = reloadedSecret(reloads, 'the secrets of webhooks', () =>
+  const secrets = reloadedSecret(reloads, 'the webhook secrets', () =>
     webhookSecrets(readText(file, 'the secret'), file),
   )
   return { retention, ...told, webhooks: { targets, secrets } }
@@ -161,9 +159,9 @@ function peopleSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsSet
   const file = settings.text('alert-receivers')
   if (file === undefined) return {}
   const readCa = (name: string): string =>
-    readText(resolve(dirname(file), name), 'the authority of a mail server')
-  const receivers = reloadedSecret(reloads, 'the receivers of alerts', () =>
-    parseReceivers(readText(file, 'the receivers of alerts'), file, readCa),
+    readText(resolve(dirname(file), name), "the mail server's CA certificate")
+  const receivers = reloadedSecret(reloads, 'the alert receivers', () =>
+    parseReceivers(readText(file, 'the alert receivers'), file, readCa),
   )
   const [label] = settings.text('label')?.split('=') ?? []
   const { url } = publicAddress(settings)
@@ -190,7 +188,7 @@ export function publicAddress(settings: Settings): { readonly url?: string; read
   if (own.includes(path))
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      `--public-url: central has an address ${path} of its own: choose another path`,
+      `--public-url: the path ${path} is reserved by central: choose another path`,
     )
   return { url: `${origin}${path}`, ...(path !== '' && { path }) }
 }
@@ -207,7 +205,7 @@ function noticeSettings(settings: Settings): NonNullable<AnalyticsSettings['noti
 function webhooksIn(urls: readonly string[]): readonly Webhook[] {
   const byId = new Map(urls.map(webhookOf).map(webhook => [webhook.id, webhook]))
   if (byId.size <= WEBHOOKS_MAX) return [...byId.values()]
-  throw new KonorError('KONOR_CLI_USAGE', `--alert-webhook: at most ${WEBHOOKS_MAX} of them`)
+  throw new KonorError('KONOR_CLI_USAGE', `--alert-webhook: expected at most ${WEBHOOKS_MAX} webhooks`)
 }
 
 /** What `konor up` allows the checks of policies to ask. One that cannot work is an error at the start. */
@@ -216,7 +214,7 @@ export function checkSettings(settings: Settings): CheckSettings {
   return {
     ...(prometheus === undefined ? {} : { prometheus: prometheusAddressOf(prometheus) }),
     probes: {
-      urls: byName(settings, 'check-url', 'an address such as https://HOST/health', webAddressOf),
+      urls: byName(settings, 'check-url', 'a URL such as https://HOST/health', webAddressOf),
       programs: byName(
         settings,
         'check-program',
@@ -242,7 +240,7 @@ function byName<Value>(
     const [, name = '', text = ''] = /^([^=]*)=(.*)$/s.exec(item) ?? []
     if (!new RegExp(PROBE_NAME_PATTERN).test(name))
       refuse(`: expected a name in lower case such as smoke, then = and ${expected}`)
-    if (named.has(name)) refuse(` ${name}: the name is given twice`)
+    if (named.has(name)) refuse(` ${name}: the name is specified twice`)
     named.set(name, read(text) ?? refuse(` ${name}: expected ${expected}`))
   }
   return named

@@ -20,11 +20,11 @@ export function readContexts(file: string): Contexts {
     const parsed = JSON.parse(readFileSync(file, 'utf8')) as Contexts
     if (typeof parsed.contexts === 'object' && parsed.contexts !== null) return parsed
   } catch (cause) {
-    throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} is not readable; correct or delete it`, {
+    throw new KonorError('KONOR_CLI_CONFIG_INVALID', `cannot read ${file}; fix or delete it`, {
       cause,
     })
   }
-  throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} holds no contexts; correct or delete it`)
+  throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} contains no contexts; fix or delete it`)
 }
 
 /** Writes the contexts whole, readable by their owner only. */
@@ -42,6 +42,6 @@ export function contextNamed(contexts: Contexts, name: string): Context {
   const known = Object.keys(contexts.contexts).sort().join(', ') || 'none'
   throw new KonorError(
     'KONOR_CLI_CONTEXT_UNKNOWN',
-    `there is no context ${JSON.stringify(name)}; known: ${known}`,
+    `context ${JSON.stringify(name)} not found; available contexts: ${known}`,
   )
 }

@@ -32,7 +32,7 @@ export function writableDataDir(told: string | undefined, environment: Environme
     accessSync(nearest, constants.W_OK | constants.X_OK)
     return folder
   } catch (cause) {
-    const message = `this user may not write to ${folder}: name a folder for the data with --data or KONOR_DATA`
+    const message = `cannot write to ${folder}: specify a writable data directory with --data or KONOR_DATA`
     throw new KonorError('KONOR_CLI_USAGE', message, { cause })
   }
 }

@@ -43,7 +43,7 @@ function byGroup(settings: Pick<Settings, 'list'>, flag: string, what: string): 
     const [, group = '', value] = /^([^=]+)=(.+)$/.exec(text) ?? []
     if (value === undefined || !isName(group))
       throw usage(`--${flag}: expected GROUP=${what}, got ${JSON.stringify(text)}`)
-    if (values.has(group)) throw usage(`--${flag}: group ${group} is given twice`)
+    if (values.has(group)) throw usage(`--${flag}: group ${group} is specified twice`)
     values.set(group, value)
   }
   return values

@@ -52,7 +52,7 @@ testWithOpenssl(
     }
 
     writeFileSync(at('konor.yaml'), 'up: { log-level: info, rate-limit: 7 }')
-    t.regex(await reload(central), /at the next start: rate-limit".*took up the settings of konor\.yaml"/s)
+    t.regex(await reload(central), /at the next start: rate-limit".*updated the settings in konor\.yaml"/s)
 
     const ring = readFileSync(at('values.keys'))
     execFileSync(openssl, ['genpkey', '-algorithm', 'ed25519', '-out', old.keyFile])
@@ -75,7 +75,7 @@ testWithOpenssl(
     writeFileSync(at('konor.yaml'), '')
     t.regex(
       await reload(central),
-      /took up the secrets of webhooks, the keys of sealed values, the certificate of REST"/,
+      /updated the webhook secrets, the keys of sealed values, the certificate of REST"/,
     )
     t.is(await shown(), 'renewed')
     t.is((await central.stop()).code, 0)
@@ -96,7 +96,7 @@ test('an agent takes up its log level at SIGHUP and goes on; `get nodes` shows i
   await agent.waitForOutput(/socket +\S+/)
 
   writeFileSync(join(home, 'konor.yaml'), 'agent: { log-level: info }')
-  t.regex(await reload(agent), /took up the settings/)
+  t.regex(await reload(agent), /updated the settings/)
   const version = (await konor('version')).replace('konor ', '').trim()
   await agent.waitUntil('central shows its version', async () =>
     (await konor('get', 'nodes')).includes(` ${version} `),

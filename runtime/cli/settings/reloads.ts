@@ -23,7 +23,7 @@ interface Running {
  */
 export function beginReloads(running: Running, reread: () => Promise<Settings>): void {
   const { section, file = DEFAULT_FILE, settings, logger, reloads } = running
-  reloads.add(`the settings of ${file}`, async () => {
+  reloads.add(`the settings in ${file}`, async () => {
     const now = await reread()
     const level = now.text('log-level') ?? 'info'
     const isNew = level !== logger.level
@@ -118,11 +118,11 @@ export class SignalledReloads implements Reloads {
         if (await reread()) taken.push(what)
       } catch (thrown) {
         refused.push(what)
-        tell(`cannot reload ${what}, and goes on with what it had: ${causeOf(thrown)}`, 'error')
+        tell(`cannot reload ${what}, keeping the previous values: ${causeOf(thrown)}`, 'error')
       }
     }
-    const news = taken.length === 0 ? 'nothing new' : taken.join(', ')
-    tell(`reloaded: took up ${news}${refused.length === 0 ? '' : `; refused ${refused.join(', ')}`}`, 'info')
+    const news = taken.length === 0 ? 'no changes' : `updated ${taken.join(', ')}`
+    tell(`reloaded: ${news}${refused.length === 0 ? '' : `; rejected ${refused.join(', ')}`}`, 'info')
   }
 }
 

@@ -86,7 +86,7 @@ function convert(setting: Setting, taken: Taken): Value {
   const { value } = taken
   switch (setting.type) {
     case 'text':
-      return expect(setting, taken, typeof value === 'string' && value !== '' ? value : undefined, 'text')
+      return expect(setting, taken, typeof value === 'string' && value !== '' ? value : undefined, 'a string')
     case 'choice':
       return expect(
         setting,
@@ -97,11 +97,11 @@ function convert(setting: Setting, taken: Taken): Value {
     case 'switch':
       return expect(setting, taken, SWITCHES.get(value), 'true or false')
     case 'count':
-      return expect(setting, taken, toCount(value), 'a whole number above 0')
+      return expect(setting, taken, toCount(value), 'a positive integer')
     case 'duration':
       return expect(setting, taken, toDurationMs(value), 'a duration such as 90s, 10m or 1h30m')
     case 'list':
-      return expect(setting, taken, toList(taken), 'a list of texts')
+      return expect(setting, taken, toList(taken), 'a list of strings')
   }
 }
 
@@ -154,7 +154,7 @@ export function declareSettings(command: Command, section: SettingSection): void
   for (const setting of SETTINGS) {
     if (setting.section !== section || setting.hasFlag === false) continue
     const choices = setting.choices === undefined ? '' : ` (${setting.choices.join(', ')})`
-    const fallback = setting.fallback === undefined ? '' : ` [${setting.fallback}]`
+    const fallback = setting.fallback === undefined ? '' : ` (default: ${setting.fallback})`
     const option = new Option(flagsOf(setting), `${setting.help}${choices}${fallback}`)
     if (setting.type === 'list')
       option.argParser((item: string, before: string[] | undefined) => [...(before ?? []), item])
@@ -210,7 +210,7 @@ async function parseFile(file: string): Promise<FileSettings> {
   } catch (cause) {
     if (cause instanceof KonorError) throw cause
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} is not YAML: ${why}`, { cause })
+    throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} is not valid YAML: ${why}`, { cause })
   }
 }
 
@@ -225,7 +225,7 @@ function assertKnown(map: FileSettings, section: string, file: string, pointer: 
   const allowed = section === 'client' ? [...known, ...SECTIONS] : known
   for (const key of Object.keys(map))
     if (!allowed.includes(key))
-      throw invalid(file, `${pointer}/${key}`, `unknown setting; known are ${allowed.sort().join(', ')}`)
+      throw invalid(file, `${pointer}/${key}`, `unknown setting; expected ${allowed.sort().join(', ')}`)
 }
 
 function invalid(file: string, pointer: string, message: string): KonorError {

@@ -32,8 +32,8 @@ export function traceSettings(
   const inFile =
     file === undefined
       ? () => ({})
-      : reloadedSecret(reloads, 'the headers for the collector', () =>
-          headersIn(file, pairsIn(file, readText(file, 'the headers for the collector').split('\n'))),
+      : reloadedSecret(reloads, 'the OTLP headers', () =>
+          headersIn(file, pairsIn(file, readText(file, 'the OTLP headers').split('\n'))),
         )
   const attributes = variables['OTEL_RESOURCE_ATTRIBUTES']
   const name = variables['OTEL_SERVICE_NAME']
@@ -56,7 +56,7 @@ function standardAddress(variables: Variables): WebAddress & { readonly given: P
       : `OTEL_EXPORTER_OTLP_${end}`
   if (variables[nameOf('PROTOCOL')] === 'grpc')
     throw usage(
-      `${nameOf('PROTOCOL')} is grpc, and central speaks OTLP over HTTP: give --otlp-endpoint http://HOST:4318`,
+      `${nameOf('PROTOCOL')} is grpc, but central supports only OTLP over HTTP: use --otlp-endpoint http://HOST:4318`,
     )
   const [name, headers] = [nameOf('ENDPOINT'), nameOf('HEADERS')]
   const text = variables[name]
@@ -68,7 +68,8 @@ function standardAddress(variables: Variables): WebAddress & { readonly given: P
 /** The text is in no error: it may hold a password. */
 function addressOf(source: string, text: string, isWhole = false): WebAddress {
   const address = webAddressOf(text)
-  if (address === undefined) throw usage(`${source}: expected http[s]://HOST:PORT, as http://collector:4318`)
+  if (address === undefined)
+    throw usage(`${source}: expected http[s]://HOST:PORT, such as http://collector:4318`)
   const { endpoint } = address
   if (!isWhole) endpoint.pathname = endpoint.pathname.replace(/(\/v1\/traces)?\/?$/, '/v1/traces')
   return address
@@ -91,7 +92,7 @@ function headersIn(source: string, given: Pairs): Pairs {
   if (pairs.some(([name]) => !/^[\w!#$%&'*+.^`|~-]+$/.test(name)))
     throw usage(`${source}: expected NAME=VALUE, where NAME is the name of an HTTP header`)
   if (pairs.some(([, value]) => !/^[\x20-\x7e]*$/.test(value)))
-    throw usage(`${source}: the value of a header may hold only visible ASCII and spaces`)
+    throw usage(`${source}: a header value may contain only visible ASCII characters and spaces`)
   return Object.fromEntries(pairs.map(([name, value]) => [name.toLowerCase(), value]))
 }
 

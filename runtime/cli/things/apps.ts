@@ -14,7 +14,7 @@ export function appRoute(name: string): string {
   const [node, app, more] = name.split('/')
   if (node && app && more === undefined)
     return `/api/v1/apps/${encodeURIComponent(node)}/${encodeURIComponent(app)}`
-  throw new KonorError('KONOR_CLI_USAGE', `expected NODE/APP, as konor get apps lists them; got ${name}`)
+  throw new KonorError('KONOR_CLI_USAGE', `expected NODE/APP as listed by konor get apps, got ${name}`)
 }
 
 const serviceColumns: readonly Column<AppView['services'][number]>[] = [

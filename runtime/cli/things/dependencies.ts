@@ -20,10 +20,12 @@ async function dependenciesOf(client: Client, path?: string): Promise<Printable>
   const text = (isWide: boolean): string =>
     [
       renderTable(nodes, columnsOf(view), isWide),
-      touches === undefined ? '' : block(`A change of the outputs of ${path}`, touchedLines(touches)),
+      touches === undefined
+        ? ''
+        : block(`Impact of a change to the outputs of ${path}`, touchedLines(touches)),
       path !== undefined || unconnected === 0
         ? ''
-        : `Not listed: ${unconnected} without a reference to or from them\n`,
+        : `Not listed: ${unconnected} with no dependencies or dependents\n`,
     ]
       .filter(part => part !== '')
       .join('\n')
@@ -47,10 +49,10 @@ function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>
     { title: 'STEP', cell: ({ step }) => step },
     { title: 'PATH', cell: ({ path }) => path },
     { title: 'STATE', cell: ({ state, held }) => (held ? `${state} (held)` : state) },
-    { title: 'USES', cell: ({ uses }) => uses },
-    { title: 'FOR', cell: node => node.for.join(','), wide: true },
+    { title: 'OFFER', cell: ({ uses }) => uses },
+    { title: 'GROUPS', cell: node => node.for.join(','), wide: true },
     {
-      title: 'NEEDS',
+      title: 'DEPENDS-ON',
       cell: ({ path, needsOthers }) =>
         [...(needs.get(path) ?? []), ...(needsOthers ? ['(not shared with you)'] : [])].join(',') ||
         undefined,
@@ -60,21 +62,21 @@ function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>
 
 function touchedLines({ deployments, groups, hasOthers }: Touched): readonly string[] {
   const lines = [
-    ...deployments.map(path => `may plan anew: ${path}`),
-    ...groups.map(group => `may reach the processes of: ${group}`),
-    ...(hasOthers ? ['may touch more, which you have no role to see'] : []),
+    ...deployments.map(path => `may be planned again: ${path}`),
+    ...groups.map(group => `may roll out to group: ${group}`),
+    ...(hasOthers ? ['may affect other resources that you cannot read'] : []),
   ]
-  return lines.length > 0 ? lines : ['touches no other deployment, and no group']
+  return lines.length > 0 ? lines : ['no other deployment or group is affected']
 }
 
 type Limit = QuotaView['limits'][number] & Pick<QuotaView, 'path'>
 
 const limitColumns: readonly Column<Limit>[] = [
   { title: 'NAMESPACE', cell: ({ path }) => path },
-  { title: 'OF', cell: ({ of }) => of },
+  { title: 'RESOURCE', cell: ({ of }) => of },
   { title: 'USED', cell: ({ used }) => used },
   { title: 'MAX', cell: ({ max }) => max },
-  { title: 'LEFT', cell: ({ used, max }) => Math.max(0, max - used) },
+  { title: 'REMAINING', cell: ({ used, max }) => Math.max(0, max - used) },
 ]
 
 /** How much namespaces allow, and how much of that is ordered; with a path, all quotas that hold there. */
@@ -83,7 +85,10 @@ export const quotas: Thing = {
   list: async client => quotasOf(await client.list<QuotaView>('/api/v1/quotas')),
   async one(client, path) {
     if (!isPath(path))
-      throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(path)}: expected a path, as in /shop/staging`)
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        `${JSON.stringify(path)}: expected a path such as /shop/staging`,
+      )
     const all = await client.list<QuotaView>('/api/v1/quotas')
     return quotasOf(all.filter(quota => `${path}/`.startsWith(`${quota.path}/`)))
   },

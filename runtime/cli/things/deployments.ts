@@ -10,7 +10,7 @@ import { listOf, renderTable, titledTable } from '../output/print.ts'
 import { type Thing, thing } from './thing.ts'
 
 /** A description has sentences below its row, not in it. */
-export const deploymentRowColumns = deployment.columns.filter(({ title }) => title !== 'WAITS FOR')
+export const deploymentRowColumns = deployment.columns.filter(({ title }) => title !== 'WAITING FOR')
 
 /** The newest plan of a deployment's engine, where there is one. */
 export async function enginePlanOf(
@@ -36,9 +36,9 @@ export const deployments: Thing = {
     const text = (isWide: boolean, isCovered: boolean): string =>
       [
         renderTable([view], deploymentRowColumns, isWide),
-        titledTable('Chosen', rowsOf(view.with), entryColumns, isWide),
+        titledTable('Inputs', rowsOf(view.with), entryColumns, isWide),
         titledTable('Outputs', isCovered ? coveredEntries(outputs) : outputs, entryColumns, isWide),
-        block('Order', orderLines(view)),
+        block('Details', orderLines(view)),
         troubleText(view, enginePlan),
       ]
         .filter(part => part !== '')
@@ -52,15 +52,15 @@ const USERS_NAMED_MAX = 10
 function orderLines(view: DeploymentView): readonly string[] {
   if (view.shared !== undefined)
     return [
-      'It is shared with one of your teams, which may refer to its outputs.',
-      ...view.shared.sealed.map(name => `${name} is a sensitive output, and is not shown.`),
+      'This deployment is shared with one of your teams, so that team can reference its outputs.',
+      ...view.shared.sealed.map(name => `${name} is a sensitive output and is not shown.`),
     ]
   const facts = {
     by: view.by,
     engine: view.engine,
-    for: view.for.join(', '),
-    share: view.share.join(', '),
-    needs: view.needs.join(', '),
+    groups: view.for.join(', '),
+    'shared with': view.share.join(', '),
+    'depends on': view.needs.join(', '),
     'used by':
       view.usedBy.length > USERS_NAMED_MAX
         ? `${view.usedBy.length} deployments (konor get dependencies ${view.path})`
@@ -72,10 +72,10 @@ function orderLines(view: DeploymentView): readonly string[] {
       .map(pair => pair.join('='))
       .join(', '),
     job: `${view.job} (konor job log ${view.job})`,
-    'job of its outputs': view.rollout,
-    'last seen as ordered': view.seenAt,
-    'last look for drift': view.lookedAt === view.seenAt ? undefined : view.lookedAt,
-    'next look for drift': view.nextLookAt,
+    'output rollout job': view.rollout,
+    'last seen in sync': view.seenAt,
+    'last drift check': view.lookedAt === view.seenAt ? undefined : view.lookedAt,
+    'next drift check': view.nextLookAt,
   }
   return Object.entries(facts).flatMap(([name, value]) => (value ? [`${name}: ${value}`] : []))
 }
@@ -85,17 +85,17 @@ const offerColumns: readonly Column<OfferView>[] = [
   {
     title: 'VERSION',
     cell: ({ version, fallback }) =>
-      fallback === undefined ? version : `${fallback} (${version} went back)`,
+      fallback === undefined ? version : `${fallback} (${version} was rolled back)`,
   },
   { title: 'OWNER', cell: ({ owner }) => owner },
   { title: 'ENGINES', cell: ({ engines }) => engines.join(','), wide: true },
-  { title: 'FOR', cell: offer => offer.for.join(','), wide: true },
+  { title: 'TEAMS', cell: offer => offer.for.join(','), wide: true },
 ]
 
 const catalogShape = {
   singular: 'catalog',
   plural: 'catalog',
-  columns: [...offerColumns, { title: 'ABOUT', cell: ({ about }: OfferView) => about.split('\n')[0] }],
+  columns: [...offerColumns, { title: 'DESCRIPTION', cell: ({ about }: OfferView) => about.split('\n')[0] }],
   nameOf: ({ name }: OfferView) => name,
 }
 
@@ -110,9 +110,9 @@ export const catalog: Thing = {
     const text = (isWide: boolean): string =>
       [
         renderTable([offer], offerColumns, isWide),
-        block('About', offer.about === '' ? [] : [offer.about.trimEnd()]),
-        titledTable('Form', fields, fieldColumns, isWide) || block('Form', ['it names no fields']),
-        block('Order it with', [words.join(' ')]),
+        block('Description', offer.about === '' ? [] : [offer.about.trimEnd()]),
+        titledTable('Form', fields, fieldColumns, isWide) || block('Form', ['no fields']),
+        block('Deploy it with', [words.join(' ')]),
       ]
         .filter(part => part !== '')
         .join('\n')

@@ -38,14 +38,14 @@ const nodeGroupColumns: readonly Column<NodeView['groups'][number]>[] = [
   { title: 'ACTIVE', cell: group => group.active },
   { title: 'STALE', cell: group => group.stale },
   { title: 'DIGEST', cell: group => group.digest, wide: true },
-  { title: 'VIA', cell: group => group.via },
+  { title: 'JOINED-VIA', cell: group => group.via },
 ]
 
 const labelColumns: readonly Column<ReturnType<typeof labelsOf>[number]>[] = [
   { title: 'LABEL', cell: ({ label }) => label },
   {
-    title: 'FROM',
-    cell: ({ isBound }) => (isBound ? 'a token: groups select by it' : 'the agent: selects no group'),
+    title: 'SOURCE',
+    cell: ({ isBound }) => (isBound ? 'join token (matched by selectors)' : 'agent (ignored by selectors)'),
   },
 ]
 
@@ -68,7 +68,7 @@ const nodes: Thing = {
       parts: [
         tableOf('Labels', labelsOf, labelColumns),
         tableOf('Groups', (node: NodeView) => node.groups, nodeGroupColumns),
-        tableOf('Programs', (node: NodeView) => node.processes ?? [], nodeProcessColumns),
+        tableOf('Processes', (node: NodeView) => node.processes ?? [], nodeProcessColumns),
       ],
     },
     ['get', 'describe', 'delete', 'wait'],
@@ -121,7 +121,10 @@ const alerts: Thing = {
     const found = (await client.list<AlertView>('/api/v1/alerts')).filter(alert => alert.id === id)
     const [alert] = found
     if (alert === undefined)
-      throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no alert ${id}: konor get alerts`)
+      throw new KonorError(
+        'KONOR_ENGINE_NOT_FOUND',
+        `alert ${id} not found; list alerts with: konor get alerts`,
+      )
     return { ...listOf(found, alertColumns, one => `alert/${one.id}`), data: alert }
   },
 }
@@ -153,7 +156,7 @@ export function thingNamed(name: string, things: readonly Thing[]): Thing {
   const expected = things.map(({ singular }) => singular).join(', ')
   throw new KonorError(
     'KONOR_CLI_USAGE',
-    `there is no kind ${JSON.stringify(name)} here; expected ${expected}`,
+    `this command does not support the kind ${JSON.stringify(name)}; expected ${expected}`,
   )
 }
 
@@ -192,7 +195,7 @@ const eventColumns: readonly Column<EventView>[] = [
   { title: 'ID', cell: event => event.id },
   { title: 'EVENT', cell: event => event.type },
   { title: 'DATA', cell: event => JSON.stringify(event.data) },
-  { title: 'AT', cell: event => event.at },
+  { title: 'TIME', age: 'AGE', cell: event => event.at },
 ]
 
 /** Entries that are listed at once; older ones are asked for by time. */

@@ -11,49 +11,51 @@ interface Options {
 export function declareAgentInstall(agent: Command): void {
   const install = agent
     .command('install')
-    .summary('make the agent a service of systemd, and join')
+    .summary('install the agent as a systemd service and join the cluster')
     .description(
-      'Makes the user konor-agent, keeps the token in /etc/konor/token, writes and starts the unit, and waits until the node has joined: 30s, or --timeout. Flags of konor agent go to the service; without any, those of the run before stay. It may be run again.',
+      'Install the agent as a systemd service and join the cluster. The command creates the user konor-agent, stores the token in /etc/konor/token, and starts the unit. It then waits 30s (or --timeout) for the node to join. Flags of konor agent are passed to the service. If you pass none, the service keeps its previous flags. You can safely run the command again.',
     )
-    .option('--dry-run', 'show the steps and files, and change nothing')
+    .option('--dry-run', 'print the steps and files without changing anything')
     .action(async ({ dryRun }: Options, command: Command) => {
       const { installAgent } = await import('../install/install-agent.ts')
       await installAgent(await openSession(command), await sectionSettings(command, 'agent'), dryRun === true)
     })
   teach(install, {
     examples: [
-      ['konor agent install --token TOKEN', 'as root: join this machine'],
-      ['konor agent install --token-file token --name n7 --dry-run', 'what it would do'],
-      ['konor agent install', 'after an upgrade: restart with this version'],
+      ['konor agent install --token TOKEN', 'Join this machine to the cluster (as root)'],
+      ['konor agent install --token-file token --name n7 --dry-run', 'Preview the installation'],
+      ['konor agent install', 'Restart the service with this version after an upgrade'],
     ],
     next: 'konor run --group GROUP -- COMMAND.',
   })
 
   const uninstall = agent
     .command('uninstall')
-    .summary('stop the service, and remove its unit and token')
-    .description('The program, its user and /etc/konor/konor.yaml stay; the data stays unless --purge.')
-    .option('--purge', 'also remove the data, with the key of the node: it then needs a new token')
-    .option('--dry-run', 'show the steps, and change nothing')
+    .summary('stop the service and remove its unit and token')
+    .description(
+      'Stop the service and remove its unit and token. The binary, the user and /etc/konor/konor.yaml remain. The data remains unless you pass --purge.',
+    )
+    .option('--purge', "also remove the data and the node's key, so the node needs a new token to rejoin")
+    .option('--dry-run', 'print the steps without changing anything')
     .action(async ({ purge, dryRun }: Options, command: Command) => {
       const { uninstallAgent } = await import('../install/install-agent.ts')
       await uninstallAgent(await openSession(command), purge === true, dryRun === true)
     })
   teach(uninstall, {
-    examples: [['konor agent uninstall --purge', 'as root: this machine is no node any more']],
-    next: 'konor node remove NAME where central is.',
+    examples: [['konor agent uninstall --purge', 'Remove the agent and its data (as root)']],
+    next: 'konor node remove NAME, on a machine that has an API key.',
   })
 
   const copy = agent
     .command('copy')
-    .summary('copy the single file, as into a volume that containers share')
-    .argument('<path>', 'the new file, or a folder for it')
+    .summary('copy the standalone binary, for example into a shared volume')
+    .argument('<path>', 'destination file or directory')
     .action(async (path: string, _options: object, command: Command) => {
       const { copyProgram } = await import('../install/install-agent.ts')
       copyProgram(await openSession(command), path)
     })
   teach(copy, {
-    examples: [['konor agent copy /shared/konor', 'in an init container, which needs no shell']],
-    next: '/shared/konor run --group GROUP -- COMMAND in the container of the program.',
+    examples: [['konor agent copy /shared/konor', 'Copy the binary in an init container that has no shell']],
+    next: '/shared/konor run --group GROUP -- COMMAND, in the application container.',
   })
 }

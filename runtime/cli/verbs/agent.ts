@@ -20,23 +20,23 @@ import { teach } from '../verb.ts'
 import { declareAgentInstall } from './agent-install.ts'
 
 const EXAMPLES = [
-  ['konor agent --token-file token', 'join with a token; later starts need none'],
-  ['konor agent --token-file token --name n7 --label zone=eu-1', 'with a name and a label'],
-  ['konor agent --socket-group www-data', 'for programs of the users in that group'],
+  ['konor agent --token-file token', 'Join with a token. Later starts need no token'],
+  ['konor agent --token-file token --name n7 --label zone=eu-1', 'Set the node name and a label'],
+  ['konor agent --socket-group www-data', 'Let the Unix group www-data use the socket'],
   [
     'konor agent --group-socket bank=/run/konor/bank.sock --group-socket-owner bank=bank-apps',
-    'serve the group bank only to the Unix group bank-apps',
+    'Serve the group bank only to the Unix group bank-apps',
   ],
-  ['konor agent --apps /etc/konta/config.yaml', 'and keep the applications from Git of this server'],
-  ['konor agent --engine terraform', 'and make the infrastructure that people order'],
+  ['konor agent --apps /etc/konta/config.yaml', 'Also deploy Docker Compose applications from Git'],
+  ['konor agent --engine terraform', 'Also act as a runner for Terraform deployments'],
 ] as const
 
 export function declareAgent(program: Command): void {
   const verb = program
     .command('agent')
-    .summary('run the agent of a node')
+    .summary('run the agent on a node')
     .description(
-      'Runs the agent of a node: it keeps what its groups committed and serves it to local processes. SIGHUP reads the log level and the file of --apps anew.',
+      'Run the agent on a node. The agent receives configuration from central, stores it, and serves it to local processes. SIGHUP reloads the log level and the --apps file.',
     )
     .action(async (_options: object, command: Command) => {
       const reloads = new SignalledReloads()
@@ -73,7 +73,7 @@ export function declareAgent(program: Command): void {
       const at = [undefined, 'fallback'].includes(settings.origin('socket'))
         ? ''
         : ` --socket ${agent.socketPath}`
-      session.io.note(`next: konor run --group GROUP${at} -- COMMAND, or the SDK`)
+      session.io.note(`next: konor run --group GROUP${at} -- COMMAND, or use an SDK`)
       const close = async (): Promise<void> => {
         await Promise.all([kept?.close(), runner?.stop()])
         await agent.stop()

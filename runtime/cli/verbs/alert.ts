@@ -6,17 +6,17 @@ import { teach } from '../verb.ts'
 
 /** `konor alert test`. */
 export function declareAlert(program: Command): void {
-  const alert = program.command('alert').summary('try the receivers of alerts')
+  const alert = program.command('alert').summary('test alert receivers')
   alert.description(
-    'Tries the receivers of alerts. Central is given them with --alert-receivers and --alert-webhook.',
+    'Test alert receivers. Configure receivers with konor up --alert-receivers and --alert-webhook.',
   )
-  const example = ['konor alert test', 'does every receiver hear central?'] as const
+  const example = ['konor alert test', 'Check that every receiver accepts notifications'] as const
   teach(alert, { examples: [example], next: 'konor get alerts.' })
   const test = alert
     .command('test')
-    .summary('send a test to each receiver, and tell what it answered')
+    .summary('send a test notification to each receiver')
     .description(
-      'Has the central that leads send one test to each receiver and webhook. PagerDuty gets a trigger and its resolve, which may page. Fails unless all took it.',
+      'Send a test notification from the leader to each receiver and webhook, and print the responses. PagerDuty gets a trigger and a resolve event, which can page the on-call engineer. The command fails unless every receiver accepts the test.',
     )
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
@@ -31,9 +31,13 @@ export function declareAlert(program: Command): void {
       })
       const failed = items.filter(({ taken }) => !taken).map(({ receiver }) => receiver)
       if (failed.length > 0)
-        throw new KonorError('KONOR_ANALYTICS_WEBHOOK', `the test was not taken by ${failed.join(', ')}`, {
-          help: 'Mend the file of --alert-receivers, send central SIGHUP, and try again. A test is not repeated.',
-        })
+        throw new KonorError(
+          'KONOR_ANALYTICS_WEBHOOK',
+          `the test notification failed for ${failed.join(', ')}`,
+          {
+            help: 'Fix the --alert-receivers file, send SIGHUP to central, and run the test again. Central does not retry a test.',
+          },
+        )
     })
   teach(test, { examples: [example], next: 'konor get alerts.' })
 }

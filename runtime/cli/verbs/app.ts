@@ -10,34 +10,32 @@ import { appRoute } from '../things/apps.ts'
 
 /** Steers applications from Git on the servers that keep them. */
 export function declareApp(program: Command): void {
-  const app = program.command('app').summary('steer an application from Git on its server')
-  app.description(
-    'Sends an application from Git back to an earlier release, lets it follow again, or tries anew.',
-  )
+  const app = program.command('app').summary('roll back, unpin or retry a Docker Compose application')
+  app.description('Roll back, unpin or retry a Docker Compose application that an agent deploys from Git.')
   teach(app, {
-    examples: [['konor app rollback vps0/web', 'back to the release before, until konor app unpin']],
+    examples: [['konor app rollback vps0/web', 'Run the previous release until konor app unpin']],
     next: 'konor get apps.',
   })
   const steer = (action: AppAction, summary: string, example: string): Command => {
     const verb = app
       .command(action)
       .summary(summary)
-      .argument('<node/app>', 'as konor get apps lists it')
+      .argument('<node/app>', 'application, as listed by konor get apps')
       .action(async (name: string, { to }: { readonly to?: string }, command: Command) => {
         const session = await openSession(command)
         const route = `${appRoute(name)}/${action}`
         const options = action === 'rollback' && to !== undefined ? { body: jsonBody({ to }) } : {}
         const view = await session.client().write<AppView>('POST', route, options)
         await session.print(oneOf(view, appColumns, `app/${name}`))
-        session.io.note(`its server does it now: konor describe app ${name}`)
+        session.io.note(`request sent to the node; check the result with: konor describe app ${name}`)
       })
     teach(verb, { examples: [[`konor app ${action} ${example}`, summary]], next: 'konor get apps.' })
     return verb
   }
-  steer('rollback', 'go back to a release that was healthy, and stay there', 'vps0/web').option(
+  steer('rollback', 'roll back to a healthy release and pin it', 'vps0/web').option(
     '--to <commit>',
-    'the release before unless given',
+    'release to restore (default: the previous release)',
   )
-  steer('unpin', 'follow the repository again', 'vps0/web')
-  steer('retry', 'try content again that did not become healthy', 'vps0/web')
+  steer('unpin', 'resume deploying from the repository', 'vps0/web')
+  steer('retry', 'retry a release that did not become healthy', 'vps0/web')
 }

@@ -24,21 +24,21 @@ interface ApplyOptions {
 export function declareApply(program: Command): void {
   const verb = program
     .command('apply')
-    .summary('declare manifests as one job')
+    .summary('apply manifests as one job')
     .description(
-      'Declares what the manifests hold, atomically, and rolls out what changed. The modules of an Offer are sent along.',
+      'Apply manifests atomically, as one job, and roll out the changes. The modules of an Offer are uploaded with it.',
     )
     .addOption(fileOption())
+    .option('--wait', 'wait for the job; exit with code 8 if it does not succeed or an applied path is held')
+    .option('--dry-run', 'validate and print the changes without applying them')
+    .option('--plan <digest>', 'apply only if the plan has this digest (see `konor plan`)')
     .option(
-      '--wait',
-      'follow the job to its end; exit 8 when it does not succeed, or groups hold back what was applied',
+      '--on-failure <mode>',
+      'keep | rollback-all: what happens to the other groups when one group fails',
     )
-    .option('--dry-run', 'only say what would change, or what would refuse it')
-    .option('--plan <digest>', 'refuse unless the compiled plan has this digest: see `konor plan`')
-    .option('--on-failure <what>', 'keep | rollback-all: what becomes of groups whose sibling failed')
     .option(
       '--supersede',
-      'take back what rolls out, and replace what waits to set the same keys, instead of waiting for both',
+      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
     )
     .action(async (options: ApplyOptions, command: Command) => {
       const session = await openSession(command)
@@ -51,7 +51,9 @@ export function declareApply(program: Command): void {
       }
       if (options.dryRun === true) {
         await dryRun(session, body, { ...query, dryRun: true })
-        return session.io.note('nothing was changed; apply exactly this with: konor apply -f … --plan DIGEST')
+        return session.io.note(
+          'dry run: nothing was changed. Apply this exact plan with: konor apply -f … --plan DIGEST',
+        )
       }
       const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
       tellWarnings(session.io, job)
@@ -63,9 +65,9 @@ export function declareApply(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor apply -f payments.yaml --wait', 'declare it and watch it roll'],
-      ['konor apply -f manifests/ --dry-run', 'say what a whole directory would change'],
-      ['cat group.yaml | konor apply -f -', 'from standard input'],
+      ['konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout'],
+      ['konor apply -f manifests/ --dry-run', 'Preview the changes in a directory'],
+      ['cat group.yaml | konor apply -f -', 'Apply from standard input'],
     ],
     next: 'konor rollout status GROUP, or konor get jobs.',
   })

@@ -34,12 +34,12 @@ interface DataOptions {
 export function declareBackup(program: Command): void {
   const backup = program
     .command('backup')
-    .summary('copy the journal of a central into one file')
+    .summary("back up central's journal to a file")
     .description(
-      'Copies the journal with its archives and blobs into FILE, verified before it appears, and the keys into FILE.keys. With - it writes one stream to standard output, which contains the journal and all keys, including values.keys. The central may run.',
+      "Back up central's journal, including its archives and blobs, to FILE, and its keys to FILE.keys. The backup is verified before FILE is created. With -, the command writes one stream to standard output that contains the journal and all keys, including values.keys. Central can keep running.",
     )
-    .argument('<file>', 'a file that does not exist yet, or - for standard output')
-    .option('--data <dir>', 'the data directory')
+    .argument('<file>', 'new backup file, or - for standard output')
+    .option('--data <dir>', 'data directory')
     .action(async (file: string, options: DataOptions, command: Command) => {
       const session = await openSession(command)
       const dataDir = dataDirOf(options)
@@ -50,14 +50,14 @@ export function declareBackup(program: Command): void {
       } catch (cause) {
         const { code } = cause as NodeJS.ErrnoException
         session.io.note(
-          `the backup is good, but central will not know of it: cannot write to ${dataDir} (${code})`,
+          `the backup succeeded, but central cannot record its time: cannot write to ${dataDir} (${code})`,
         )
       }
     })
   teach(backup, {
     examples: [
-      ['konor backup monday.backup --data DIR', 'before an upgrade'],
-      ['konor backup - > monday.backup', 'one stream with the keys, as from a container'],
+      ['konor backup monday.backup --data DIR', 'Back up before an upgrade'],
+      ['konor backup - > monday.backup', 'Stream the journal and keys, for example from a container'],
     ],
     next: 'konor journal verify FILE.',
   })
@@ -67,13 +67,13 @@ export function declareBackup(program: Command): void {
 function declareRestore(program: Command): void {
   const restore = program
     .command('restore')
-    .summary('make a data directory out of a backup')
+    .summary('restore a backup into a data directory')
     .description(
-      'Verifies the backup, then restores it as a new timeline. A central on it only looks: it answers reads, and takes no node and no write until it is told to take over.',
+      'Verify a backup and restore it as a new journal timeline. A central that starts on the restored data is in read-only recovery mode. It accepts no agents and no writes until a takeover.',
     )
-    .argument('[file]', 'a backup, or - for standard input; omit it with --take-over to use existing data')
-    .option('--data <dir>', 'the data directory to make: empty or absent')
-    .option('--take-over', 'let the next start on this data take the nodes')
+    .argument('[file]', 'backup file, or - for standard input; omit it with --take-over to use existing data')
+    .option('--data <dir>', 'data directory to create; it must be empty or not exist')
+    .option('--take-over', 'end recovery mode, so that central accepts agents and writes at its next start')
     .action(
       async (
         file: string | undefined,
@@ -84,28 +84,28 @@ function declareRestore(program: Command): void {
         const dataDir = dataDirOf(options)
         if (file !== undefined) await restoreInto(session, file, dataDir)
         else if (options.takeOver !== true)
-          throw new KonorError('KONOR_CLI_USAGE', 'name the backup: konor restore FILE')
+          throw new KonorError('KONOR_CLI_USAGE', 'missing backup file: run konor restore FILE')
         else if (!existsSync(journalPaths(dataDir).database))
           throw new KonorError(
             'KONOR_JOURNAL_MISSING',
-            `${dataDir} holds no journal: name the backup to restore there`,
+            `${dataDir} contains no journal: specify a backup file to restore`,
           )
         if (options.takeOver !== true)
           return session.io.note(
-            'konor up --data DIR starts a central that only looks; konor diff shows what taking over would change, and konor up --take-over does it',
+            'konor up --data DIR starts central in read-only recovery mode. Run konor diff to preview a takeover, then konor up --take-over to perform it',
           )
         const { writeTakeOver } = await import('../../central/history/arrival-file.ts')
         await writeTakeOver(dataDir)
         session.io.note(
-          'the next start takes the nodes over: stop every other central of this cluster, then konor up --data DIR',
+          'central takes over the nodes at its next start. Stop every other central of this cluster, then run konor up --data DIR',
         )
       },
     )
   teach(restore, {
     examples: [
-      ['konor restore monday.backup --data NEW-DIR', 'to look at it, also beside the central that lives'],
-      ['konor restore monday.backup --data NEW-DIR --take-over', 'the central is lost'],
-      ['konor restore - --data NEW-DIR < monday.backup', 'the stream that konor backup - wrote'],
+      ['konor restore monday.backup --data NEW-DIR', 'Inspect a backup. The active central can keep running'],
+      ['konor restore monday.backup --data NEW-DIR --take-over', 'Replace a lost central'],
+      ['konor restore - --data NEW-DIR < monday.backup', 'Restore a stream from konor backup -'],
     ],
     next: 'konor up --data NEW-DIR.',
   })
@@ -114,10 +114,10 @@ function declareRestore(program: Command): void {
 async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
   const keys = keysToBackUp(dataDir, keysOfBackup(file))
   await printReport(session, await copyJournal(dataDir, file))
-  session.io.note(`of the central in ${dataDir}`)
+  session.io.note(`backed up ${dataDir}`)
   if (keys.write() > 0)
     session.io.note(
-      `its keys are in ${keysOfBackup(file)}: store that file as a secret; sealed values need values.keys, too`,
+      `the keys are in ${keysOfBackup(file)}: store that file as a secret. To restore sealed values, also back up values.keys`,
     )
 }
 
@@ -166,7 +166,7 @@ async function copyJournal(dataDir: string, file: string): Promise<JournalReport
     if (!isKonorError(cause, 'KONOR_JOURNAL_MISSING')) throw cause
     throw new KonorError(cause.code, cause.message, {
       cause,
-      help: 'Name the data directory with `--data DIR`. If the journal is on NATS, run `konor journal copy nats://HOST:PORT DIR` first, then back up DIR.',
+      help: 'Specify the data directory with `--data DIR`. If the journal is on NATS, run `konor journal copy nats://HOST:PORT DIR` first, then back up DIR.',
     })
   }
 }
@@ -216,11 +216,14 @@ async function restoreFile(session: Session, file: string, keys: BackupKeys, dat
   const text = `restored to sequence ${head.seq}, now timeline ${head.timeline}\n`
   await session.print({ data: head, names: [`journal/${head.seq}`], text: () => text })
   if (!KEY_FILES.some(name => name in keys))
-    session.io.note('the backup has no keys: copy cluster.key and admin.key here before the central starts')
-  if (!(RING_FILE in keys)) session.io.note('sealed values need values.keys of the old data directory here')
-  session.io.note('what was acknowledged after the backup is gone')
+    session.io.note(
+      'the backup contains no keys: copy cluster.key and admin.key into the data directory before you start central',
+    )
+  if (!(RING_FILE in keys))
+    session.io.note('to decrypt sealed values, copy values.keys from the old data directory')
+  session.io.note('changes accepted after the backup are not in the restored data')
   session.io.note(
-    'API keys that were revoked or rotated since are good again: see konor key ls, and konor key rotate',
+    'API keys that were revoked or rotated after the backup are valid again: see konor key ls and konor key rotate',
   )
 }
 
@@ -252,7 +255,7 @@ export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
   if (isThere && found.length > 0 && readKeys(file).toString('utf8') !== text)
     throw new KonorError(
       'KONOR_JOURNAL_TARGET_EXISTS',
-      `${file} is there already, with other keys: they may belong to an older backup. Name a new file, or move it away`,
+      `${file} already exists with different keys, which may belong to an older backup. Use another file name, or move that file`,
     )
   return {
     write() {
@@ -272,8 +275,8 @@ function keysBeside(backup: string): BackupKeys {
   const file = keysOfBackup(backup)
   const keys = existsSync(file) ? parseKeys(readKeys(file)) : {}
   if (keys !== undefined) return keys
-  throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} does not hold the keys of a central`, {
-    help: '`konor backup` writes this file beside each backup. Copy it from there again.',
+  throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} does not contain central's keys`, {
+    help: '`konor backup` writes this file next to each backup. Copy the original file again.',
   })
 }
 

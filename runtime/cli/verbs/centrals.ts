@@ -12,8 +12,10 @@ import { teach } from '../verb.ts'
 export function declareCentrals(program: Command): void {
   const verb = program
     .command('centrals')
-    .summary('who leads, who follows, how far behind')
-    .description('Lists the centrals of this cluster, as the one that is asked has heard of them lately.')
+    .summary('list centrals with their role and replication lag')
+    .description(
+      'List the centrals that the contacted central has seen recently. LAG is the number of journal records that a central has not applied yet.',
+    )
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const data = await session.client().get<{ readonly items: readonly CentralView[] }>('/api/v1/centrals')
@@ -25,13 +27,13 @@ export function declareCentrals(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor centrals', 'of the central that you talk to'],
+      ['konor centrals', 'List the leader and the followers'],
       [
         'konor centrals -o json | jq -r ".items[] | select(.role==\\"leading\\") | .url"',
-        'where the leader is',
+        'Print the URL of the leader',
       ],
     ],
-    next: 'konor up --journal nats://HOST:PORT --cluster-key FILE, for another one.',
+    next: 'konor up --journal nats://HOST:PORT --cluster-key FILE adds a central.',
   })
   declareHandOver(verb)
   declareAnnounce(verb)
@@ -40,15 +42,15 @@ export function declareCentrals(program: Command): void {
 function declareAnnounce(centrals: Command): void {
   const verb = centrals
     .command('announce')
-    .summary('tell agents where central is about to move')
+    .summary("announce central's new address to agents before a move")
     .description(
-      'Agents keep these addresses across restarts, and look for central there and where it is now.',
+      "Announce central's new address to agents before a move. Agents store the address across restarts, and try both the new and the current address.",
     )
-    .argument('[address...]', 'where agents will reach the link, as HOST:PORT')
-    .option('--clear', 'announce nothing any more')
+    .argument('[address...]', 'new link address, as HOST:PORT')
+    .option('--clear', 'withdraw the announcement')
     .action(async (addresses: readonly string[], { clear }: { readonly clear?: true }, command: Command) => {
       if ((addresses.length === 0) !== (clear === true))
-        throw new KonorError('KONOR_CLI_USAGE', 'give either the new address as HOST:PORT, or --clear')
+        throw new KonorError('KONOR_CLI_USAGE', 'specify either the new address as HOST:PORT, or --clear')
       const session = await openSession(command)
       const body = jsonBody({ addresses })
       const data = await session.client().write<AnnouncedView>('POST', '/api/v1/centrals/announce', { body })
@@ -59,29 +61,26 @@ function declareAnnounce(centrals: Command): void {
       })
     })
   teach(verb, {
-    examples: [['konor centrals announce konor-new.example:7601', 'before central moves there']],
-    next: 'konor get nodes, once central runs at its new place.',
+    examples: [['konor centrals announce konor-new.example:7601', 'Prepare agents for a move']],
+    next: 'konor get nodes, after central starts at the new address.',
   })
 }
 
 function announcedText({ addresses, linked, unlinked }: AnnouncedView): string {
-  if (addresses.length === 0) return 'no address is announced any more\n'
-  const told = `${addresses.join(', ')} announced: ${linked} of ${linked + unlinked.length} nodes are linked, and hear of it within seconds\n`
+  if (addresses.length === 0) return 'announcement withdrawn\n'
+  const told = `announced ${addresses.join(', ')}: ${linked} of ${linked + unlinked.length} nodes are connected and receive it within seconds\n`
   if (unlinked.length === 0) return told
-  return `${told}not linked, and told only if they link before the move: ${namesText(unlinked)}\n`
+  return `${told}not connected (these nodes receive it only if they connect before the move): ${namesText(unlinked)}\n`
 }
 
 function declareHandOver(centrals: Command): void {
   const verb = centrals
     .command('hand-over')
-    .summary('give the lead to another central')
+    .summary('transfer leadership to another central')
     .description(
-      'The leader answers the writes that are under way, lets go, and follows. Ends when another central leads.',
+      'Transfer leadership to another central. The leader finishes its in-flight writes and becomes a follower. The command returns when the cluster has a new leader.',
     )
-    .argument(
-      '[name]',
-      'the central that is to lead, as `konor centrals` names it; any other one, unless given',
-    )
+    .argument('[name]', 'new leader, as listed by `konor centrals` (default: any follower)')
     .action(async (name: string | undefined, _options: object, command: Command) => {
       const session = await openSession(command)
       const body = jsonBody(name === undefined ? {} : { to: name.replace(/^central\//, '') })
@@ -92,19 +91,19 @@ function declareHandOver(centrals: Command): void {
         names: [`central/${leader}`],
         text: () =>
           from === leader
-            ? `${leader} leads already, epoch ${epoch}\n`
-            : `${leader} leads now, epoch ${epoch}; ${from} follows\n`,
+            ? `${leader} is already the leader, epoch ${epoch}\n`
+            : `${leader} is now the leader, epoch ${epoch}; ${from} is a follower\n`,
       })
     })
   teach(verb, {
     examples: [
-      ['konor centrals hand-over', "before work on the leader's machine"],
-      ['konor centrals hand-over konor-2:7600', 'to this one'],
+      ['konor centrals hand-over', "Prepare for maintenance on the leader's machine"],
+      ['konor centrals hand-over konor-2:7600', 'Choose the new leader'],
     ],
     next: 'konor centrals.',
   })
 }
 
 function unableLine({ name, unable }: CentralView): string {
-  return unable === undefined ? '' : `${name} cannot lead now: ${unable}\n`
+  return unable === undefined ? '' : `${name} cannot become the leader: ${unable}\n`
 }

@@ -8,21 +8,21 @@ import { teach } from '../verb.ts'
 export function declareClusterKey(program: Command): void {
   const verb = program
     .command('cluster-key')
-    .summary('make the key that several centrals share')
+    .summary('create the shared key for a high availability cluster')
     .description(
-      'Makes a new key for a cluster of several centrals. Who has it is a central of that cluster: copy it to each of their machines, and to nobody else.',
+      'Create the shared key for a high availability cluster. Anyone who has this key can act as a central of the cluster. Copy it only to the machines that run central.',
     )
-    .argument('[file]', 'where it goes, readable to its owner alone; standard output, unless given')
+    .argument('[file]', 'output file, readable only by its owner (default: standard output)')
     .action(async (file: string | undefined, _options: object, command: Command) => {
       const session = await openSession(command)
       const { newClusterKey } = await import('../../central/keys/cluster-keys.ts')
       const key = newClusterKey(nodeRandom)
       if (file === undefined) return void (await session.io.outWhenRead(key))
       await writeNew(file, key)
-      session.io.note(`wrote ${file}: copy it to the machine of each central`)
+      session.io.note(`wrote ${file}: copy it to each machine that runs central`)
     })
   teach(verb, {
-    examples: [['konor cluster-key cluster.key', 'once for a cluster']],
+    examples: [['konor cluster-key cluster.key', 'Create the key, once per cluster']],
     next: 'konor up --journal nats://HOST:PORT --cluster-key cluster.key.',
   })
 }
@@ -39,7 +39,9 @@ async function writeNew(file: string, key: string): Promise<void> {
     }
   } catch (cause) {
     const isThere = (cause as NodeJS.ErrnoException).code === 'EEXIST'
-    const why = isThere ? `${file} is there already: a key is never overwritten` : `cannot write ${file}`
+    const why = isThere
+      ? `${file} already exists, and a cluster key is never overwritten`
+      : `cannot write ${file}`
     throw new KonorError('KONOR_CLI_USAGE', why, { cause })
   }
 }

@@ -6,24 +6,21 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 export function declareCompletion(program: Command): void {
   const verb = program
     .command('completion')
-    .summary('completion for a shell')
-    .description('Prints a script that completes verbs and flags, made from the verbs that this program has.')
+    .summary('print a shell completion script')
+    .description('Print a script that completes commands and flags in your shell.')
     .argument('<shell>', SHELLS.join(' | '))
     .action(async (shell: string, _options: object, command: Command) => {
       const { io } = await openSession(command)
       const known = SHELLS.find(name => name === shell)
       if (known === undefined)
-        throw new KonorError(
-          'KONOR_CLI_USAGE',
-          `there is no completion for ${shell}; expected ${SHELLS.join(', ')}`,
-        )
+        throw new KonorError('KONOR_CLI_USAGE', `unsupported shell ${shell}; expected ${SHELLS.join(', ')}`)
       io.out(renderCompletion(rootOf(command), known))
     })
   teach(verb, {
     examples: [
-      ['source <(konor completion bash)', 'in ~/.bashrc'],
-      ['konor completion zsh > "${fpath[1]}/_konor"', 'for zsh'],
-      ['konor completion fish > ~/.config/fish/completions/konor.fish', 'for fish'],
+      ['source <(konor completion bash)', 'Enable completion in bash. Add this line to ~/.bashrc'],
+      ['konor completion zsh > "${fpath[1]}/_konor"', 'Install completion for zsh'],
+      ['konor completion fish > ~/.config/fish/completions/konor.fish', 'Install completion for fish'],
     ],
     next: 'konor <TAB>.',
   })

@@ -49,7 +49,7 @@ interface ExportOptions {
 const nested = (otherwise = ''): Option =>
   new Option(
     '--nested <how>',
-    `a tree as one JSON value for each key, or as keys with dots: a.b.c${otherwise}`,
+    `represent nested values as JSON under one key, or as dotted keys such as a.b.c${otherwise}`,
   ).choices(['dots', 'json'])
 
 /** `config import` and `config export`: files that other programs have, and need. */
@@ -61,26 +61,24 @@ export function declareConfigFiles(config: Command): void {
 function declareImport(config: Command): void {
   const verb = config
     .command('import')
-    .summary('set the keys that a file of another program holds, in one job')
-    .argument('<path>', 'the path of a ConfigSet; keys that the file does not have stay')
+    .summary('import keys from a configuration file, as one job')
+    .argument('<path>', 'ConfigSet path; keys that are not in the file remain unchanged')
     .argument('<file>', '.env, .json, .yaml, .toml, .properties or .ini')
     .addOption(
-      new Option('--as <format>', 'how the file is written, where its name does not say').choices(
-        FILE_FORMATS,
-      ),
+      new Option('--as <format>', 'file format, if the file name does not indicate it').choices(FILE_FORMATS),
     )
     .addOption(nested().default('json'))
-    .option('--string', 'of .env, .properties and .ini take every value as text')
-    .option('--expand', 'in values of a .env put ${NAME} in place, as the file itself defines it')
+    .option('--string', 'treat every value as a string (.env, .properties and .ini)')
+    .option('--expand', 'expand ${NAME} in a .env file, using the variables that the file defines')
     .addOption(
       new Option(
         '--comments <where>',
-        'of an .ini: a # or ; behind a value begins a comment (inline), or belongs to the value (lines)',
+        'in an .ini file, whether # or ; after a value starts a comment (inline) or is part of the value (lines)',
       ).choices(INI_COMMENTS),
     )
-    .option('--seal', 'seal what looks like a secret, by its key or its value')
-    .option('--dry-run', 'only say what each key would become')
-    .option('--wait', 'follow the job to its end')
+    .option('--seal', 'seal entries whose key or value looks like a secret')
+    .option('--dry-run', 'print each key with its type and value without importing')
+    .option('--wait', 'wait for the job to finish')
     .action(async (path: string, file: string, options: ImportOptions, command: Command) => {
       const session = await openSession(command)
       const values = await valuesIn(file, options, text => session.io.note(text))
@@ -102,9 +100,9 @@ function declareImport(config: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor config import /teams/shop .env --dry-run', 'which keys, as which types'],
-      ['konor config import /teams/shop .env --seal --wait', 'with its passwords and tokens sealed'],
-      ['konor config import /teams/shop appsettings.json --wait', 'one key for each section'],
+      ['konor config import /teams/shop .env --dry-run', 'Preview the keys and their types'],
+      ['konor config import /teams/shop .env --seal --wait', 'Import and seal passwords and tokens'],
+      ['konor config import /teams/shop appsettings.json --wait', 'Import each top-level section as one key'],
     ],
     next: 'konor config get PATH.',
   })
@@ -113,14 +111,14 @@ function declareImport(config: Command): void {
 function declareExport(config: Command): void {
   const verb = config
     .command('export')
-    .summary('print a path as a file that other programs read')
-    .argument('<path>', 'the path of a ConfigSet; as manifests, with a slash at its end, all below it')
+    .summary('export a ConfigSet as a configuration file')
+    .argument('<path>', 'ConfigSet path; with --as manifest, a trailing slash exports every path under it')
     .addOption(
-      new Option('--as <format>', 'how it is written').choices([...FILE_FORMATS, 'manifest']).default('yaml'),
+      new Option('--as <format>', 'output format').choices([...FILE_FORMATS, 'manifest']).default('yaml'),
     )
-    .addOption(nested('; as the format has trees, unless given'))
-    .option('--at <version>', 'an older version')
-    .option('--reveal', 'also the values behind sealed ones, for publishers; the audit tells of it')
+    .addOption(nested('; the default depends on the format'))
+    .option('--at <version>', 'export this version instead of the head')
+    .option('--reveal', 'decrypt sealed values; requires the publisher role and is audited')
     .action(async (path: string, options: ExportOptions, command: Command) => {
       const session = await openSession(command)
       const client = session.client()
@@ -131,22 +129,26 @@ function declareExport(config: Command): void {
       const entries = await valuesAt(client, path, { version, reveal })
       const sealed = Object.keys(entries).filter(key => isSealed(entries[key]))
       if (sealed.length > 0)
-        session.io.note(`sealed, so no program can use it from here: ${sealed.join(', ')}; say --reveal`)
+        session.io.note(`sealed values are not decrypted: ${sealed.join(', ')}; use --reveal to export them`)
       const values = nestedAs(entries, format, options.nested)
       const { keysReadDifferently, renderEntries } = await import('../../../agent/run/render-entries.ts')
       const unsure = keysReadDifferently(values, format).join(', ')
       if (unsure !== '')
-        session.io.note(`no way of writing ${unsure} suits every reader of this format; all read json alike`)
+        session.io.note(
+          `parsers of this format disagree on the values of ${unsure}; use --as json for a portable export`,
+        )
       const text = renderEntries(values, format)
       const retyped = TEXT_FORMATS.includes(format) ? await keysReadBackOtherwise(values, text, format) : []
       if (retyped.length > 0)
-        session.io.note(`import takes another type for ${retyped.join(', ')}: ${format} has text alone`)
+        session.io.note(
+          `importing this file would change the type of ${retyped.join(', ')}: ${format} supports only strings`,
+        )
       return session.io.outWhenRead(text)
     })
   teach(verb, {
     examples: [
-      ['konor config export /teams/shop --as env > .env', 'for a program without konor'],
-      ['konor config export / --as manifest > all.yaml', 'every ConfigSet, for konor apply -f'],
+      ['konor config export /teams/shop --as env > .env', 'Write a .env file'],
+      ['konor config export / --as manifest > all.yaml', 'Export every ConfigSet for konor apply -f'],
     ],
     next: 'konor config import PATH FILE.',
   })
@@ -200,7 +202,7 @@ async function valuesIn(
     readText(file, 'the configuration')
   const format = formatOf(file, as)
   if (isExpanded && format !== 'env')
-    throw new KonorError('KONOR_CLI_USAGE', `--expand: ${file} is ${format}, and only .env files refer so`)
+    throw new KonorError('KONOR_CLI_USAGE', `--expand applies only to .env files, and ${file} is ${format}`)
   // By its specification a .properties file may be Latin-1, where newer ones are UTF-8.
   const text = readText(file, 'the configuration', format === 'properties' ? 'latin1' : undefined)
   return readValues(text, format, file, { asText, isExpanded, note, ...(comments && { comments }) })
@@ -215,7 +217,7 @@ function refuseUnfit(file: string, set: Values): void {
   const shown = key.length > 100 ? `${key.slice(0, 100)}…` : key
   const more = errors.length > 1 ? ` (and ${errors.length - 1} more)` : ''
   throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file}: ${shown}: ${first.message}${more}`, {
-    help: 'Nothing was set: correct this key, and import the file again.',
+    help: 'Nothing was imported. Fix this key and import the file again.',
   })
 }
 
@@ -230,10 +232,10 @@ function tellSecrets(
   if (secrets.length > 0 && seal) io.note(`${dryRun ? 'would seal' : 'sealing'} ${names}`)
   else if (secrets.length > 0 && dryRun)
     io.note(
-      `${names} ${secrets.length === 1 ? 'looks like a secret: --seal seals it' : 'look like secrets: --seal seals them'}`,
+      `${names} ${secrets.length === 1 ? 'looks like a secret: use --seal to seal it' : 'look like secrets: use --seal to seal them'}`,
     )
   else if (seal)
-    io.note(`nothing here looks like a secret; to seal what you name: konor config set ${path} KEY --seal`)
+    io.note(`no entry looks like a secret; seal a specific key with: konor config set ${path} KEY --seal`)
 }
 
 interface PreviewRow {
@@ -258,7 +260,7 @@ function preview(set: Values, secrets: ReadonlySet<string>) {
       {
         title: 'VALUE',
         cell: ({ value, secret }) =>
-          secret ? 'a secret' : typeof value === 'string' ? value : JSON.stringify(value),
+          secret ? 'redacted' : typeof value === 'string' ? value : JSON.stringify(value),
       },
     ],
     row => row.key,

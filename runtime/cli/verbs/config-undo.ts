@@ -15,13 +15,13 @@ interface UndoOptions {
 export function declareConfigUndo(config: Command): void {
   const undo = config
     .command('undo')
-    .summary('bring back what a path had, as a new version')
+    .summary('restore an earlier version of a ConfigSet')
     .description(
-      'Versions that a group went back from are passed over, and a second undo goes one step further back. Publishers may do this without approvals, since others agreed to that version before, unless the namespace says otherwise.',
+      'Restore an earlier version of a ConfigSet as a new version. The command skips versions that a group rolled back. Each further undo restores the next older version. Publishers need no approvals for an undo, unless the Namespace requires them.',
     )
-    .argument('<path>', 'the path of a ConfigSet')
-    .option('--to <version>', 'the version to bring back; the one before, unless given')
-    .option('--wait', 'follow the job to its end')
+    .argument('<path>', 'ConfigSet path')
+    .option('--to <version>', 'version to restore (default: the previous version)')
+    .option('--wait', 'wait for the job to finish')
     .action(async (namespace: string, options: UndoOptions, command: Command) => {
       const session = await openSession(command)
       const client = session.client()
@@ -32,8 +32,8 @@ export function declareConfigUndo(config: Command): void {
     })
   teach(undo, {
     examples: [
-      ['konor config undo /teams/payments --wait', 'one step back, also from a deletion'],
-      ['konor config undo /teams/payments --to 12', 'to what version 12 had'],
+      ['konor config undo /teams/payments --wait', 'Undo the last change or deletion'],
+      ['konor config undo /teams/payments --to 12', 'Restore version 12'],
     ],
     next: 'konor config history PATH shows the versions.',
   })

@@ -19,6 +19,7 @@ import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { Query } from '../../client/requester.ts'
 import { declareConfigFiles } from './config-files.ts'
 import { declareConfigUndo } from './config-undo.ts'
+import { namesText } from '../output/render-diff.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -35,15 +36,15 @@ interface WriteOptions {
 }
 
 export function declareConfig(program: Command): void {
-  const config = program.command('config').summary('read and change single keys')
-  config.description('Reads and changes keys of a ConfigSet without a manifest. Every change is a job.')
+  const config = program.command('config').summary('read and change keys in a ConfigSet')
+  config.description('Read and change keys in a ConfigSet without a manifest. Each change runs as a job.')
   declareRead(config)
   declareWrites(config)
   declareConfigUndo(config)
   declareConfigFiles(config)
   teach(config, {
     examples: [
-      ['konor config set /teams/payments rate-limit=1000 --wait', 'change one key and watch it roll'],
+      ['konor config set /teams/payments rate-limit=1000 --wait', 'Change one key and wait for the rollout'],
     ],
     next: 'konor rollout status GROUP.',
   })
@@ -52,27 +53,27 @@ export function declareConfig(program: Command): void {
 function declareRead(config: Command): void {
   const get = config
     .command('get')
-    .summary('the keys of a path, or the value of one key')
-    .argument('<path>', 'PATH lists its keys; PATH/KEY prints the value alone')
-    .option('--at <version>', 'an older version')
-    .option('--reveal', 'also the values behind sealed ones, for publishers; the audit tells of it')
+    .summary('print the entries of a ConfigSet, or one value')
+    .argument('<path>', 'PATH lists all entries; PATH/KEY prints only the value')
+    .option('--at <version>', 'read this version instead of the head')
+    .option('--reveal', 'decrypt sealed values; requires the publisher role and is audited')
     .action(async (path: string, { at, reveal }: ReadOptions, command: Command) => {
       const session = await openSession(command)
       return printConfig(session, session.client(), path, { version: at, reveal })
     })
   teach(get, {
     examples: [
-      ['konor config get /teams/payments', 'all keys'],
-      ['konor config get /teams/payments/rate-limit', 'one value, as it stands'],
-      ['konor config get /teams/payments/password --reveal', 'the value behind a sealed one'],
+      ['konor config get /teams/payments', 'List all entries'],
+      ['konor config get /teams/payments/rate-limit', 'Print one raw value'],
+      ['konor config get /teams/payments/password --reveal', 'Decrypt a sealed value'],
     ],
     next: 'konor config set PATH KEY=VALUE.',
   })
 
   const history = config
     .command('history')
-    .summary('who changed what, from what to what, and what became of it')
-    .argument('<path>', 'the path of a ConfigSet')
+    .summary('show the change history of a ConfigSet')
+    .argument('<path>', 'ConfigSet path')
     .action(async (path: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const route = `/api/v1/history${configRoute(path).slice('/api/v1/config'.length, -1)}`
@@ -84,7 +85,9 @@ function declareRead(config: Command): void {
       })
     })
   teach(history, {
-    examples: [['konor config history /teams/payments', 'the newest change first']],
+    examples: [
+      ['konor config history /teams/payments', 'List each change with its author and outcome, newest first'],
+    ],
     next: 'konor config get PATH --at N.',
   })
 }
@@ -92,22 +95,25 @@ function declareRead(config: Command): void {
 function declareWrites(config: Command): void {
   const set = config
     .command('set')
-    .summary('set keys, all in one job')
-    .argument('<path>', 'the path of a ConfigSet')
+    .summary('set keys in one job')
+    .argument('<path>', 'ConfigSet path')
     .argument(
       '<entries...>',
-      'KEY=VALUE, or KEY=@FILE for the text of a file; a value that reads as JSON is JSON, all else is text; a = in a key is \\=',
+      'KEY=VALUE, or KEY=@FILE to read the value from a file. 8080 is a number, true is a boolean and [1,2] is a list. 1.10 and 0042 are strings, because a number would lose digits. Any value that is not valid JSON is a string. Write \\= for = in a key',
     )
-    .option('--string', 'take every value as text, as it stands')
-    .option('--seal', 'seal these values, as all later ones of the same keys; KEY alone seals what is there')
-    .option('--no-seal', 'write them in plain, though they were sealed')
-    .option('--if-version <version>', 'only when the path still has this version')
-    .option('--from <version>', 'start from this version, where groups run different ones')
+    .option('--string', 'treat every value as a literal string')
+    .option(
+      '--seal',
+      'seal these values and later values of the same keys; KEY without a value seals the current value',
+    )
+    .option('--no-seal', 'store the values as plain text, even if the keys were sealed')
+    .option('--if-version <version>', 'apply only if the ConfigSet is still at this version')
+    .option('--from <version>', 'base the change on this version when groups run different versions')
     .option(
       '--supersede',
-      'take back what rolls out, and replace what waits to set the same keys, instead of waiting for both',
+      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
     )
-    .option('--wait', 'follow the job to its end')
+    .option('--wait', 'wait for the job to finish')
     .action(async (path: string, entries: readonly string[], options: WriteOptions, command: Command) => {
       const asText = options.string === true
       const there = options.seal === true ? entries.filter(entry => !entry.includes('=')) : []
@@ -120,31 +126,31 @@ function declareWrites(config: Command): void {
     })
   teach(set, {
     examples: [
-      ['konor config set /teams/payments rate-limit=1000 region=eu', 'a number and a text'],
-      ['konor config set /teams/payments --string port=8080', 'a text that looks like a number'],
-      ['konor config set /teams/web nginx.conf=@nginx.conf', 'a whole file as one value'],
-      ['konor config set /teams/shop db-password=@password.txt --seal', 'a secret, which only processes get'],
+      ['konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string'],
+      ['konor config set /teams/payments --string port=8080', 'Set a string that looks like a number'],
+      ['konor config set /teams/web nginx.conf=@nginx.conf', 'Store a whole file as one value'],
+      ['konor config set /teams/shop db-password=@password.txt --seal', 'Store a secret as a sealed value'],
     ],
     next: 'konor rollout status GROUP.',
   })
 
   const rm = config
     .command('rm')
-    .summary('remove keys, all in one job')
-    .argument('<path>', 'the path of a ConfigSet')
+    .summary('remove keys in one job')
+    .argument('<path>', 'ConfigSet path')
     .argument('<keys...>', 'keys to remove')
-    .option('--if-version <version>', 'only when the path still has this version')
-    .option('--from <version>', 'start from this version, where groups run different ones')
+    .option('--if-version <version>', 'apply only if the ConfigSet is still at this version')
+    .option('--from <version>', 'base the change on this version when groups run different versions')
     .option(
       '--supersede',
-      'take back what rolls out, and replace what waits to set the same keys, instead of waiting for both',
+      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
     )
-    .option('--wait', 'follow the job to its end')
+    .option('--wait', 'wait for the job to finish')
     .action(async (path: string, keys: readonly string[], options: WriteOptions, command: Command) =>
       change(command, { path, set: {}, remove: keys, fromFile: new Set() }, options),
     )
   teach(rm, {
-    examples: [['konor config rm /teams/payments old-limit', 'its tombstone reaches the nodes']],
+    examples: [['konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal']],
     next: 'konor rollout status GROUP.',
   })
 }
@@ -167,7 +173,7 @@ async function printConfig(
       for (const [key, warning] of Object.entries(warnings)) session.io.note(`${key} ${warning}`)
       for (const one of running)
         session.io.note(
-          `${listed(one.groups)} version ${one.version}: konor config get ${path} --at ${one.version}`,
+          `${listed(one.groups)} version ${one.version}; read it with: konor config get ${path} --at ${one.version}`,
         )
     }
     const rows = query.reveal === true ? entries : coveredEntries(entries)
@@ -176,21 +182,36 @@ async function printConfig(
     await session.print({ data, names, text })
     const isText = session.format === 'table' || session.format === 'wide'
     if (isText && session.io.covered && rows.some(({ isCovered }) => isCovered))
-      session.io.note(`covered, since others may look on: ${path}/KEY shows one, --reveal all`)
+      session.io.note(
+        `possible secrets are redacted on a terminal; read ${path}/KEY to show one, or use --reveal to show all`,
+      )
     return
   } catch (error) {
     // Keys may have letters that no path has, as `DB_HOST` does.
     if (!(error instanceof RemoteError && [400, 404].includes(error.problem.status))) throw error
-    view = await keyAt(client, path, query, error)
+    view = await keyAt(client, path, query, error).catch(async (missing: unknown) => {
+      await noteChildPaths(session, client, path)
+      throw missing
+    })
   }
   for (const { groups, value } of view.running ?? [])
     session.io.note(
-      `${listed(groups)} ${value === undefined ? 'without it' : runningText(view.key, value)}, which is not what is declared`,
+      `${listed(groups)} ${value === undefined ? 'without this key' : runningText(view.key, value)}, which differs from the head version`,
     )
   const text = textOf(view.value)
   if (view.warning !== undefined) session.io.note(`${view.key} ${view.warning}`)
-  if (isSealed(view.value)) session.io.note(`this value is sealed: konor config get ${path} --reveal`)
+  if (isSealed(view.value))
+    session.io.note(`this value is sealed; decrypt it with: konor config get ${path} --reveal`)
   await session.print({ data: view, names: [path], text: () => inLines(text) })
+}
+
+/** A path that is not a ConfigSet can still be the prefix of some. */
+async function noteChildPaths({ io }: Session, client: Client, path: string): Promise<void> {
+  const query = { recursive: true }
+  const sets = await client.list<{ readonly path: string }>(configRoute(path), query).catch(() => [])
+  const prefix = `/${path.split('/').filter(Boolean).join('/')}/`
+  const below = sets.map(set => set.path).filter(one => one.startsWith(prefix))
+  if (below.length > 0) io.note(`ConfigSets under ${path}: ${namesText(below)}`)
 }
 
 /** Notes of a script end up in its log, which has more readers than its answer. */
@@ -218,7 +239,9 @@ async function change(command: Command, edit: Edit, options: WriteOptions): Prom
     for (const [key, value] of Object.entries(set)) {
       const number = fromFile.has(key) ? undefined : lostNumber(value)
       if (number !== undefined)
-        session.io.note(`${key} stays the text ${String(value)}; the number would be ${number}`)
+        session.io.note(
+          `${key} is stored as the string "${String(value)}", because as a number it would become ${number}`,
+        )
     }
   const tell = await watchEdit(session, client, edit)
   const job = await client.write<JobView>('PATCH', configRoute(path), {

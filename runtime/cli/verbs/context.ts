@@ -13,9 +13,9 @@ import { teach } from '../verb.ts'
 const FIRST_VARIABLES = ['KONOR_URL', 'KONOR_API_KEY', 'KONOR_API_KEY_FILE']
 
 export function declareContext(program: Command): void {
-  const context = program.command('context').summary('saved addresses and keys')
+  const context = program.command('context').summary('manage saved central URLs and API key files')
   context.description(
-    'Saves the address of a central and the file of its key under a name, for this user only.',
+    'Manage contexts. A context saves a central URL and an API key file under a name, for the current OS user.',
   )
   declareSet(context)
   declareUse(context)
@@ -23,8 +23,8 @@ export function declareContext(program: Command): void {
   declareRemove(context)
   teach(context, {
     examples: [
-      ['konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key', 'save one'],
-      ['konor context use prod', 'and use it from now on'],
+      ['konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key', 'Save a context'],
+      ['konor context use prod', 'Switch to that context'],
     ],
     next: 'konor get groups, or --context NAME for one command.',
   })
@@ -34,12 +34,12 @@ function declareSet(context: Command): void {
   const set = context
     .command('set')
     .summary('save a context')
-    .argument('<name>', 'of the context')
+    .argument('<name>', 'context name')
     .action(async (name: string, _options: object, command: Command) => {
       const { settings, io } = await openSession(command)
       const url = settings.text('url')
       if (url === undefined || settings.origin('url') === 'fallback')
-        throw new KonorError('KONOR_CLI_USAGE', 'give the address: konor context set NAME --url URL')
+        throw new KonorError('KONOR_CLI_USAGE', 'missing --url: run konor context set NAME --url URL')
       const keyFile = settings.text('api-key-file')
       if (keyFile !== undefined && !existsSync(keyFile)) io.note(`note: ${keyFile} does not exist yet`)
       const file = contextsFile(process.env)
@@ -50,7 +50,10 @@ function declareSet(context: Command): void {
     })
   teach(set, {
     examples: [
-      ['konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key', 'save one'],
+      [
+        'konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key',
+        'Save a URL and an API key file as prod',
+      ],
     ],
     next: 'konor context use NAME.',
   })
@@ -59,27 +62,29 @@ function declareSet(context: Command): void {
 function declareUse(context: Command): void {
   const use = context
     .command('use')
-    .summary('use a context from now on')
-    .argument('<name>', 'of the context')
+    .summary('switch to a context')
+    .argument('<name>', 'context name')
     .action(async (name: string, _options: object, command: Command) => {
       const { io } = await openSession(command)
       const file = contextsFile(process.env)
       const contexts = readContexts(file)
       const { url } = contextNamed(contexts, name)
       writeContexts(file, { ...contexts, current: name })
-      io.note(`now ${name}: ${url}`)
+      io.note(`switched to context ${name}: ${url}`)
       const first = FIRST_VARIABLES.filter(variable => (process.env[variable] ?? '') !== '')
-      if (first.length > 0)
-        io.note(`note: this terminal sets ${first.join(' and ')}, which goes first: unset it`)
+      if (first.length > 0) io.note(`note: this shell overrides the context; unset ${first.join(' and ')}`)
     })
-  teach(use, { examples: [['konor context use prod', 'from now on']], next: 'konor get groups.' })
+  teach(use, {
+    examples: [['konor context use prod', 'Use prod for later commands']],
+    next: 'konor get groups.',
+  })
 }
 
 function declareList(context: Command): void {
   const list = context
     .command('ls')
     .alias('list')
-    .summary('saved contexts')
+    .summary('list contexts')
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const { current, contexts } = readContexts(contextsFile(process.env))
@@ -96,14 +101,17 @@ function declareList(context: Command): void {
       ]
       await session.print(listOf(rows, columns, ({ name }) => `context/${name}`))
     })
-  teach(list, { examples: [['konor context ls', 'which is current']], next: 'konor context use NAME.' })
+  teach(list, {
+    examples: [['konor context ls', 'List contexts and show the current one']],
+    next: 'konor context use NAME.',
+  })
 }
 
 function declareRemove(context: Command): void {
   const remove = context
     .command('rm')
-    .summary('forget a context')
-    .argument('<name>', 'of the context')
+    .summary('remove a context')
+    .argument('<name>', 'context name')
     .action(async (name: string, _options: object, command: Command) => {
       const { io } = await openSession(command)
       const file = contextsFile(process.env)
@@ -114,7 +122,10 @@ function declareRemove(context: Command): void {
         ...(current === undefined || current === name ? {} : { current }),
         contexts: kept,
       })
-      io.note(`context ${name} forgotten`)
+      io.note(`context ${name} removed`)
     })
-  teach(remove, { examples: [['konor context rm old', 'its key file stays']], next: 'konor context ls.' })
+  teach(remove, {
+    examples: [['konor context rm old', 'Remove a context. Its key file remains']],
+    next: 'konor context ls.',
+  })
 }

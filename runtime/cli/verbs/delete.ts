@@ -20,26 +20,26 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
   const names = things.map(({ singular }) => singular)
   const verb = program
     .command('delete')
-    .summary('delete one thing')
+    .summary('delete a resource')
     .description(
-      `Deletes one ${names.slice(0, -1).join(', ')} or ${names.at(-1)}. What something else needs is refused: a ConfigSet that a group lists, a group that has nodes, a Namespace that alone says who may change what.`,
+      `Delete one ${names.slice(0, -1).join(', ')} or ${names.at(-1)}. Central rejects the deletion of a resource that is in use, such as a ConfigSet that a group lists, a group that has nodes, or the only Namespace that protects a path.`,
     )
     .argument('<kind>', names.join(' | '))
-    .argument('<name>', 'its name; of a configset or deployment its path')
+    .argument('<name>', 'resource name, or the path of a ConfigSet or deployment')
     .option(
       '--force',
-      'what is in use, too: processes lose what a ConfigSet or a group holds, a Namespace leaves its paths to every key',
+      "delete the resource even if it is in use. Processes lose the entries of a ConfigSet or group, and a Namespace's paths become open to every API key",
     )
     .option(
       '--forget',
-      'a deployment that cannot be destroyed: end it without its engine; what it made may live on',
+      'remove a deployment without running its engine. Its infrastructure may continue to exist',
     )
-    .option('--wait', 'follow the job to its end')
+    .option('--wait', 'wait for the job to finish')
     .action(async (kindName: string, name: string, options: DeleteOptions, command: Command) => {
       const session = await openSession(command)
       const thing = thingNamed(kindName, things)
       if (options.forget === true && thing.singular !== 'deployment')
-        throw new KonorError('KONOR_CLI_USAGE', '--forget is for a deployment alone')
+        throw new KonorError('KONOR_CLI_USAGE', '--forget applies only to a deployment')
       const client = session.client()
       const job = await client.write<JobView | undefined>('DELETE', thing.route(name), {
         // Nodes and tokens go without it, and their routes do not know the word.
@@ -49,7 +49,7 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
         if (options.forget === true) tellWarnings(session.io, job)
         else if (job.deployments !== undefined && job.finishedAt === undefined && options.wait !== true)
           session.io.note(
-            `nothing is destroyed until a publisher promotes the plan: konor rollout status ${name}`,
+            `nothing is destroyed until a publisher approves the plan; review it with: konor rollout status ${name}`,
           )
         await finishWrite(session, client, job, options)
         return
@@ -61,9 +61,9 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
   offerWords(verb, names)
   teach(verb, {
     examples: [
-      ['konor delete group payments-old --wait', 'a group, when no node needs it any more'],
-      ['konor delete configset /teams/payments/old', 'a whole ConfigSet'],
-      ['konor delete deployment /shop/orders-db', 'destroy what it made, once a publisher promotes that'],
+      ['konor delete group payments-old --wait', 'Delete a group that has no nodes'],
+      ['konor delete configset /teams/payments/old', 'Delete a ConfigSet'],
+      ['konor delete deployment /shop/orders-db', 'Destroy a deployment after a publisher approves the plan'],
     ],
     next: 'konor get KIND.',
   })

@@ -8,12 +8,12 @@ const PARENT_POLL_MS = 1_000
 export function declareDemo(program: Command): void {
   const verb = program
     .command('demo')
-    .summary('a whole small cluster on this machine')
+    .summary('run a demo cluster on this machine')
     .description(
-      'Starts a central, three agents and six sample processes on loopback, rolls a change and a bad one, orders ' +
-        'a stand-in for a database, and goes on until Ctrl-C. All data is temporary.',
+      'Run a demo cluster on loopback with one central, three agents and six sample processes. The demo rolls out a good change, rolls back a bad one, ' +
+        'and deploys a mock database. It then runs until you press Ctrl-C. All data is temporary.',
     )
-    .option('--once', 'end after the story: exit 0 when it went as it should')
+    .option('--once', 'exit after the scripted steps, with code 0 if they succeeded')
     .action(async (options: { readonly once?: boolean }, command: Command) => {
       const { io } = await openSession(command)
       const { runDemo } = await import('../demo/run-demo.ts')
@@ -21,10 +21,10 @@ export function declareDemo(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor demo', 'look at a rollout, then play with it from another terminal'],
-      ['konor demo --once', 'the same as a check, without waiting'],
+      ['konor demo', 'Watch a rollout, then try commands from another terminal'],
+      ['konor demo --once', 'Run the demo as a smoke test'],
     ],
-    next: 'konor up, with a data directory that stays.',
+    next: 'konor up starts a central with persistent data.',
   })
 }
 

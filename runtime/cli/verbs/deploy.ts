@@ -35,44 +35,57 @@ interface DeployOptions {
 export function declareDeploy(program: Command): void {
   const verb = program
     .command('deploy')
-    .summary('order something from the catalog')
+    .summary('deploy an offer from the catalog')
     .description(
-      "Orders an offer at a path, or changes that order. Give all that you choose each time; groups, teams, prefix, labels, --upgrade and a pinned version stay unless given, and '' takes groups, teams, prefix or --upgrade away. With -o yaml it prints the document instead.",
+      "Create or update a deployment of an offer. Pass all form values each time. Groups, teams, prefix, labels, --upgrade and a pinned version keep their previous values unless you pass them. Pass '' to clear --for, --share, --prefix or --upgrade. With -o yaml, the command prints the manifest instead of applying it.",
     )
-    .argument('<offer>', 'as konor get catalog lists it')
-    .argument('<path>', 'of the deployment, and of the ConfigSet with its outputs')
+    .argument('<offer>', 'offer name, as listed by konor get catalog')
+    .argument('<path>', 'path of the deployment and of the ConfigSet that holds its outputs')
     .argument(
       '[entries...]',
       "KEY=VALUE for the fields of the offer's form; server.retention=30d sets a nested field",
     )
-    .option('--from <key=path#output>', 'a field gets an output of another deployment; repeatable', repeated)
-    .option('--for <group...>', 'groups whose processes get what it gives out')
-    .option('--prefix <text>', 'stands before the name of each output')
-    .option('--share <team...>', 'teams whose deployments may refer to its outputs')
-    .option('--label <name=value>', 'a label; repeatable', repeated)
+    .option(
+      '--from <key=path#output>',
+      'set a field to an output of another deployment (repeatable)',
+      repeated,
+    )
+    .option('--for <group...>', 'groups that receive the outputs')
+    .option('--prefix <text>', 'prefix for each output name')
+    .option('--share <team...>', 'teams whose deployments may reference the outputs')
+    .option('--label <name=value>', 'set a label (repeatable)', repeated)
     .option('--offer-version <version>', 'pin this version of the offer: a number, or latest')
     .option(
       '--upgrade <when>',
-      'first: upgrades of the offer come here before all others; never: they leave it out',
+      'first: upgrade this deployment before all others; never: exclude it from offer upgrades',
     )
     .option('--state <file>', 'start from this existing state; - reads standard input')
     .option('--adopt <name>', 'start from this existing Helm release')
     .option(
       '--replace <address>',
-      'destroy this resource and create it again, after approval; repeatable',
+      'destroy this resource and create it again, after approval (repeatable)',
       repeated,
     )
     .option('--force-conflicts', 'take over Kubernetes fields that another manager owns, after approval')
-    .option('--dry-run', "only show the engine's plan, or what would refuse the order")
-    .option('--wait', 'follow it, and then the rollout of its outputs; exit 8 when either does not succeed')
+    .option('--dry-run', 'validate and print the engine plan without deploying')
+    .option(
+      '--wait',
+      'wait for the deployment and the rollout of its outputs; exit with code 8 if either does not succeed',
+    )
     .action(deploy)
   teach(verb, {
     examples: [
-      ['konor deploy postgres /shop/orders-db size=small --for shop --wait', 'a database for a group'],
-      ['konor deploy postgres /shop/orders-db --from network=/platform/network#id', 'with a reference'],
-      ['konor deploy postgres /shop/orders-db size=large --dry-run', 'what that would do'],
-      ['konor deploy postgres /shop/orders-db --state terraform.tfstate', 'adopt a database that exists'],
-      ['konor deploy postgres /shop/orders-db size=small -o yaml', 'as a document for Git'],
+      [
+        'konor deploy postgres /shop/orders-db size=small --for shop --wait',
+        'Deploy a database for the group shop',
+      ],
+      [
+        'konor deploy postgres /shop/orders-db --from network=/platform/network#id',
+        'Use an output of another deployment',
+      ],
+      ['konor deploy postgres /shop/orders-db size=large --dry-run', 'Preview an update'],
+      ['konor deploy postgres /shop/orders-db --state terraform.tfstate', 'Adopt an existing database'],
+      ['konor deploy postgres /shop/orders-db size=small -o yaml', 'Print the manifest to store in Git'],
     ],
     next: 'konor describe deployment PATH.',
   })
@@ -88,7 +101,10 @@ async function deploy(
   const session = await openSession(command)
   const { io } = session
   if (!isPath(path))
-    throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(path)}: expected a path, as in /shop/orders-db`)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `${JSON.stringify(path)}: expected a path such as /shop/orders-db`,
+    )
   const client = session.client()
   const offer = await client.get<OfferView>(catalog.route(uses))
   const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
@@ -109,15 +125,15 @@ async function deploy(
   const document = deploymentDocument(order)
   const once = await oneTimeOptions(options)
   for (const entry of droppedEntries(before?.with ?? {}, chosen))
-    io.note(`warning: ${entry} was chosen before, and is not in this order`)
+    io.note(`warning: ${entry} was set before and is omitted now`)
   if (session.format === 'yaml') {
     if (once !== undefined)
       throw new KonorError(
         'KONOR_CLI_USAGE',
-        'a document cannot hold --state, --adopt, --replace or --force-conflicts',
+        '-o yaml cannot be combined with --state, --adopt, --replace or --force-conflicts',
       )
     await session.print({ data: document, names: [], text: () => '' })
-    return io.note('nothing was ordered; order this with: konor apply -f FILE')
+    return io.note('nothing was deployed; apply this manifest with: konor apply -f FILE')
   }
   // A plain order goes as a manifest, which every release of central accepts.
   const body = jsonBody(
@@ -129,7 +145,7 @@ async function deploy(
     await (once
       ? dryRun(session, body, {}, '/api/v1/deploy/preview')
       : dryRun(session, body, { dryRun: true }))
-    return io.note('nothing was ordered')
+    return io.note('dry run: nothing was deployed')
   }
   const job = await client.write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body })
   tellWarnings(io, job)

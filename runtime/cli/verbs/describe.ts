@@ -10,32 +10,32 @@ export function declareDescribe(program: Command, parts: ProgramParts): void {
   const names = things.map(({ singular }) => singular)
   const verb = program
     .command('describe')
-    .summary('everything about one thing')
+    .summary('show the details of a resource')
     .description(
-      'Shows one thing with all that belongs to it: nodes and revisions of a group, steps of a job.',
+      'Show the details of a resource, such as the nodes and revisions of a group or the steps of a job.',
     )
     .argument('<kind>', names.join(' | '))
-    .argument('<name>', 'its name; of a configset or deployment its path, of an actor its address')
-    .option('--at <seq>', 'of an actor: as it was after this record')
+    .argument('<name>', 'resource name, the path of a ConfigSet or deployment, or the address of an actor')
+    .option('--at <seq>', "show an actor's state after this journal record")
     .action(async (kindName: string, name: string, options: { readonly at?: string }, command: Command) => {
       const session = await openSession(command)
       const thing = thingNamed(kindName, things)
       if (options.at !== undefined && thing.singular !== 'actor')
         throw new KonorError(
           'KONOR_CLI_USAGE',
-          `--at: a ${thing.singular} is shown as it is; an actor can be asked back`,
+          `--at applies only to an actor, not to kind ${thing.singular}`,
         )
       await session.print(await thing.describe(session.client(), name, sequence('--at', options.at)))
     })
   offerWords(verb, names)
   teach(verb, {
     examples: [
-      ['konor describe group payments-prod', 'its nodes, revisions and what is held back'],
-      ['konor describe job 01J…', 'each step with its attempts and errors'],
-      ['konor describe catalog postgres', 'what may be chosen in an order'],
-      ['konor describe deployment /shop/orders-db', 'what it gives out, and what it waits for'],
-      ['konor describe actor group/payments-prod --at 4200', 'what it knew after record 4200'],
+      ['konor describe group payments-prod', "Show a group's nodes, revisions and held paths"],
+      ['konor describe job 01J…', "Show a job's steps with their attempts and errors"],
+      ['konor describe catalog postgres', "Show an offer's form"],
+      ['konor describe deployment /shop/orders-db', "Show a deployment's outputs and status"],
+      ['konor describe actor group/payments-prod --at 4200', "Show an actor's state after record 4200"],
     ],
-    next: 'konor rollout status GROUP follows what still moves.',
+    next: 'konor rollout status GROUP follows a running rollout.',
   })
 }

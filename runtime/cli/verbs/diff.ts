@@ -22,13 +22,13 @@ interface DiffOptions {
 export function declareDiff(program: Command): void {
   const verb = program
     .command('diff')
-    .summary('what manifests would change')
+    .summary('show what manifests would change')
     .description(
-      'Shows what applying the manifests would change, with the plans of engines; without -f, what restored or copied data would change on the nodes. Exit 0: nothing; 1: something, or not known of every node or deployment.',
+      'Show what applying manifests would change, including engine plans. Without -f, compare restored or copied data with the configuration that the nodes run. Exit code 0 means no changes. Exit code 1 means that there are changes, or that the state of a node or deployment is unknown.',
     )
     .addOption(fileOption().makeOptionMandatory(false))
-    .argument('[kind]', 'deployment: plan what is declared at a path, which finds drift')
-    .argument('[path]', 'of that deployment')
+    .argument('[kind]', '"deployment", to check one deployment for drift')
+    .argument('[path]', 'deployment path')
     .action(
       async (kind: string | undefined, path: string | undefined, options: DiffOptions, command: Command) => {
         const session = await openSession(command)
@@ -61,10 +61,10 @@ export function declareDiff(program: Command): void {
   offerWords(verb, ['deployment'])
   teach(verb, {
     examples: [
-      ['konor diff -f payments.yaml', 'one file'],
-      ['konor diff deployment /shop/orders-db', 'whether it is still as it was ordered'],
-      ['konor diff', 'after a restore: against what the nodes run'],
-      ['konor diff -f manifests/ && echo up to date', 'in a script'],
+      ['konor diff -f payments.yaml', 'Preview the changes in a file'],
+      ['konor diff deployment /shop/orders-db', 'Check a deployment for drift'],
+      ['konor diff', 'Preview a takeover after a restore'],
+      ['konor diff -f manifests/ && echo up to date', 'Check for changes in a script'],
     ],
     next: 'konor apply -f FILE --wait.',
   })
@@ -75,7 +75,8 @@ async function diffDeployment(session: Session, path: string): Promise<void> {
   const body = jsonBody(deploymentDocument(view))
   const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
   // The document names its version here, which is no difference: only the engine's plan counts.
-  const [preview = { path: view.path, unplanned: 'central has asked no engine' }] = diff.deployments ?? []
+  const [preview = { path: view.path, unplanned: 'central did not request an engine plan' }] =
+    diff.deployments ?? []
   const changed = mayChange(preview)
   await session.print({
     data: { changed, sets: [], groups: [], deployments: [preview] },
@@ -92,7 +93,7 @@ async function diffFleet(session: Session): Promise<void> {
   if (look === undefined && !changed)
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      'name manifests with -f: this central leads, and no node that has come since a take-over runs what it lacks',
+      'specify manifests with -f: this central is the leader, and no node has reported a revision that it lacks',
     )
   const names = groups.map(({ group }) => `group/${group}`)
   await session.print({ data: diff, names, text: () => renderFleetDiff(diff, session.io) })

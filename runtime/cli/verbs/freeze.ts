@@ -6,17 +6,19 @@ import { teach } from '../verb.ts'
 export function declareFreeze(program: Command): void {
   const freeze = program
     .command('freeze')
-    .summary('stop all new stages, cluster-wide')
-    .description('No rollout reaches a further node until `konor thaw`; rolling back stays allowed.')
+    .summary('pause all rollouts in the cluster')
+    .description(
+      'Pause all rollouts in the cluster. No rollout reaches another node until you run `konor thaw`. Rollbacks are still allowed.',
+    )
     .action(async (_options: object, command: Command) => setFrozen(command, 'freeze'))
-  teach(freeze, { examples: [['konor freeze', 'in an emergency']], next: 'konor thaw.' })
+  teach(freeze, { examples: [['konor freeze', 'Pause rollouts during an incident']], next: 'konor thaw.' })
 
   const thaw = program
     .command('thaw')
     .summary('end a freeze')
-    .description('Lets rollouts go on after `konor freeze`, with the time that they had left.')
+    .description('End a freeze. Rollouts resume with the time that remained on their deadlines.')
     .action(async (_options: object, command: Command) => setFrozen(command, 'thaw'))
-  teach(thaw, { examples: [['konor thaw', 'rollouts go on']], next: 'konor get jobs.' })
+  teach(thaw, { examples: [['konor thaw', 'Resume rollouts']], next: 'konor get jobs.' })
 }
 
 async function setFrozen(command: Command, verb: 'freeze' | 'thaw'): Promise<void> {

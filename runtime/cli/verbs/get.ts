@@ -8,10 +8,10 @@ import { takenBy, thingNamed } from '../things/things.ts'
 type Flags = Readonly<Record<string, string | true>>
 
 const NOTHING: Readonly<Record<string, string>> = {
-  audit: 'nothing matches',
-  catalog: 'nothing is offered to your teams yet',
-  dependencies: 'no deployment that you may see refers to another',
-  quota: 'no quota that you may see holds: a Namespace sets one with spec.quota',
+  audit: 'no matches found',
+  catalog: 'no offers are available to your teams',
+  dependencies: 'no dependencies found between the deployments that you can read',
+  quota: 'no quotas found; a Namespace sets them in spec.quota',
 }
 
 export function declareGet(program: Command, parts: ProgramParts): void {
@@ -19,24 +19,26 @@ export function declareGet(program: Command, parts: ProgramParts): void {
   const names = things.map(({ plural }) => plural)
   const verb = program
     .command('get')
-    .summary('list things, or show one')
-    .description(`Lists ${names.slice(0, -1).join(', ')} or ${names.at(-1)}, or shows one by its name.`)
+    .summary('list resources, or show one')
+    .description(
+      'List the resources of one kind, or show one by name. Tables show ages. Use -o wide for timestamps and more columns.',
+    )
     .argument('<kind>', names.join(' | '))
     .argument(
       '[name]',
-      'its name; of a configset or deployment its path, of dependencies and quotas the path that they are about, of an actor its address',
+      'resource name or actor address; a path for configsets, deployments, dependencies and quotas',
     )
-    .option('--state <states>', 'of deployments: in any of these, as in failed,unknown')
-    .option('--uses <offer>', 'of deployments: of this offer')
-    .option('--below <path>', 'of deployments: at this path, or below it')
-    .option('--search <words>', 'of deployments: with these words in path, offer, state, groups or labels')
-    .option('--behind', 'of deployments: those whose offer has a newer version')
-    .option('--shared', 'of deployments: those that others share with your teams')
-    .option('--actor <who>', 'of the audit: what this one did, as in key/ana')
-    .option('--resource <address>', 'of the audit: what happened to it, as in group/payments-prod')
-    .option('--action <action>', 'of the audit: as in config.change')
-    .option('--from <time>', 'of the audit: from then on, as in 2026-01-31T12:00:00Z')
-    .option('--to <time>', 'of the audit: until then')
+    .option('--state <states>', 'filter deployments by state, such as failed,unknown')
+    .option('--uses <offer>', 'filter deployments by offer')
+    .option('--below <path>', 'list deployments at or under this path')
+    .option('--search <words>', 'search deployments by path, offer, state, groups and labels')
+    .option('--behind', 'list deployments whose offer has a newer version')
+    .option('--shared', 'list deployments that are shared with your teams')
+    .option('--actor <caller>', 'filter the audit log by caller, such as key/ana')
+    .option('--resource <address>', 'filter the audit log by resource, such as group/payments-prod')
+    .option('--action <action>', 'filter the audit log by action, such as config.change')
+    .option('--from <time>', 'start time for the audit log, such as 2026-01-31T12:00:00Z')
+    .option('--to <time>', 'end time for the audit log')
     .action(async (kindName: string, name: string | undefined, flags: Flags, command: Command) => {
       const session = await openSession(command)
       const thing = thingNamed(kindName, things)
@@ -50,21 +52,22 @@ export function declareGet(program: Command, parts: ProgramParts): void {
           : await thing.one(client, name)
       await session.print(found)
       if (found.names.length > 0) return
-      if (Object.keys(filter).length > 0) return session.io.note('nothing matches')
-      session.io.note(NOTHING[thing.singular] ?? `there are no ${thing.plural} yet`)
+      if (Object.keys(filter).length > 0) return session.io.note('no matches found')
+      session.io.note(NOTHING[thing.singular] ?? `no ${thing.plural} found`)
     })
   offerWords(verb, names)
   teach(verb, {
     examples: [
-      ['konor get groups', 'all groups with their state'],
-      ['konor get nodes -o wide', 'with versions, platforms and health'],
-      ['konor get group payments-prod -o json', 'one, as data'],
-      ['konor get catalog', 'what your teams may order'],
-      ['konor get deployments --below /shop --state failed,unknown', 'what needs a person there'],
-      ['konor get dependencies /platform/network', 'what it needs, and what a change would touch'],
-      ['konor get dependencies -o svg > graph.svg', 'all that refer to each other, as a picture'],
-      ['konor get jobs -o name', 'names for a script'],
-      ['konor get audit --actor key/ana --from 2026-01-31T00:00:00Z', 'what she did since then'],
+      ['konor get groups', 'List all groups with their state'],
+      ['konor get jobs', 'List changes and their authors'],
+      ['konor get nodes -o wide', 'List nodes with their labels, platform and health'],
+      ['konor get group payments-prod -o json', 'Print one group as JSON'],
+      ['konor get catalog', 'List the offers that your teams may deploy'],
+      ['konor get deployments --below /shop --state failed,unknown', 'List deployments that need attention'],
+      ['konor get dependencies /platform/network', "Show a deployment's dependencies and dependents"],
+      ['konor get dependencies -o svg > graph.svg', 'Draw the dependency graph'],
+      ['konor get jobs -o name', 'Print names for a script'],
+      ['konor get audit --actor key/ana --from 2026-01-31T00:00:00Z', 'Show the audit log for one API key'],
     ],
     next: 'konor describe KIND NAME.',
   })
@@ -76,8 +79,5 @@ function filterOf(flags: Flags, listed: Thing | undefined, things: readonly Thin
   if (stray === undefined)
     return Object.fromEntries(Object.entries(flags).map(([flag, value]) => [flag, String(value)]))
   const { plural } = things.find(({ filters }) => filters?.includes(stray)) ?? {}
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
-    `--${stray}: only the list of konor get ${plural} is filtered by it`,
-  )
+  throw new KonorError('KONOR_CLI_USAGE', `--${stray} applies only to konor get ${plural} without a name`)
 }

@@ -14,48 +14,48 @@ const ROTATION_ROUTE = '/api/v1/gossip/rotation'
 const POLL_MS = 500
 
 export function declareGossip(program: Command): void {
-  const gossip = program.command('gossip').summary('who is alive, and the key they share')
-  gossip.description('Shows the members of gossip and rotates the key that their packets are sealed with.')
+  const gossip = program.command('gossip').summary('show gossip members or rotate the gossip key')
+  gossip.description('Show gossip members, or rotate the key that encrypts gossip packets.')
   const status = gossip
     .command('status')
-    .summary('members, health and keys, as central sees them')
+    .summary('show gossip members, health and key status')
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       await printGossip(session, await session.client().get<GossipView>(STATUS_ROUTE))
     })
   teach(status, {
     examples: [
-      ['konor gossip status', 'members that are in trouble come first'],
-      ['konor gossip status -o json', 'with ids of keys and round trips'],
+      ['konor gossip status', 'List members, unhealthy ones first'],
+      ['konor gossip status -o json', 'Include key IDs and round-trip times'],
     ],
     next: 'konor describe node NAME.',
   })
 
   const rotate = gossip
     .command('rotate')
-    .summary('give everyone a new key, dropping nobody')
+    .summary('rotate the gossip key without downtime')
     .description(
-      'Begins a rotation: everyone gets the new key, then everyone uses it, then the old one is forgotten.',
+      'Rotate the gossip key without downtime. Every member first installs the new key, then starts to use it, then removes the old key.',
     )
-    .option('--wait', 'until it is through')
+    .option('--wait', 'wait for the rotation to finish')
     .action(async (options: { readonly wait?: boolean }, command: Command) => {
       const session = await openSession(command)
       const begun = await session.client().write<GossipView>('POST', ROTATION_ROUTE)
       if (options.wait !== true) {
-        session.io.note(`key ${begun.keys.generation} is being rolled out: see konor gossip status`)
+        session.io.note(`rolling out key ${begun.keys.generation}; check progress with: konor gossip status`)
         return printGossip(session, begun)
       }
       await printGossip(session, await untilSettled(session, begun.keys.generation))
     })
   teach(rotate, {
     examples: [
-      ['konor gossip rotate', 'after somebody may have seen the key'],
-      ['konor gossip rotate --wait --timeout 5m', 'in a script'],
+      ['konor gossip rotate', 'Replace a key that may have leaked'],
+      ['konor gossip rotate --wait --timeout 5m', 'Rotate in a script'],
     ],
     next: 'konor gossip status.',
   })
   teach(gossip, {
-    examples: [['konor gossip status', 'who is alive']],
+    examples: [['konor gossip status', 'List members and their liveness']],
     next: 'konor gossip status.',
   })
 }
@@ -71,12 +71,12 @@ async function printGossip(session: Session, view: GossipView): Promise<void> {
 
 function summaryOf({ address, preset, localHealth, detectionBoundMs, keys, counts }: GossipView): string {
   const { alive, suspect, dead, left, foreign } = counts
-  const waits = keys.waitingForCount > 0 ? `, waits for ${keys.waitingFor.join(', ')}` : ''
-  const others = foreign > 0 ? `, ${foreign} of no node` : ''
-  const slow = localHealth === 0 ? 'in good health' : `slow (health ${localHealth}; 0 is best)`
+  const waits = keys.waitingForCount > 0 ? `, waiting for ${keys.waitingFor.join(', ')}` : ''
+  const others = foreign > 0 ? `, ${foreign} not registered as nodes` : ''
+  const slow = localHealth === 0 ? 'healthy' : `slow (health ${localHealth}; 0 is best)`
   return [
-    `central  ${address}, ${preset}, ${slow}, a crash is known within ${detectionBoundMs / 1_000} s`,
-    `key      ${keys.generation}, ${keys.phase}${waits}${keys.owed ? ', a rotation is owed' : ''}`,
+    `central  ${address}, ${preset}, ${slow}, detects a crash within ${detectionBoundMs / 1_000} s`,
+    `key      ${keys.generation}, ${keys.phase}${waits}${keys.owed ? ', rotation pending' : ''}`,
     `members  ${alive} alive, ${suspect} suspect, ${dead} dead, ${left} left${others}`,
     '',
   ].join('\n')

@@ -18,16 +18,18 @@ type LogLine = Pick<JobLogView['parts'][number], 'path' | 'step' | 'on'> & { rea
 export function declareJobLog(job: Command): void {
   const log = job
     .command('log')
-    .summary('what the engines of its deployments said')
-    .argument('<id>', 'as it was printed when the job was accepted')
-    .option('-f, --follow', 'go on until the job has ended')
+    .summary("print the engine output of a job's deployments")
+    .argument('<id>', 'job ID')
+    .option('-f, --follow', 'stream the output until the job finishes')
     .action(async (id: string, options: { readonly follow?: boolean }, command: Command) => {
       const session = await openSession(command)
       const client = session.client()
       const route = `/api/v1/jobs/${encodeURIComponent(id)}`
       const view = await client.get<JobView>(route)
       if (view.deployments === undefined)
-        session.io.note(`job ${id} orders no deployment, so no engine has a word: konor describe job ${id}`)
+        session.io.note(
+          `job ${id} has no deployments, so it has no engine output; see konor describe job ${id}`,
+        )
       else tellStanding(session.io, view)
       if (options.follow === true && view.deployments !== undefined) return followLog(session, client, route)
       const data = await client.get<JobLogView>(`${route}/log`)
@@ -35,7 +37,7 @@ export function declareJobLog(job: Command): void {
       await session.print({ data, names: [`job/${id}`], text: () => lines.map(createLineText()).join('') })
     })
   teach(log, {
-    examples: [['konor job log 01J… --follow', 'the plan and the apply, as they happen']],
+    examples: [['konor job log 01J… --follow', 'Stream the output of the plan and the apply']],
     next: 'konor describe deployment PATH.',
   })
 }
@@ -78,11 +80,11 @@ async function followLog(session: Session, client: Client, route: string): Promi
   for (;;) {
     const isEnded = await printUntilEnd().catch((error: unknown) => {
       if (error instanceof RemoteError && !error.problem.retryable) throw error
-      io.detail(`the stream broke: ${String(error)}`)
+      io.detail(`stream interrupted: ${String(error)}`)
       return false
     })
     const { id, state } = await reads.get<JobView>(route)
-    if (isEnded) return io.note(`job ${id} ended ${state}`)
+    if (isEnded) return io.note(`job ${id} ${state}`)
     if (signal.aborted) throw new KonorError('KONOR_CLI_TIMED_OUT', `job ${id} is still ${state}`)
     await sleep(RECONNECT_MS)
   }

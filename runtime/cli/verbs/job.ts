@@ -13,13 +13,15 @@ import { declareJobLog } from './job-log.ts'
 
 export function declareJob(program: Command): void {
   const job = program.command('job').summary('show, cancel or retry a job, or read its log')
-  job.description('Every change is a job; its id was printed when it was accepted.')
+  job.description(
+    'Show, cancel or retry a job, or read its log. Every change runs as a job. `konor get jobs` lists the job IDs.',
+  )
   declareShow(job)
   declareJobLog(job)
   declareCancel(job)
   declareRetry(job)
   teach(job, {
-    examples: [['konor job show 01J…', 'its state and outcomes']],
+    examples: [['konor job show 01J…', "Show a job's state and outcomes"]],
     next: 'konor describe job ID.',
   })
 }
@@ -27,8 +29,8 @@ export function declareJob(program: Command): void {
 function declareShow(job: Command): void {
   const show = job
     .command('show')
-    .summary('one job')
-    .argument('<id>', 'as it was printed when the job was accepted')
+    .summary('show a job')
+    .argument('<id>', 'job ID')
     .action(async (id: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const view = await session.client().get<JobView>(`/api/v1/jobs/${encodeURIComponent(id)}`)
@@ -36,19 +38,22 @@ function declareShow(job: Command): void {
       if (view.message !== undefined) session.io.note(`message: ${visibleText(view.message)}`)
       if (view.state === 'failed' && view.reason !== undefined)
         session.io.note(`reason: ${visibleText(view.reason)}`)
-      if (view.supersededBy !== undefined) session.io.note(`superseded-by ${view.supersededBy}`)
+      if (view.supersededBy !== undefined) session.io.note(`superseded by job ${view.supersededBy}`)
       tellStanding(session.io, view)
     })
-  teach(show, { examples: [['konor job show 01J… -o yaml', 'all of it']], next: 'konor describe job ID.' })
+  teach(show, {
+    examples: [['konor job show 01J… -o yaml', 'Print every field of a job']],
+    next: 'konor describe job ID.',
+  })
 }
 
 function declareCancel(job: Command): void {
   const cancel = job
     .command('cancel')
-    .summary('stop a job')
-    .argument('<id>', 'as it was printed when the job was accepted')
-    .option('--abort', 'also when it is rolling out: take back what has not committed')
-    .option('--wait', 'follow the job to its end')
+    .summary('cancel a job')
+    .argument('<id>', 'job ID')
+    .option('--abort', 'also stop running rollouts, and roll back uncommitted revisions')
+    .option('--wait', 'wait for the job to finish')
     .action(
       async (
         id: string,
@@ -69,8 +74,8 @@ function declareCancel(job: Command): void {
     )
   teach(cancel, {
     examples: [
-      ['konor job cancel 01J…', 'one that waits'],
-      ['konor job cancel 01J… --abort', 'one that is rolling out, too'],
+      ['konor job cancel 01J…', 'Cancel a queued job'],
+      ['konor job cancel 01J… --abort', 'Cancel a job that is rolling out'],
     ],
     next: 'konor job show ID.',
   })
@@ -79,9 +84,9 @@ function declareCancel(job: Command): void {
 function declareRetry(job: Command): void {
   const retry = job
     .command('retry')
-    .summary('try again what is paused or failed')
-    .argument('<id>', 'as it was printed when the job was accepted')
-    .option('--wait', 'follow the job to its end')
+    .summary('retry a paused or failed job')
+    .argument('<id>', 'job ID')
+    .option('--wait', 'wait for the job to finish')
     .action(async (id: string, options: { readonly wait?: boolean }, command: Command) => {
       const session = await openSession(command)
       const client = session.client()
@@ -92,5 +97,8 @@ function declareRetry(job: Command): void {
       const ended = await finishWrite(session, client, view, options)
       await answers?.(ended)
     })
-  teach(retry, { examples: [['konor job retry 01J… --wait', 'and follow it']], next: 'konor job show ID.' })
+  teach(retry, {
+    examples: [['konor job retry 01J… --wait', 'Retry a job and wait for it']],
+    next: 'konor job show ID.',
+  })
 }

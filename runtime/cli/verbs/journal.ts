@@ -11,7 +11,7 @@ import { openSession, type Session } from '../session.ts'
 import { defaultDataDir } from '../settings/default-paths.ts'
 import { teach } from '../verb.ts'
 
-const UNFINISHED = 'UNFINISHED: sound as far as it goes, but `konor journal copy` did not get to its end'
+const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
 
 interface DataOptions {
   readonly data?: string
@@ -19,12 +19,12 @@ interface DataOptions {
 
 export function declareJournal(program: Command): void {
   const journal = program.command('journal').summary('verify, export or copy a journal')
-  journal.description('Looks into the journal of a data directory, or of a backup, without changing it.')
+  journal.description('Verify, export or copy a journal. These commands do not modify the source journal.')
   declareVerify(journal)
   declareExport(journal)
   declareCopy(journal)
   teach(journal, {
-    examples: [['konor journal verify --data DIR', 'every record, link and blob']],
+    examples: [['konor journal verify --data DIR', 'Verify every record, hash link and blob']],
     next: 'konor backup FILE.',
   })
 }
@@ -32,9 +32,9 @@ export function declareJournal(program: Command): void {
 function declareVerify(journal: Command): void {
   const verify = journal
     .command('verify')
-    .summary('check every record; exit 1 when something is damaged')
-    .argument('[backup]', 'a backup file, instead of a data directory')
-    .option('--data <dir>', 'the data directory')
+    .summary('verify every record; exit with code 1 if the journal is damaged')
+    .argument('[backup]', 'backup file to verify instead of a data directory')
+    .option('--data <dir>', 'data directory')
     .action(async (backup: string | undefined, options: DataOptions, command: Command) => {
       const session = await openSession(command)
       const { verifyBackup, verifyDataDirectory } = await import('../../journal/verify-journal.ts')
@@ -45,20 +45,20 @@ function declareVerify(journal: Command): void {
     })
   teach(verify, {
     examples: [
-      ['konor journal verify --data DIR', 'of a central, running or stopped'],
-      ['konor journal verify monday.backup', 'a backup'],
+      ['konor journal verify --data DIR', 'Verify the journal of a running or stopped central'],
+      ['konor journal verify monday.backup', 'Verify a backup'],
     ],
-    next: 'konor restore FILE --data DIR, when it is damaged.',
+    next: 'konor restore FILE --data DIR, if the journal is damaged.',
   })
 }
 
 function declareExport(journal: Command): void {
   const verb = journal
     .command('export')
-    .summary('records as JSON lines')
-    .option('--data <dir>', 'the data directory')
-    .option('--from <seq>', 'the first sequence')
-    .option('--to <seq>', 'the last sequence')
+    .summary('export records as JSON lines')
+    .option('--data <dir>', 'data directory')
+    .option('--from <seq>', 'first sequence number')
+    .option('--to <seq>', 'last sequence number')
     .action(async (options: DataOptions & { from?: string; to?: string }, command: Command) => {
       const { io } = await openSession(command)
       const [from, to] = [sequence('--from', options.from), sequence('--to', options.to)]
@@ -69,7 +69,9 @@ function declareExport(journal: Command): void {
       })
     })
   teach(verb, {
-    examples: [['konor journal export --data DIR --from 100 | jq .payload', 'what was recorded since 100']],
+    examples: [
+      ['konor journal export --data DIR --from 100 | jq .payload', 'Print the payloads from record 100 on'],
+    ],
     next: 'konor journal verify.',
   })
 }
@@ -83,15 +85,15 @@ interface CopyOptions {
 function declareCopy(journal: Command): void {
   const verb = journal
     .command('copy')
-    .summary('move a cluster between one central and several')
+    .summary('copy a journal between SQLite and NATS')
     .description(
-      'Copies a journal, record for record, and compares both ends of the chain. Each place is a data directory, or nats://HOST:PORT[,…]. Centrals on NATS may run while their journal is copied, which is their backup; all others are stopped meanwhile. What is copied from stays as it is. An interrupted copy goes on when the command is repeated; until then no central starts on it. A central on a copy only looks until it is started with --take-over.',
+      'Copy a journal between a data directory and NATS, and verify that the hash chains match. The source is not modified. Centrals on NATS can keep running while you copy their journal, which is how you back them up. Stop all other centrals first. If a copy is interrupted, run the command again to resume it. Central does not start on an incomplete copy. On a complete copy, it stays in read-only recovery mode until you start it with --take-over.',
     )
-    .argument('<from>', 'a data directory, or the servers of NATS')
-    .argument('<to>', 'the same: empty, or an earlier copy, which goes on')
-    .option('--journal-name <name>', 'the name of the journal on NATS')
-    .option('--nats-creds <file>', 'a credentials file for NATS')
-    .option('--nats-tls-ca <file>', 'who signed the certificates of NATS, PEM')
+    .argument('<from>', 'source: a data directory or nats://HOST:PORT[,…]')
+    .argument('<to>', 'destination in the same form: empty, or an earlier copy to resume')
+    .option('--journal-name <name>', 'journal name on NATS')
+    .option('--nats-creds <file>', 'NATS credentials file')
+    .option('--nats-tls-ca <file>', 'CA certificate of the NATS servers, in PEM format')
     .action(async (from: string, to: string, options: CopyOptions, command: Command) => {
       const session = await openSession(command)
       const { copyJournal } = await import('../../journal/copy-journal.ts')
@@ -103,10 +105,11 @@ function declareCopy(journal: Command): void {
           await session.print({
             data: { records, blobs, toSeq: head.seq, headHash: head.hash },
             names: [`journal/${head.seq}`],
-            text: () => `copied ${records} records and ${blobs} blobs, up to ${head.seq} with ${head.hash}\n`,
+            text: () =>
+              `copied ${records} records and ${blobs} blobs, up to record ${head.seq} with hash ${head.hash}\n`,
           })
           if ((await source.isLed?.()) === true)
-            session.io.note('a central leads: what it has written meanwhile comes with the next copy')
+            session.io.note('the source has an active leader; run the copy again to include newer records')
         } finally {
           await target.journal.close()
         }
@@ -116,10 +119,13 @@ function declareCopy(journal: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222', 'from one central to several'],
-      ['konor journal copy nats://n1:4222 DIR', 'and back, or a backup of several'],
+      [
+        'konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222',
+        'Move a single central to high availability',
+      ],
+      ['konor journal copy nats://n1:4222 DIR', 'Back up a NATS journal, or return to a single central'],
     ],
-    next: 'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over: agents know it by that key. Sealed values need --value-keys DIR/values.keys, too.',
+    next: 'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over. Agents identify central by that key. For sealed values, add --value-keys DIR/values.keys.',
   })
 }
 
@@ -145,7 +151,7 @@ export function dataDirOf(options: DataOptions): string {
 /** Prints what a verification found, each problem on a line. */
 export function printReport(session: Session, report: JournalReport): Promise<void> {
   const { records, fromSeq, toSeq, timeline, segments, blobs, checkpoints, problemCount, problems } = report
-  const sound = report.isUnfinishedCopy === true ? UNFINISHED : 'whole'
+  const sound = report.isUnfinishedCopy === true ? UNFINISHED : 'intact'
   const verdict = problemCount === 0 ? sound : `DAMAGED: ${problemCount} problems`
   const anchor = report.anchor === undefined ? '' : `, anchored after ${report.anchor.seq}`
   const lines = [
@@ -161,5 +167,5 @@ export function printReport(session: Session, report: JournalReport): Promise<vo
 export function sequence(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text)
-  throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected a number from 1, got ${JSON.stringify(text)}`)
+  throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected a positive integer, got ${JSON.stringify(text)}`)
 }

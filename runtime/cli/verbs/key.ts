@@ -16,42 +16,49 @@ interface CreateOptions {
 }
 
 export function declareKey(program: Command): void {
-  const key = program.command('key').summary('API keys of people and services')
-  key.description('Who has a key of their own is named in the audit, in jobs and in the history of paths.')
+  const key = program.command('key').summary('manage API keys')
+  key.description(
+    'Manage API keys. The audit log, jobs and config history record which key made each change.',
+  )
   declareCreate(key)
   const list = key
     .command('ls')
     .alias('list')
-    .summary('keys by their names, never the keys themselves')
+    .summary('list API keys, without their secrets')
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const keys = await session.client().list<ApiKeyView>('/api/v1/keys')
       await session.print(listOf(keys, apiKeyColumns, ({ id }) => (isPerson(id) ? id : `key/${id}`)))
     })
-  teach(list, { examples: [['konor key ls', 'who has one, and until when']], next: 'konor key revoke ID.' })
+  teach(list, {
+    examples: [['konor key ls', 'List API keys and their expiry']],
+    next: 'konor key revoke ID.',
+  })
 
   const rotate = key
     .command('rotate')
-    .summary('replace the first key of the cluster, with that key')
+    .summary('rotate the root key')
     .description(
-      'Prints the new key alone on standard output. Centrals write it to admin.key in their data directories.',
+      'Rotate the root key. You must authenticate with the current root key. The command prints only the new key on standard output. Each central writes it to admin.key in its data directory.',
     )
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const made = await rotated(session)
       await session.print({ data: made, names: [`key/${made.id}`], text: () => `${made.key}\n` })
-      session.io.note(`key/${made.id} is this one now, and what it was before opens nothing any more`)
+      session.io.note(`key/${made.id} rotated; the previous key is no longer valid`)
     })
   teach(rotate, {
-    examples: [['konor key rotate > new-admin.key', 'somebody who knew it has left']],
-    next: 'konor key ls, and revoke what else they knew.',
+    examples: [['konor key rotate > new-admin.key', 'Rotate the root key after an operator leaves']],
+    next: 'konor key ls, then revoke any other exposed keys.',
   })
 
   const revoke = key
     .command('revoke')
-    .summary('make a key useless at once, or lock a person out')
-    .description('Of a person it ends all browser sessions, and refuses their tokens and keys from then on.')
-    .argument('<id>', 'its name, see `konor key ls`; or person/NAME, as the audit has it')
+    .summary('revoke an API key or lock out a user')
+    .description(
+      "Revoke an API key immediately, or lock out a user. A lockout ends the user's browser sessions, and central denies their tokens and API keys.",
+    )
+    .argument('<id>', 'key name from `konor key ls`, or person/NAME from the audit log')
     .action(async (id: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const isStranger = isPerson(id) && !(await hasCome(session, id))
@@ -60,36 +67,38 @@ export function declareKey(program: Command): void {
       const done = isPerson(id) ? 'locked out' : 'revoked'
       await session.print({ data: { id, revoked: true }, names: [name], text: () => `${name} ${done}\n` })
       if (isStranger)
-        session.io.note(`nobody came as ${id} so far: compare the name with konor get audit -o wide`)
-      if (isPerson(id)) session.io.note(`to let them in again: konor key allow ${id}`)
+        session.io.note(`${id} has never signed in; check the name with: konor get audit -o wide`)
+      if (isPerson(id)) session.io.note(`restore access with: konor key allow ${id}`)
     })
   teach(revoke, {
     examples: [
-      ['konor key revoke build-bot', 'it is not needed any more'],
-      ['konor key revoke person/ana@example.com', 'she has left, or lost her laptop'],
+      ['konor key revoke build-bot', 'Revoke an API key'],
+      ['konor key revoke person/ana@example.com', 'Lock out a user'],
     ],
     next: 'konor get audit --actor key/ID.',
   })
   declareAllow(key)
   teach(key, {
-    examples: [['konor key create ana', 'a key for a person']],
-    next: 'konor get audit, which names who did what.',
+    examples: [['konor key create ana', 'Create an API key for a user']],
+    next: 'konor get audit shows who changed what.',
   })
 }
 
 function declareAllow(key: Command): void {
   const allow = key
     .command('allow')
-    .summary('let a person in again who was locked out')
-    .description('Their tokens and keys work again at once; browsers have to sign in anew.')
-    .argument('<person>', 'person/NAME: see `konor key ls`')
+    .summary('restore access for a locked-out user')
+    .description(
+      'Restore access for a locked-out user. Their tokens and API keys work again immediately. They must sign in again in the browser.',
+    )
+    .argument('<user>', 'person/NAME, as listed by `konor key ls`')
     .action(async (id: string, _options: object, command: Command) => {
       const session = await openSession(command)
       await session.client().write('POST', `/api/v1/keys/${encodeURIComponent(id)}/allow`)
-      await session.print({ data: { id, revoked: false }, names: [id], text: () => `${id} may come in\n` })
+      await session.print({ data: { id, revoked: false }, names: [id], text: () => `${id} unlocked\n` })
     })
   teach(allow, {
-    examples: [['konor key allow person/ana@example.com', 'she has a new laptop']],
+    examples: [['konor key allow person/ana@example.com', 'End a lockout']],
     next: 'konor key ls.',
   })
 }
@@ -114,8 +123,8 @@ async function rotated(session: Session): Promise<NewApiKey> {
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_API_UNAUTHENTICATED')) throw thrown
     // The request is sent again when its answer was lost: with a key that opens nothing by then.
-    throw new KonorError(thrown.code, `${thrown.message}, or it has just been replaced`, {
-      help: 'Centrals have the first key as it is now in admin.key of their data directories.',
+    throw new KonorError(thrown.code, `${thrown.message}, or the key was just rotated`, {
+      help: 'The current root key is in admin.key in the data directory of each central.',
     })
   }
 }
@@ -123,13 +132,15 @@ async function rotated(session: Session): Promise<NewApiKey> {
 function declareCreate(key: Command): void {
   const create = key
     .command('create')
-    .summary('make a key; it is shown once')
-    .description('Prints the key alone on standard output, so that a script can keep it.')
-    .argument('<name>', 'of the person or service')
-    .option('--read-only', 'it may read everything and change nothing')
-    .option('--team <team>', 'a team that it belongs to; repeatable', collected)
-    .option('--person <name>', 'whose key it is: with their other keys and tokens they count as one person')
-    .option('--expires <duration>', 'how long it is good, as in 12h or 90d; without it until it is revoked')
+    .summary('create an API key')
+    .description(
+      'Create an API key. The command prints only the key on standard output. You cannot retrieve the key later.',
+    )
+    .argument('<name>', 'name of the user or service')
+    .option('--read-only', 'allow reads and deny all changes')
+    .option('--team <team>', 'add the key to a team (repeatable)', collected)
+    .option('--person <name>', "user who owns the key; all of a user's keys and tokens count as one user")
+    .option('--expires <duration>', 'lifetime, such as 12h or 90d (default: until revoked)')
     .action(async (name: string, { readOnly, team, person, expires }: CreateOptions, command: Command) => {
       const session = await openSession(command)
       const body = jsonBody({ name, readOnly, teams: team, person, expires })
@@ -146,18 +157,18 @@ function declareCreate(key: Command): void {
         .catch(() => undefined)
       const much =
         namespaces?.items.length === 0 && who?.strictAccess !== true
-          ? 'everything'
-          : 'what namespaces allow its teams'
-      const what = created.readOnly ? `may read ${much} and change nothing` : `may do ${much}`
+          ? 'all paths'
+          : 'the paths that Namespaces grant to its teams'
+      const what = `has ${created.readOnly ? 'read-only' : 'read-write'} access to ${much}`
       const end = created.expiresAt === undefined ? 'it is revoked' : created.expiresAt
       session.io.note(`key/${name} ${what} until ${end}; the key is not shown again`)
     })
   teach(create, {
     examples: [
-      ['konor key create ana --expires 90d > ana.key', 'for a person'],
-      ['konor key create dashboard --read-only', 'for a service that only looks'],
+      ['konor key create ana --expires 90d > ana.key', 'Create a key for a user'],
+      ['konor key create dashboard --read-only', 'Create a read-only key for a service'],
     ],
-    next: 'KONOR_API_KEY=KEY, or konor context set NAME --api-key-file FILE, where it is used.',
+    next: 'set KONOR_API_KEY, or run konor context set NAME --url URL --api-key-file FILE.',
   })
 }
 

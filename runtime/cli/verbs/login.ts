@@ -28,21 +28,22 @@ interface LoginFlags {
 export function declareLogin(program: Command): void {
   const verb = program
     .command('login')
-    .summary('sign in by the identity provider of a central')
+    .summary('sign in with SSO')
     .description(
-      'Signs you in at the provider that central names. The tokens are kept for this user and this central, and renewed when needed.',
+      "Sign in through central's identity provider. The tokens are stored for the current OS user and this central, and are refreshed automatically.",
     )
-    .argument('[name]', 'of the context to save; the host of the central, unless a context has its address')
+    .argument('[name]', "context to save (default: the context with this URL, or central's host name)")
     .addOption(
-      new Option('--device', 'show a code to confirm on any device; the default without a desktop').conflicts(
-        ['browser', 'port', 'consent'],
-      ),
+      new Option(
+        '--device',
+        'show a code to confirm on any device (the default without a desktop)',
+      ).conflicts(['browser', 'port', 'consent']),
     )
     .option('--browser', 'sign in with a browser on this machine')
-    .option('--port <port>', 'where the browser comes back, for a provider that wants a fixed one')
+    .option('--port <port>', 'local callback port, for a provider that requires a fixed redirect URI')
     .option(
       '--consent',
-      'ask for consent in the browser, for a provider that gives no refresh token without it',
+      'prompt for consent in the browser, for a provider that requires it to issue a refresh token',
     )
     .option('--no-offline-access', 'do not request the scope offline_access')
     .action(async (name: string | undefined, flags: LoginFlags, command: Command) =>
@@ -50,8 +51,8 @@ export function declareLogin(program: Command): void {
     )
   teach(verb, {
     examples: [
-      ['konor login prod --url https://konor.example:7600', 'the first time'],
-      ['konor login --device', 'again, on a machine without a browser'],
+      ['konor login prod --url https://konor.example:7600', 'Sign in and save the context prod'],
+      ['konor login --device', 'Sign in on a machine without a browser'],
     ],
     next: 'konor whoami.',
   })
@@ -64,16 +65,18 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
     throw new KonorError('KONOR_CLI_USAGE', `--port: expected 1 to 65535, got ${JSON.stringify(flags.port)}`)
   const { contexts } = readContexts(contextsFile(process.env))
   if (name !== undefined && contexts[name]?.apiKeyFile !== undefined)
-    throw new KonorError('KONOR_CLI_USAGE', `the context ${name} has a key file, which scripts may rely on`, {
+    throw new KonorError('KONOR_CLI_USAGE', `context ${name} has a key file that scripts may rely on`, {
       help: `Sign in under another name, or remove that context first: konor context rm ${name}`,
     })
   const named = name !== undefined && settings.origin('url') !== 'flag' ? contexts[name]?.url : undefined
   const url = named ?? endpoint(settings).url
   if (!url.split(',').every(one => isSafeWay(new URL(one))))
-    io.note(`warning: ${url} has no TLS: anybody on the way can read your token, or name another provider`)
+    io.note(
+      `warning: ${url} does not use TLS: an attacker on the network can read your token or substitute another provider`,
+    )
   for (const warning of proxyWarnings(process.env)) io.note(`warning: ${warning}`)
   const provider = await providerOf(session.clientAt(url))
-  io.note(`signing in to ${url} at ${provider.issuer}, as its client ${provider.clientId}`)
+  io.note(`signing in to ${url} through ${provider.issuer} with client ID ${provider.clientId}`)
   const { signIn } = await import('../login/sign-in.ts')
   const way = flags.device ? 'device' : flags.browser || flags.consent || port !== 0 ? 'browser' : undefined
   // Also with `-q`: nobody can sign in without the address.
@@ -81,11 +84,11 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
   const { consent, offlineAccess } = flags
   const tokens = await signIn(provider, { way, port, timeoutMs, say, consent, offlineAccess })
   const login = loginOf(url, provider, tokens)
-  if (login.token === '') throw new KonorError('KONOR_CLI_LOGIN', `${provider.issuer} gave no ID token`)
+  if (login.token === '') throw new KonorError('KONOR_CLI_LOGIN', `${provider.issuer} returned no ID token`)
   // Before anything is kept: a sign-in that central refuses must not replace one that works.
   const who = await session.clientAt(url, async () => login.token).get<WhoView>('/api/v1/whoami')
   await new SavedLogin(url).save(login)
-  const teams = who.teams.length === 0 ? '' : `, of ${who.teams.join(', ')}`
+  const teams = who.teams.length === 0 ? '' : ` (teams: ${who.teams.join(', ')})`
   await session.print({
     data: who,
     names: [`${who.kind}/${who.name}`],
@@ -93,7 +96,7 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
   })
   if (login.refreshToken === undefined)
     io.note(
-      `note: the provider gave no refresh token, so this ends at ${endOf(login)}${consent ? '' : '; some providers give one with konor login --consent'}`,
+      `note: the provider returned no refresh token, so this session expires at ${endOf(login)}${consent ? '' : '; some providers issue one with konor login --consent'}`,
     )
   saveContext(session, url, name)
 }
@@ -104,14 +107,14 @@ async function providerOf(client: Client): Promise<TerminalClient> {
   )
   const refuse = (why: string): KonorError => new KonorError('KONOR_CLI_USAGE', `${client.url} ${why}`)
   if (provider === undefined)
-    throw refuse('has no identity provider: use an API key, or start it with --oidc-issuer')
+    throw refuse('has no identity provider: use an API key, or start central with --oidc-issuer')
   if (provider.terminal === undefined)
     throw refuse(
-      'names no client for terminals: start it with --oidc-cli-client-id, a client without a secret',
+      'has no OIDC client for the CLI: start central with --oidc-cli-client-id and a public client',
     )
   const { issuer, clientId, scopes, clientSecret } = provider.terminal
   if (!URL.canParse(issuer) || !isSafeWay(new URL(issuer)))
-    throw refuse(`names a provider without TLS: ${JSON.stringify(issuer)}`)
+    throw refuse(`uses an identity provider without TLS: ${JSON.stringify(issuer)}`)
   return { issuer, clientId, scopes, clientSecret }
 }
 
@@ -130,7 +133,7 @@ function saveContext({ io, settings }: Session, url: string, given: string | und
   writeContexts(file, { current, contexts: { ...before.contexts, [name]: { url } } })
   if (current !== name) io.note(`next: konor context use ${name}`)
   if (settings.text('api-key') !== undefined || settings.text('api-key-file') !== undefined)
-    io.note('note: KONOR_API_KEY or a key file is set, and goes before this sign-in: unset it')
+    io.note('note: KONOR_API_KEY or a key file is set and overrides this sign-in: unset it')
 }
 
 function endOf({ endsAtMs }: Login): string {
@@ -140,19 +143,21 @@ function endOf({ endsAtMs }: Login): string {
 export function declareLogout(program: Command): void {
   const verb = program
     .command('logout')
-    .summary('forget the sign-in at a central')
-    .description('Deletes the tokens of `konor login`, and asks the provider to revoke the refresh token.')
+    .summary('sign out of a central')
+    .description(
+      'Sign out of a central. The command deletes the tokens from `konor login` and revokes the refresh token at the provider.',
+    )
     .action(async (_options: object, command: Command) => {
       const { io, settings } = await openSession(command)
       const { url } = endpoint(settings)
       const saved = new SavedLogin(url)
-      if (!saved.isThere) return io.note(`you are not signed in at ${url}`)
+      if (!saved.isThere) return io.note(`you are not signed in to ${url}`)
       const login = await saved.remove()
       io.note(`signed out of ${url}`)
       const why = login && (await whyNotRevoked(login))
-      if (why !== undefined) io.note(`warning: the refresh token is deleted here, and not revoked: ${why}`)
+      if (why !== undefined) io.note(`warning: the refresh token was deleted locally but not revoked: ${why}`)
     })
-  teach(verb, { examples: [['konor logout', 'of the current context']], next: 'konor login.' })
+  teach(verb, { examples: [['konor logout', 'Sign out of the current context']], next: 'konor login.' })
 }
 
 async function whyNotRevoked({ provider, refreshToken }: Login): Promise<string | undefined> {
@@ -160,7 +165,7 @@ async function whyNotRevoked({ provider, refreshToken }: Login): Promise<string 
   const { TerminalSignIn } = await import('../../identity/terminal-sign-in.ts')
   try {
     const isRevoked = await (await TerminalSignIn.discover(provider, nodeClock)).revoke(refreshToken)
-    return isRevoked ? undefined : 'the provider has no way to'
+    return isRevoked ? undefined : 'the provider does not support revocation'
   } catch (thrown) {
     if (thrown instanceof KonorError) return thrown.message
     throw thrown

@@ -12,66 +12,71 @@ export function declareNode(program: Command): void {
   const node = program
     .command('node')
     .summary('inspect, drain, undrain or remove a node, or forget a process on it')
-  node.description('Shows how a node does, takes it out of service, or brings it back.')
+  node.description('Show the health of a node, take it out of service, or return it to service.')
   declareHealth(node)
   declareForget(node)
   const drain = node
     .command('drain')
-    .summary('no further rollout reaches the node')
-    .argument('<name>', 'of the node')
+    .summary('exclude a node from rollouts')
+    .argument('<name>', 'node name')
     .action(async (name: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const view = await session
         .client()
         .write<NodeView>('POST', `/api/v1/nodes/${encodeURIComponent(name)}/drain`)
       await session.print(oneOf(view, nodeColumns, `node/${name}`))
-      session.io.note(`its processes keep what they have; bring it back with: konor node undrain ${name}`)
+      session.io.note(
+        `its processes keep their current configuration; return it to service with: konor node undrain ${name}`,
+      )
     })
   teach(drain, {
-    examples: [['konor node drain n7', 'before maintenance']],
-    next: 'konor node undrain NAME, or konor node remove NAME when it does not come back.',
+    examples: [['konor node drain n7', 'Drain a node before maintenance']],
+    next: 'konor node undrain NAME, or konor node remove NAME if the node will not return.',
   })
   const undrain = node
     .command('undrain')
-    .summary('rollouts reach the node again')
-    .argument('<name>', 'of the node')
+    .summary('include a drained node in rollouts again')
+    .argument('<name>', 'node name')
     .action(async (name: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const view = await session
         .client()
         .write<NodeView>('POST', `/api/v1/nodes/${encodeURIComponent(name)}/undrain`)
       await session.print(oneOf(view, nodeColumns, `node/${name}`))
-      session.io.note('it gets what its groups committed meanwhile')
+      session.io.note('the node now receives the committed revisions of its groups')
     })
   teach(undrain, {
-    examples: [['konor node undrain n7', 'after maintenance']],
+    examples: [['konor node undrain n7', 'Return a node to service after maintenance']],
     next: 'konor wait node/NAME --for=operating.',
   })
 
   const remove = node
     .command('remove')
-    .summary('forget a node and its subscriptions')
-    .argument('<name>', 'of the node')
+    .summary('remove a node and its subscriptions')
+    .argument('<name>', 'node name')
     .action(async (name: string, _options: object, command: Command) => {
       const session = await openSession(command)
       await session.client().write('DELETE', `/api/v1/nodes/${encodeURIComponent(name)}`)
       const data = { node: name, removed: true }
       await session.print({ data, names: [`node/${name}`], text: () => `node/${name} removed\n` })
-      session.io.note('the key of gossip is rotated, so that the node cannot listen any longer')
+      session.io.note('central rotates the gossip key, so the node can no longer read gossip')
     })
   teach(remove, {
-    examples: [['konor node remove n7', 'it needs a new token to come back']],
+    examples: [['konor node remove n7', 'Remove a node. It needs a new token to rejoin']],
     next: 'konor get nodes.',
   })
-  teach(node, { examples: [['konor node drain n7', 'before maintenance']], next: 'konor get nodes.' })
+  teach(node, {
+    examples: [['konor node drain n7', 'Drain a node before maintenance']],
+    next: 'konor get nodes.',
+  })
 }
 
 function declareForget(node: Command): void {
   const forget = node
     .command('forget')
     .summary('stop waiting for a process that will not return to a node')
-    .argument('<name>', 'of the node')
-    .argument('<process>', 'as `konor describe node NAME` lists it')
+    .argument('<name>', 'node name')
+    .argument('<process>', 'process name, as listed by `konor describe node NAME`')
     .option('--group <name>', 'required when the process is absent from several groups')
     .action(
       async (name: string, process: string, { group }: { readonly group?: string }, command: Command) => {
@@ -87,7 +92,12 @@ function declareForget(node: Command): void {
       },
     )
   teach(forget, {
-    examples: [['konor node forget n7 billing --group payments', 'billing was moved to another node']],
+    examples: [
+      [
+        'konor node forget n7 billing --group payments',
+        'Stop waiting for billing after it moved to another node',
+      ],
+    ],
     next: 'konor rollout resume GROUP, if the rollout has paused.',
   })
 }
@@ -101,15 +111,15 @@ interface HealthOptions {
 function declareHealth(node: Command): void {
   const health = node
     .command('health')
-    .summary('how a node does, and did')
-    .argument('<name>', 'of the node')
+    .summary('show the current and past health of a node')
+    .argument('<name>', 'node name')
     .addOption(
-      new Option('--resolution <stretch>', 'stretches of the history [10s]')
+      new Option('--resolution <interval>', 'size of each time bucket in the history')
         .choices(['10s', '1m', '1h'])
         .default('10s'),
     )
-    .option('--from <time>', 'ISO 8601: where the history begins')
-    .option('--to <time>', 'ISO 8601: where it ends')
+    .option('--from <time>', 'start of the history, in ISO 8601 format')
+    .option('--to <time>', 'end of the history, in ISO 8601 format')
     .action(async (name: string, { resolution, from, to }: HealthOptions, command: Command) => {
       const session = await openSession(command)
       const path = `/api/v1/nodes/${encodeURIComponent(name)}/health`
@@ -119,8 +129,8 @@ function declareHealth(node: Command): void {
     })
   teach(health, {
     examples: [
-      ['konor node health n7', 'now, and the last ten minutes'],
-      ['konor node health n7 --resolution 1h', 'hours'],
+      ['konor node health n7', 'Show current health and the last ten minutes'],
+      ['konor node health n7 --resolution 1h', 'Show hourly history'],
     ],
     next: 'konor get alerts.',
   })

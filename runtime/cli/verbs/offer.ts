@@ -3,20 +3,22 @@ import { openSession } from '../session.ts'
 import { teach } from '../verb.ts'
 
 export function declareOffer(program: Command): void {
-  const offer = program.command('offer').summary('write an offer for an existing module or chart')
-  offer.description('Reads a module or chart from a folder. Needs no central.')
+  const offer = program.command('offer').summary('generate an offer from a Terraform module or Helm chart')
+  offer.description(
+    'Generate an offer from a local Terraform module or Helm chart. This command does not contact central.',
+  )
   teach(offer, {
-    examples: [['konor offer init modules/rds', 'an Offer for a Terraform module']],
+    examples: [['konor offer init modules/rds', 'Generate an Offer for a Terraform module']],
     next: 'konor apply -f offer.yaml.',
   })
   const init = offer
     .command('init')
     .summary('print an Offer with a form derived from a module or chart')
     .description(
-      "Prints an Offer manifest. The form is derived from a Terraform module's variables, or from a Helm chart's values.schema.json or values.yaml. Secrets stay out of the form. Save the output in the current directory, because the path to the folder starts there. Needs no central.",
+      "Print an Offer manifest. The form is derived from a Terraform module's variables, or from a Helm chart's values.schema.json or values.yaml. The form omits secrets. Save the output in the current directory, because the module path is relative to it. This command does not contact central.",
     )
-    .argument('<dir>', 'the folder of a Terraform module or a Helm chart')
-    .option('--name <name>', "the offer's name; default: the folder's name")
+    .argument('<dir>', 'directory of a Terraform module or Helm chart')
+    .option('--name <name>', 'offer name (default: the directory name)')
     .action(async (folder: string, options: { readonly name?: string }, command: Command) => {
       const session = await openSession(command)
       const { initOffer } = await import('../offer-init/init-offer.ts')
@@ -26,8 +28,8 @@ export function declareOffer(program: Command): void {
     })
   teach(init, {
     examples: [
-      ['konor offer init modules/rds --name postgres', 'from the variables of a Terraform module'],
-      ['konor offer init charts/redis', 'from the values of a Helm chart'],
+      ['konor offer init modules/rds --name postgres', 'Derive the form from Terraform variables'],
+      ['konor offer init charts/redis', 'Derive the form from Helm values'],
     ],
     next: 'save the output as offer.yaml, review the form, then konor apply -f offer.yaml.',
   })

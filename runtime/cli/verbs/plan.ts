@@ -9,8 +9,10 @@ import { tellWarnings } from '../cli-io.ts'
 export function declarePlan(program: Command): void {
   const verb = program
     .command('plan')
-    .summary('the compiled plan and its digest')
-    .description('Compiles the manifests to the plan that applying them would run. Same input, same digest.')
+    .summary('print the plan for manifests, with its digest')
+    .description(
+      'Print the plan that applying the manifests would run. The same input always produces the same digest.',
+    )
     .addOption(fileOption())
     .action(async (options: { readonly file: readonly string[] }, command: Command) => {
       const session = await openSession(command)
@@ -33,10 +35,10 @@ export function declarePlan(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor plan -f payments.yaml', 'what it declares, and which keys change where'],
-      ['konor plan -f payments.yaml -o yaml', 'all of it'],
-      ['konor plan -f payments.yaml -o name', 'its digest alone, as plan/DIGEST'],
+      ['konor plan -f payments.yaml', 'Show the new versions and the keys that change in each group'],
+      ['konor plan -f payments.yaml -o yaml', 'Print the full plan'],
+      ['konor plan -f payments.yaml -o name', 'Print only plan/DIGEST'],
     ],
-    next: 'konor apply -f FILE --plan DIGEST, which refuses if the plan moved in between.',
+    next: 'konor apply -f FILE --plan DIGEST applies the plan only if it has not changed.',
   })
 }

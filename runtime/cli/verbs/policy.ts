@@ -12,27 +12,29 @@ import { teach } from '../verb.ts'
 
 /** `konor policy`: what an author needs before a central hears of a policy. None of it asks a central. */
 export function declarePolicy(program: Command): void {
-  const policy = program.command('policy').summary('verify, draw and test policies before they are used')
-  policy.description('Reads policies from files; no central is needed.')
+  const policy = program.command('policy').summary('check, draw and test rollout policies')
+  policy.description(
+    'Check, draw and test rollout policies in local files. These commands do not contact central.',
+  )
   declareCheck(policy)
   declareGraph(policy)
   declareTest(policy)
   declareSchema(policy)
   teach(policy, {
-    examples: [['konor policy check careful.yaml', 'find the story in which it goes wrong']],
-    next: 'konor rehearse -f FILE plays it on a model of your cluster; konor apply -f FILE declares it.',
+    examples: [['konor policy check careful.yaml', 'Search for a counterexample']],
+    next: 'konor rehearse -f FILE simulates the policy on a model of your cluster. konor apply -f FILE applies it.',
   })
 }
 
 function declareCheck(policy: Command): void {
   const verb = policy
     .command('check')
-    .summary('prove that a policy keeps its promises, or show the shortest story in which it does not')
+    .summary("prove a policy's guarantees, or show the shortest counterexample")
     .description(
-      'Plays every order in which nodes, deadlines and people can follow one another. Exit 0: proved; 1: refuted; 9: bounded, a part of it was not looked at.',
+      'Model-check a policy against its guarantees. The check explores every ordering of node events, deadlines and user actions. Exit code 0 means proved, 1 means refuted, and 9 means bounded: the check did not explore every state.',
     )
-    .argument('<file>', 'a manifest with policies, or a machine as JSON or YAML')
-    .option('--nodes <count>', 'nodes that take part, 3 to 5 [4]')
+    .argument('<file>', 'manifest with policies, or a statechart in JSON or YAML')
+    .option('--nodes <count>', 'number of nodes in the model, 3 to 5 (default: 4)')
     .action(async (file: string, options: { readonly nodes?: string }, command: Command) => {
       const session = await openSession(command)
       const { proveDocuments } = await import('../../prover/prove-documents.ts')
@@ -48,18 +50,18 @@ function declareCheck(policy: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor policy check careful.yaml', 'every policy in the file'],
-      ['konor policy check machine.json -o json', 'as data'],
+      ['konor policy check careful.yaml', 'Check every policy in a file'],
+      ['konor policy check machine.json -o json', 'Check a statechart and print the result as JSON'],
     ],
-    next: 'konor policy test FILE plays the scenarios that you wrote beside it.',
+    next: "konor policy test FILE runs the policy's scenarios.",
   })
 }
 
 function declareGraph(policy: Command): void {
   const verb = policy
     .command('graph')
-    .summary('draw a policy as a statechart, for Mermaid, as SVG, or for XState')
-    .argument('<file>', 'a manifest with policies, a machine, or the name of a built-in policy')
+    .summary("print a policy's statechart as Mermaid, SVG or XState code")
+    .argument('<file>', 'manifest with policies, a statechart, or the name of a built-in policy')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const { chartText } = await import('../../drawing/draw-chart.ts')
@@ -78,10 +80,13 @@ function declareGraph(policy: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor policy graph gradual', 'a built-in one'],
-      ['konor policy graph careful.yaml > careful.mmd', 'for a page'],
-      ['konor policy graph gradual -o svg > gradual.svg', 'as a picture'],
-      ['konor policy graph gradual -o xstate > mine.js', "for Stately's editor; every verb takes it back"],
+      ['konor policy graph gradual', 'Draw a built-in policy as Mermaid'],
+      ['konor policy graph careful.yaml > careful.mmd', 'Draw a policy from a file'],
+      ['konor policy graph gradual -o svg > gradual.svg', 'Draw a policy as SVG'],
+      [
+        'konor policy graph gradual -o xstate > mine.js',
+        "Export for Stately's editor. konor accepts the edited file as input",
+      ],
     ],
     next: 'konor policy check FILE.',
   })
@@ -90,9 +95,11 @@ function declareGraph(policy: Command): void {
 function declareTest(policy: Command): void {
   const verb = policy
     .command('test')
-    .summary('play the scenarios that stand beside a policy')
-    .description('Exit 0: each came true; 1: one did not.')
-    .argument('<file>', 'a manifest with policies that have `scenarios`')
+    .summary("run a policy's test scenarios")
+    .description(
+      "Run a policy's test scenarios. Exit code 0 means that all passed, and 1 means that one failed.",
+    )
+    .argument('<file>', 'manifest with policies that have `scenarios`')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const { playScenarios } = await import('../../prover/prove-documents.ts')
@@ -101,7 +108,7 @@ function declareTest(policy: Command): void {
       )
       const results = (await Promise.all(played)).flat()
       if (results.length === 0)
-        throw new KonorError('KONOR_CLI_USAGE', `${file} has no scenarios: write them in \`spec.scenarios\``)
+        throw new KonorError('KONOR_CLI_USAGE', `${file} has no scenarios: add them in \`spec.scenarios\``)
       const mark = (passed: boolean): string => session.io.paint(passed ? 'green' : 'red', passed ? '✔' : '✘')
       await session.print({
         data: results,
@@ -118,7 +125,7 @@ function declareTest(policy: Command): void {
       if (results.some(({ passed }) => !passed)) throw new ExitWith(1)
     })
   teach(verb, {
-    examples: [['konor policy test careful.yaml', 'every scenario in the file']],
+    examples: [['konor policy test careful.yaml', 'Run every scenario in a file']],
     next: 'konor policy check FILE.',
   })
 }
@@ -126,15 +133,15 @@ function declareTest(policy: Command): void {
 function declareSchema(policy: Command): void {
   const verb = policy
     .command('schema')
-    .summary('the JSON Schema of manifests, from which editors complete policies')
+    .summary('print the manifest JSON Schema for editor completion')
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const { manifestSchema } = await import('../../manifest/manifest-schema.ts')
       session.io.out(`${JSON.stringify(manifestSchema(KINDS), null, 2)}\n`)
     })
   teach(verb, {
-    examples: [['konor policy schema > konor.schema.json', 'then name it in the first line of a manifest']],
-    next: 'in the manifest: # yaml-language-server: $schema=konor.schema.json',
+    examples: [['konor policy schema > konor.schema.json', 'Save the schema for your editor']],
+    next: 'add this first line to a manifest: # yaml-language-server: $schema=konor.schema.json',
   })
 }
 
@@ -143,7 +150,7 @@ async function policiesOf(file: string): Promise<readonly PolicyDocument[]> {
   const sources = await readManifests([file])
   const found = parseManifests(sources, KINDS).filter(document => document.kind === 'Policy')
   if (found.length > 0) return found
-  throw new KonorError('KONOR_CLI_USAGE', `${file} has no document of kind Policy, and is no machine`)
+  throw new KonorError('KONOR_CLI_USAGE', `${file} contains neither a Policy nor a statechart`)
 }
 
 /** `own` is a name under which the machine can be declared: that of a built-in policy is taken. */
@@ -168,7 +175,7 @@ function onlyOf<Machine>(machines: readonly Machine[], file: string, format: str
   if (first !== undefined && second === undefined) return first
   throw new KonorError(
     'KONOR_CLI_USAGE',
-    `${file} holds ${machines.length} policies, and -o ${format} draws one: give each its file`,
+    `${file} contains ${machines.length} policies, but -o ${format} supports only one: put each policy in its own file`,
   )
 }
 
@@ -195,14 +202,14 @@ function storiesOf({ promises, verdict, moments, bounded, warnings = [] }: Polic
     ...story.map((line, index) => `  ${index + 1}. ${line}`),
   ]
   const heads = {
-    proved: `, in all ${moments} moments that it can come to`,
+    proved: ` in all ${moments} reachable states`,
     bounded: `: ${bounded}`,
     refuted: '',
   }
   return [
     heads[verdict],
     ...promises.flatMap(({ name, counterExample }) =>
-      counterExample ? told(`${name} is broken`, counterExample) : [],
+      counterExample ? told(`${name} is violated`, counterExample) : [],
     ),
     ...warnings.flatMap(({ message, story }) => told(`warning: ${message}`, story)),
   ].join('\n')

@@ -12,12 +12,14 @@ interface ReadOptions {
 export function declareRead(program: Command): void {
   const verb = program
     .command('read')
-    .summary('what the local agent serves of a group')
-    .description('Reads through the socket of the local agent, as processes do; it asks no central.')
-    .argument('<group>', 'a group of this node')
-    .argument('[key]', 'one key alone: its value as it stands')
-    .option('--socket <path>', "the agent's socket (KONOR_SOCKET)")
-    .option('--watch', 'print again whenever it changes')
+    .summary("print a group's configuration from the local agent")
+    .description(
+      "Print a group's configuration from the local agent's socket. This command does not contact central.",
+    )
+    .argument('<group>', 'group that this node subscribes to')
+    .argument('[key]', 'print only the raw value of this key')
+    .option('--socket <path>', 'agent socket (KONOR_SOCKET)')
+    .option('--watch', 'print again after each change')
     .action(async (group: string, key: string | undefined, options: ReadOptions, command: Command) => {
       const { format, io } = await openSession(command)
       if (format === 'svg' || format === 'xstate') throw noDrawing(format)
@@ -36,9 +38,9 @@ export function declareRead(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor read payments-prod', 'all of it'],
-      ['limit=$(konor read payments-prod rate-limit)', 'one value in a script'],
+      ['konor read payments-prod', 'Print all entries'],
+      ['limit=$(konor read payments-prod rate-limit)', 'Read one value in a script'],
     ],
-    next: 'konor run --group GROUP -- COMMAND gives all of it to a program.',
+    next: 'konor run --group GROUP -- COMMAND passes all entries to a process.',
   })
 }

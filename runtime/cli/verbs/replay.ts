@@ -15,7 +15,7 @@ const PROGRESS_EVERY_RECORDS = 500
 
 /** An operator who wants to look at what happened must not be told to stop production for it. */
 const LOCKED_HELP =
-  'Leave the central running: it tells any point of its journal by `konor get actors` and `konor describe actor ADDRESS --at SEQ`. What only `konor replay` can do needs a backup: `konor backup FILE` makes one beside the central.'
+  'You can leave central running. `konor get actors` and `konor describe actor ADDRESS --at SEQ` show its state at any record. To use `konor replay`, run `konor backup FILE` and replay the backup.'
 
 interface ReplayFlags {
   readonly data?: string
@@ -39,20 +39,20 @@ interface Wanted {
 export function declareReplay(program: Command, { simulator }: ProgramParts): void {
   const verb = program
     .command('replay')
-    .summary('the state of a journal at any point, and how it came to be')
+    .summary('replay a journal to inspect past state')
     .description(
-      'Folds the journal of a stopped central, or of a backup, up to any point, and changes nothing. Verifies every record that it folds, its outputs and the state hashes on the way: those from the newest checkpoint on, or all with --from-start. With --from it tells what happened, a record a line; without, what there is.',
+      'Replay the journal of a stopped central or a backup up to any record, without modifying it. The command verifies each replayed record, its outputs and the state hashes. It starts at the latest checkpoint unless you pass --from-start. It prints the resulting state or, with --from, one line per record.',
     )
-    .argument('[backup]', 'a backup file, instead of a data directory')
-    .option('--data <dir>', 'the data directory')
-    .option('--until <seq>', 'the last sequence; default: the head')
-    .option('--from <seq>', 'tell each record from here on')
-    .option('--actor <address>', 'one actor alone, as job/01J…')
-    .option('--limit <n>', `at most so many lines or rows (default ${LIMIT_DEFAULT})`)
-    .option('--simulate', 'go on from there in a simulation, and tell what becomes of the jobs that are open')
-    .option('--seeds <a..b>', 'with --simulate: so many runs (default 1..1)')
-    .option('--faults <profile>', 'with --simulate: none, light, heavy or swarm (default none)')
-    .option('--from-start', 'begin at the first record, not at a checkpoint: verifies all')
+    .argument('[backup]', 'backup file to replay instead of a data directory')
+    .option('--data <dir>', 'data directory')
+    .option('--until <seq>', 'last sequence number (default: the last record)')
+    .option('--from <seq>', 'print each record from this sequence number on')
+    .option('--actor <address>', 'show only this actor, such as job/01J…')
+    .option('--limit <n>', `maximum number of lines or rows (default: ${LIMIT_DEFAULT})`)
+    .option('--simulate', 'continue in a simulation and report the outcome of unfinished jobs')
+    .option('--seeds <a..b>', 'with --simulate: range of seeds, one run each (default: 1..1)')
+    .option('--faults <profile>', 'with --simulate: none, light, heavy or swarm (default: none)')
+    .option('--from-start', 'start at the first record instead of a checkpoint, to verify every record')
     .action(async (backup: string | undefined, flags: ReplayFlags, command: Command) => {
       const session = await openSession(command)
       const journal = await openJournal(session, backup, flags)
@@ -65,17 +65,23 @@ export function declareReplay(program: Command, { simulator }: ProgramParts): vo
     })
   teach(verb, {
     examples: [
-      ['konor replay --data DIR --until 4200', 'what there was after record 4200'],
-      ['konor replay monday.backup --from 4100 --until 4200', 'what happened in between'],
-      ['konor replay --data DIR --until 4200 --actor group/payments-prod', 'one actor with all that it knew'],
+      ['konor replay --data DIR --until 4200', 'Show the state after record 4200'],
+      ['konor replay monday.backup --from 4100 --until 4200', 'List records 4100 to 4200'],
+      [
+        'konor replay --data DIR --until 4200 --actor group/payments-prod',
+        'Show the full state of one actor',
+      ],
       [
         'konor replay --data DIR --from 1 --actor job/01J… -o jsonl',
-        'its whole life, before and after each record',
+        "Print an actor's state before and after each record",
       ],
-      ['konor replay --data DIR --until 4200 --simulate', 'what would have become of it from there on'],
-      ['konor replay --data DIR --until 4200 --simulate --seeds 1..20 --faults heavy', 'and under faults'],
+      ['konor replay --data DIR --until 4200 --simulate', 'Simulate the cluster from record 4200 on'],
+      [
+        'konor replay --data DIR --until 4200 --simulate --seeds 1..20 --faults heavy',
+        'Repeat the simulation with faults',
+      ],
     ],
-    next: 'konor describe actor ADDRESS --at SEQ asks a central that runs.',
+    next: 'konor describe actor ADDRESS --at SEQ queries a running central.',
   })
 }
 
@@ -85,7 +91,7 @@ async function openJournal(
   flags: ReplayFlags,
 ): Promise<SqliteJournal> {
   if (backup !== undefined && flags.data !== undefined) {
-    const message = `replay takes one journal: the backup ${backup}, or --data ${flags.data}; leave one of them out`
+    const message = `specify either the backup ${backup} or --data ${flags.data}, not both`
     throw new KonorError('KONOR_CLI_USAGE', message)
   }
   const { SqliteJournal } = await import('../../journal/sqlite-journal.ts')
@@ -93,11 +99,11 @@ async function openJournal(
   const paths = backup === undefined ? journalPaths(dataDirOf(flags)) : backupPaths(backup)
   const journal = await SqliteJournal.inspect(paths).catch((thrown: unknown) => {
     if (!isKonorError(thrown, 'KONOR_JOURNAL_LOCKED')) throw thrown
-    const message = `a central runs on ${paths.database}: ask it with konor describe actor ADDRESS --at SEQ, or replay a backup`
+    const message = `a running central has locked ${paths.database}: use konor describe actor ADDRESS --at SEQ, or replay a backup`
     throw new KonorError('KONOR_JOURNAL_LOCKED', message, { cause: thrown, help: LOCKED_HELP })
   })
   const { openProblem } = journal.store
-  if (openProblem !== undefined) io.note(`${openProblem.message} (replaying what is there)`)
+  if (openProblem !== undefined) io.note(`${openProblem.message} (replaying the readable records)`)
   return journal
 }
 
@@ -109,15 +115,17 @@ async function goOn(
 ): Promise<void> {
   const strange = (['from', 'actor', 'limit', 'fromStart'] as const).find(flag => flags[flag] !== undefined)
   if (strange !== undefined)
-    throw new KonorError('KONOR_CLI_USAGE', `--${strange} tells of a journal: leave it out with --simulate`)
+    throw new KonorError(
+      'KONOR_CLI_USAGE',
+      `--${strange.replace('Start', '-start')} cannot be combined with --simulate`,
+    )
   const untilSeq = sequence('--until', flags.until) ?? (await journal.head()).seq
   if (!(await simulator.continueJournal(session, journal, untilSeq, flags))) throw new ExitWith(1)
 }
 
 async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags): Promise<void> {
   for (const flag of ['seeds', 'faults'] as const)
-    if (flags[flag] !== undefined)
-      throw new KonorError('KONOR_CLI_USAGE', `--${flag} belongs to --simulate: give that too`)
+    if (flags[flag] !== undefined) throw new KonorError('KONOR_CLI_USAGE', `--${flag} requires --simulate`)
   const head = await journal.head()
   const wanted: Wanted = {
     fromSeq: sequence('--from', flags.from),
@@ -162,9 +170,13 @@ async function printActor(session: Session, replay: Replay, address: Address): P
   const { renderActor } = await import('../output/render-state.ts')
   const record = state.get(address)
   if (record === undefined) {
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `at ${position.seq} there is no actor ${address}`, {
-      details: { address, seq: position.seq },
-    })
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_FOUND',
+      `actor ${address} does not exist at record ${position.seq}`,
+      {
+        details: { address, seq: position.seq },
+      },
+    )
   }
   const actor = actorDetailView(record)
   await session.print({
@@ -203,8 +215,8 @@ async function printStory(
   const { records, fromSeq: checkpointSeq, stateHashes } = replay.checks
   io.detail(`verified ${records} records after ${checkpointSeq}, and ${stateHashes} state hashes`)
   await noteUnverified(session, replay)
-  if (next !== null) io.note(`there is more: --from ${next}`)
-  if (told === 0) io.note(`nothing here changed ${actor ?? 'anything'}`)
+  if (next !== null) io.note(`more records follow; continue with --from ${next}`)
+  if (told === 0) io.note(`no record in this range changed ${actor ?? 'any actor'}`)
 }
 
 async function noteUnverified({ io }: Session, { checks }: Replay): Promise<void> {

@@ -32,20 +32,20 @@ const columns: readonly Column<RequestView>[] = [
   { title: 'CHANGES', cell: ({ base }) => Object.keys(base).join(',') },
   { title: 'AUTHOR', cell: ({ author }) => author },
   { title: 'TITLE', cell: ({ title }) => title },
-  { title: 'CREATED', cell: ({ createdAt }) => createdAt, wide: true },
+  { title: 'CREATED', age: 'AGE', cell: ({ createdAt }) => createdAt },
 ]
 
 export function declareRequest(program: Command): void {
-  const request = program.command('request').summary('changes that others have to agree to')
+  const request = program.command('request').summary('create, review and publish change requests')
   request.description(
-    'A request holds changes until enough people have approved its plan; then it is published.',
+    'Create, review and publish change requests. A request holds a change until enough users approve its plan. A publisher can then publish it.',
   )
   declareCreate(request)
   declareReads(request)
   declareSteps(request)
   declarePublish(request)
   teach(request, {
-    examples: [['konor request create /teams/payments rate-limit=1000 --submit', 'ask for a change']],
+    examples: [['konor request create /teams/payments rate-limit=1000 --submit', 'Request a change']],
     next: 'konor request ls.',
   })
 }
@@ -53,20 +53,20 @@ export function declareRequest(program: Command): void {
 function declareCreate(request: Command): void {
   const create = request
     .command('create')
-    .summary('draft a change, of keys or of manifests')
-    .argument('[path]', 'the path of a ConfigSet')
-    .argument('[entries...]', 'KEY=VALUE; the value is JSON where it reads as JSON, text otherwise')
+    .summary('create a change request from keys or manifests')
+    .argument('[path]', 'ConfigSet path')
+    .argument('[entries...]', 'KEY=VALUE, with the same value types as in konor config set')
     .option(
       '-f, --file <path>',
-      'manifests in place of keys: a file, a directory, or -; repeatable',
+      'manifest file or directory to use instead of keys, or - for standard input (repeatable)',
       collected,
     )
-    .option('--remove <key>', 'a key to remove; repeatable', collected)
-    .option('--string', 'take every value as text')
-    .option('--seal', 'seal these values, in the draft already')
-    .option('--from <version>', 'start from this version, where groups run different ones')
-    .option('--title <text>', 'what it is about')
-    .option('--submit', 'ask for reviews at once')
+    .option('--remove <key>', 'key to remove (repeatable)', collected)
+    .option('--string', 'treat every value as a literal string')
+    .option('--seal', 'seal these values, including in the draft')
+    .option('--from <version>', 'base the change on this version when groups run different versions')
+    .option('--title <text>', 'title of the request')
+    .option('--submit', 'submit the request for review immediately')
     .action(
       async (
         path: string | undefined,
@@ -86,8 +86,8 @@ function declareCreate(request: Command): void {
     )
   teach(create, {
     examples: [
-      ['konor request create /teams/payments rate-limit=1000 --title "more for Monday"', 'a draft'],
-      ['konor request create -f payments.yaml --submit', 'whole manifests, to the reviewers at once'],
+      ['konor request create /teams/payments rate-limit=1000 --title "Raise the limit"', 'Create a draft'],
+      ['konor request create -f payments.yaml --submit', 'Submit manifests for review'],
     ],
     next: 'konor request submit ID.',
   })
@@ -108,8 +108,12 @@ async function contentOf(
     throw new KonorError('KONOR_CLI_USAGE', 'expected either PATH KEY=VALUE… or -f FILE')
   if (path === undefined) {
     if (from !== undefined)
-      throw new KonorError('KONOR_CLI_USAGE', '--from: a manifest says all that it holds')
-    if (seal) throw new KonorError('KONOR_CLI_USAGE', '--seal: name the keys, as in PATH KEY=VALUE --seal')
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        '--from cannot be combined with -f, because a manifest lists all entries',
+      )
+    if (seal)
+      throw new KonorError('KONOR_CLI_USAGE', '--seal cannot be combined with -f: use PATH KEY=VALUE --seal')
     const sources = await readManifests(file ?? [])
     return { documents: sources.map(({ text }) => text).join('\n---\n') }
   }
@@ -124,22 +128,22 @@ function declareReads(request: Command): void {
   const list = request
     .command('ls')
     .alias('list')
-    .summary('requests, the newest first')
-    .option('--state <state>', 'only in this state, as pending-review')
+    .summary('list change requests, newest first')
+    .option('--state <state>', 'filter by state, such as pending-review')
     .action(async ({ state }: { readonly state?: string }, command: Command) => {
       const session = await openSession(command)
       const found = await session.client().list<RequestView>('/api/v1/requests', { state })
       await session.print(listOf(found, columns, ({ id }) => `request/${id}`))
     })
   teach(list, {
-    examples: [['konor request ls --state pending-review', 'what waits for a review']],
+    examples: [['konor request ls --state pending-review', 'List requests that need a review']],
     next: 'konor request show ID.',
   })
 
   const show = request
     .command('show')
-    .summary('who asks for what, who agreed, and what it would change now')
-    .argument('<id>', 'of the request')
+    .summary('show a change request with its approvals and diff')
+    .argument('<id>', 'request ID')
     .action(async (id: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const client = session.client()
@@ -152,7 +156,7 @@ function declareReads(request: Command): void {
       tellNext(session, found)
     })
   teach(show, {
-    examples: [['konor request show ID', 'before you approve it']],
+    examples: [['konor request show ID', 'Review a request before you approve it']],
     next: 'konor request approve ID.',
   })
 }
@@ -163,7 +167,7 @@ async function diffOf({ io }: Session, client: Client, id: string): Promise<Diff
     return await client.get<DiffView>(`${route(id)}/diff`)
   } catch (error) {
     if (!(error instanceof RemoteError)) throw error
-    io.note(`what it would change is not shown: ${error.message}`)
+    io.note(`cannot show the diff: ${error.message}`)
     return undefined
   }
 }
@@ -189,10 +193,13 @@ function renderRequest(
 }
 
 const STEPS = {
-  submit: ['ask for reviews; a stale request is compiled anew', 'konor request ls --state pending-review'],
-  approve: ['agree to its plan', 'konor request publish ID'],
-  reject: ['send it back to its author', 'konor request show ID'],
-  withdraw: ['give it up', 'konor request ls'],
+  submit: [
+    'submit a request for review, and plan it again if it is stale',
+    'konor request ls --state pending-review',
+  ],
+  approve: ["approve a request's plan", 'konor request publish ID'],
+  reject: ['reject a request and return it to its author', 'konor request show ID'],
+  withdraw: ['withdraw a request', 'konor request ls'],
 } as const
 
 function declareSteps(request: Command): void {
@@ -200,8 +207,8 @@ function declareSteps(request: Command): void {
     const verb = request
       .command(step)
       .summary(summary)
-      .argument('<id>', 'of the request')
-      .option('--reason <text>', 'for the others, and the audit')
+      .argument('<id>', 'request ID')
+      .option('--reason <text>', 'comment for other users and the audit log')
       .action(async (id: string, { reason }: { readonly reason?: string }, command: Command) => {
         const session = await openSession(command)
         const client = session.client()
@@ -230,40 +237,40 @@ interface PublishFlags {
 /** A flag that was typed in the place of the reason is none. */
 function emergencyReason(text: string): string {
   if (text.trim() === '' || text.startsWith('--'))
-    throw new KonorError('KONOR_CLI_USAGE', '--break-glass: expected the reason')
+    throw new KonorError('KONOR_CLI_USAGE', '--break-glass: expected a reason')
   return text
 }
 
 function declarePublish(request: Command): void {
   const publish = request
     .command('publish')
-    .summary('roll out what is approved')
-    .argument('<id>', 'of the request')
-    .option('--reason <text>', 'for the others, and the audit')
+    .summary('roll out an approved request')
+    .argument('<id>', 'request ID')
+    .option('--reason <text>', 'comment for other users and the audit log')
     .option(
       '--break-glass <reason>',
-      'an emergency: as an admin, without approvals; the audit has the reason',
+      'publish without approvals in an emergency; requires the admin role, and the reason is audited',
       emergencyReason,
     )
-    .option('--wait', 'follow the job to its end')
+    .option('--wait', 'wait for the job to finish')
     .action(async (id: string, { reason, breakGlass, wait }: PublishFlags, command: Command) => {
       const session = await openSession(command)
       const client = session.client()
       const body = jsonBody({ reason, breakGlass })
       const before = breakGlass === undefined ? undefined : await client.get<RequestView>(route(id))
       if (before?.state === 'rejected')
-        session.io.note(`it was rejected${before.reason === undefined ? '' : `: ${before.reason}`}`)
+        session.io.note(`this request was rejected${before.reason === undefined ? '' : `: ${before.reason}`}`)
       const found = await client.write<RequestView>('POST', `${route(id)}/publish`, { body })
       if (wait !== true || found.job === undefined) {
         await session.print(oneOf(found, columns, `request/${id}`))
-        return session.io.note(`published by job/${found.job}: konor job show ${found.job}`)
+        return session.io.note(`published by job/${found.job}; check it with: konor job show ${found.job}`)
       }
       await followJob(session, client, await client.get<JobView>(`/api/v1/jobs/${found.job}`))
     })
   teach(publish, {
     examples: [
-      ['konor request publish ID --wait', 'and watch it roll'],
-      ['konor request publish ID --break-glass "payments are down"', 'an emergency'],
+      ['konor request publish ID --wait', 'Publish a request and wait for the rollout'],
+      ['konor request publish ID --break-glass "payments are down"', 'Bypass approvals in an emergency'],
     ],
     next: 'konor rollout status GROUP.',
   })
@@ -275,16 +282,16 @@ function tellNext(
 ): void {
   // Each Namespace counts its own publishers, so a request can have `needed` approvals and still lack one.
   const left = Math.max(1, needed - approvals.length)
-  const whose = affects === undefined ? '' : ` (publishers of ${affects.join(' and ')} have to approve)`
+  const whose = affects === undefined ? '' : ` (from publishers of ${affects.join(' and ')})`
   const next = {
     draft:
       plan.digest === null
-        ? 'it is kept, and cannot be submitted like this: withdraw it, and create a better one'
+        ? 'the draft is saved but cannot be submitted: withdraw it and create a corrected request'
         : `submit it with: konor request submit ${id}`,
-    'pending-review': `waits for ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}. Another publisher runs: konor request approve ${id}`,
+    'pending-review': `needs ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}. Another publisher can approve it with: konor request approve ${id}`,
     approved: unless?.publish ?? `publish it with: konor request publish ${id}`,
     rejected: `submit it again with: konor request submit ${id}`,
-    stale: `look at it again, then: konor request submit ${id}`,
+    stale: `the request is stale; review it and submit it again with: konor request submit ${id}`,
     published: undefined,
     withdrawn: undefined,
   }[state]

@@ -15,14 +15,14 @@ import { skippedBakeWarning } from '../output/skipped-bake.ts'
 import { watchUndo } from '../output/tell-undo.ts'
 
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {
-  pause: 'stop here: no further node gets the candidate',
-  resume: 'go on with a paused rollout',
-  promote: 'let it go on where its policy waits for a person, or skip the rest of a bake',
-  abort: 'give up: nodes go back to what is committed',
-  retry: 'try again what was rejected, quarantined or held back',
+  pause: 'pause a rollout, so that no more nodes get the candidate',
+  resume: 'resume a paused rollout',
+  promote: 'advance a rollout that waits for approval, or skip the rest of a bake',
+  abort: 'abort a rollout and roll back to the committed revision',
+  retry: 'retry a revision that was rejected, quarantined or held',
 }
 
-const GROUP_OR_PATH = 'its name, the path of a deployment, or offer/NAME'
+const GROUP_OR_PATH = 'group name, deployment path, or offer/NAME'
 
 interface SteerOptions {
   readonly wait?: boolean
@@ -35,9 +35,9 @@ interface SteerOptions {
 export function declareRollout(program: Command): void {
   const rollout = program
     .command('rollout')
-    .summary('watch and steer the rollout of a group, a deployment, or the upgrade of an offer')
+    .summary('manage rollouts, deployment operations and offer upgrades')
   rollout.description(
-    'Controls never wait behind the rollout that they control. A name with a first slash is the path of a deployment; offer/NAME is the upgrade of that offer.',
+    'Manage the rollout of a group (NAME), the operation of a deployment (/PATH), or the upgrade of an offer (offer/NAME). These commands are never queued behind the rollout that they control.',
   )
   declareStatus(rollout)
   declareStart(rollout)
@@ -46,7 +46,7 @@ export function declareRollout(program: Command): void {
   declareUndo(rollout)
   declareKeep(rollout)
   teach(rollout, {
-    examples: [['konor rollout status payments-prod', 'follow it to its end']],
+    examples: [['konor rollout status payments-prod', 'Follow a rollout until it finishes']],
     next: 'konor describe group GROUP shows each node.',
   })
 }
@@ -59,13 +59,13 @@ interface StatusOptions {
 function declareStatus(rollout: Command): void {
   const status = rollout
     .command('status')
-    .summary('follow the rollout to its end; exit 8 when the newest change did not stay')
+    .summary('follow a rollout until it finishes')
     .description(
-      'Follows the rollout to its end; exit 8 when the newest change did not stay. Of a deployment whose plan waits at the gate it shows that plan, and ends with 1.',
+      "Follow a rollout until it finishes. The command exits with code 8 if the latest change failed or was rolled back. If a deployment's plan needs approval, it prints the plan and exits with code 1.",
     )
     .argument('<group>', GROUP_OR_PATH)
-    .option('--no-follow', 'say how it is now, and end')
-    .option('--watch', 'follow it as a tree of its waves and nodes')
+    .option('--no-follow', 'print the current status and exit')
+    .option('--watch', 'show progress as a tree of waves and nodes')
     .action(async (group: string, options: StatusOptions, command: Command) => {
       const session = await openSession(command)
       const offer = offerNamed(group)
@@ -76,28 +76,31 @@ function declareStatus(rollout: Command): void {
     })
   teach(status, {
     examples: [
-      ['konor rollout status payments-prod', 'follow it'],
-      ['konor rollout status payments-prod --watch', 'its waves and nodes'],
-      ['konor rollout status /shop/orders-db', 'a deployment, and what its plan would lose'],
-      ['konor rollout status offer/postgres', 'the waves of an upgrade, and who is behind'],
-      ['konor rollout status payments-prod --no-follow -o json', 'how it is now, as data'],
+      ['konor rollout status payments-prod', 'Follow the rollout of a group'],
+      ['konor rollout status payments-prod --watch', 'Show the status of each node'],
+      ['konor rollout status /shop/orders-db', 'Follow a deployment and review its destructive changes'],
+      ['konor rollout status offer/postgres', 'Follow the waves of an offer upgrade'],
+      ['konor rollout status payments-prod --no-follow -o json', 'Print the current status as JSON'],
     ],
-    next: 'konor rollout undo GROUP goes back to the revision before.',
+    next: 'konor rollout undo GROUP rolls back to the previous revision.',
   })
 }
 
 function declareStart(rollout: Command): void {
   const start = rollout
     .command('start')
-    .summary("bring an offer's newest version to its deployments, in waves")
+    .summary("upgrade an offer's deployments to its latest version, in waves")
     .argument('<offer>', 'offer/NAME')
-    .option('--policy <name>', 'a gradual policy; default: that of the offer, or of its last upgrade')
-    .option('--wait', 'follow it until it ends, or waits for a person')
+    .option(
+      '--policy <name>',
+      "gradual policy to use (default: the offer's policy, or that of its last upgrade)",
+    )
+    .option('--wait', 'wait until the upgrade finishes or needs a manual action')
     .action(async (name: string, options: SteerOptions, command: Command) =>
       steerUpgrade(await openSession(command), offerNamed(name) ?? name, 'start', options),
     )
   teach(start, {
-    examples: [['konor rollout start offer/postgres --policy careful', 'upgrade its deployments']],
+    examples: [['konor rollout start offer/postgres --policy careful', 'Upgrade all postgres deployments']],
     next: 'konor rollout status offer/NAME.',
   })
 }
@@ -108,9 +111,9 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
     .summary(summary)
     .argument(
       '<group>',
-      action === 'pause' || action === 'resume' ? 'its name, or offer/NAME' : GROUP_OR_PATH,
+      action === 'pause' || action === 'resume' ? 'group name or offer/NAME' : GROUP_OR_PATH,
     )
-    .option('--wait', 'follow the job to its end')
+    .option('--wait', 'wait for the job to finish')
     .action(async (group: string, options: SteerOptions, command: Command) => {
       const session = await openSession(command)
       const offer = offerNamed(group)
@@ -119,7 +122,7 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
       if (options.plan !== undefined)
         throw new KonorError(
           'KONOR_CLI_USAGE',
-          `--plan names the plan of a deployment, and ${group} is no path`,
+          `--plan applies only to a deployment, and ${group} is not a deployment path`,
         )
       const client = session.client()
       const isRetried = action === 'retry' && options.wait === true
@@ -139,8 +142,8 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
     })
   if (action === 'promote')
     verb
-      .option('--plan <digest>', 'of a deployment: refuse unless this is the plan at the gate')
-      .option('--wave <number>', 'refuse unless the rollout is at this wave', text =>
+      .option('--plan <digest>', "approve a deployment's plan only if it has this digest")
+      .option('--wave <number>', 'promote only if the rollout is at this wave', text =>
         positiveInteger('--wave', 'a wave number', text),
       )
   teach(verb, {
@@ -152,13 +155,13 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
 function declareUndo(rollout: Command): void {
   const undo = rollout
     .command('undo')
-    .summary('roll back, as a new revision with the old pins')
+    .summary('roll back to an earlier revision')
     .description(
-      'Goes back to what the group had before. Said twice, the second takes the first back, as with kubectl: --to goes further back.',
+      'Roll back to an earlier revision. The rollback is a new revision with the earlier content. As with kubectl, a second undo reverts the first. Use --to for an older revision.',
     )
     .argument('<group>', GROUP_OR_PATH)
-    .option('--to <revision>', 'the revision to restore; the one before, unless given')
-    .option('--wait', 'follow the job to its end')
+    .option('--to <revision>', 'revision to restore (default: the previous revision)')
+    .option('--wait', 'wait for the job to finish')
     .action(async (group: string, options: SteerOptions, command: Command) => {
       const session = await openSession(command)
       const offer = offerNamed(group)
@@ -180,25 +183,25 @@ function declareUndo(rollout: Command): void {
     })
   teach(undo, {
     examples: [
-      ['konor rollout undo payments-prod --wait', 'one step back'],
-      ['konor rollout undo payments-prod --to 12', 'to what revision 12 had'],
+      ['konor rollout undo payments-prod --wait', 'Roll back to the previous revision'],
+      ['konor rollout undo payments-prod --to 12', 'Restore revision 12'],
     ],
-    next: 'konor describe group GROUP shows what is held back until somebody touches it.',
+    next: 'konor describe group GROUP lists the paths that stay held until the next change or retry.',
   })
 }
 
 function declareKeep(rollout: Command): void {
   const keep = rollout
     .command('keep')
-    .summary('after a rollback, declare the running version as the head')
+    .summary('discard a rolled-back change and keep the running version')
     .description(
-      'Declares the versions that the group runs as the heads of its held paths. The rejected values stay in the history. No process receives other values.',
+      'Discard a rolled-back change. The version that the group runs becomes the head of each held path. The rejected values remain in the history. No values change for any process.',
     )
-    .argument('<group>', 'the name of a group')
-    .option('--wait', 'follow the job to its end')
+    .argument('<group>', 'group name')
+    .option('--wait', 'wait for the job to finish')
     .action(async (group: string, options: SteerOptions, command: Command) => {
       if (group.includes('/'))
-        throw new KonorError('KONOR_CLI_USAGE', `keep takes the name of a group, not ${group}`)
+        throw new KonorError('KONOR_CLI_USAGE', `keep requires a group name, got ${group}`)
       const session = await openSession(command)
       const client = session.client()
       const job = await client.write<JobView>(
@@ -208,7 +211,7 @@ function declareKeep(rollout: Command): void {
       await finishWrite(session, client, job, options)
     })
   teach(keep, {
-    examples: [['konor rollout keep payments-prod --wait', 'discard the change that was rolled back']],
+    examples: [['konor rollout keep payments-prod --wait', 'Discard the change that was rolled back']],
     next: 'konor config history PATH shows the versions.',
   })
 }
@@ -227,14 +230,14 @@ async function steerDeployment(
   if (action === 'pause' || action === 'resume')
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      `${action} takes a group; a deployment has promote, abort, retry and undo`,
+      `${action} does not apply to a deployment: use promote, abort, retry or undo`,
     )
   if (options.wave !== undefined)
     throw new KonorError('KONOR_CLI_USAGE', '--wave: a deployment has no waves. Use --plan instead')
   if (options.to !== undefined)
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      '--to: a deployment goes back to the order before, and no further',
+      '--to does not apply to a deployment, which can roll back only to its previous configuration',
     )
   const client = session.client()
   const route = `${deployments.route(path)}/${action === 'undo' ? 'rollback' : `rollout/${action}`}`

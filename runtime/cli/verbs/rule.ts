@@ -16,13 +16,13 @@ interface Tried {
 
 /** `konor rule`: what an author needs before a central hears of a rule. */
 export function declareRule(program: Command): void {
-  const rule = program.command('rule').summary('test rules for deployments before they are used')
-  rule.description('Reads rules from files; no central is needed.')
+  const rule = program.command('rule').summary('test deployment rules')
+  rule.description('Test deployment rules in local files. This command does not contact central.')
   const verb = rule
     .command('test')
-    .summary('run the examples that stand beside a rule')
-    .description('Exit 0: each came true; 1: one did not.')
-    .argument('<file>', 'a manifest with rules that have `examples`, or a directory of manifests')
+    .summary("run a rule's examples")
+    .description("Run a rule's examples. Exit code 0 means that all passed, and 1 means that one failed.")
+    .argument('<file>', 'manifest file or directory with rules that have `examples`')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const results = await tryExamples(file)
@@ -39,8 +39,8 @@ export function declareRule(program: Command): void {
     })
   for (const one of [rule, verb])
     teach(one, {
-      examples: [['konor rule test rules.yaml', 'every example in the file']],
-      next: 'konor apply -f FILE declares it; it holds where a Namespace names it in `rules`.',
+      examples: [['konor rule test rules.yaml', 'Run every example in a file']],
+      next: 'konor apply -f FILE, then list the rule in the `rules` of a Namespace to enforce it.',
     })
 }
 
@@ -60,10 +60,7 @@ async function tryExamples(file: string): Promise<readonly Tried[]> {
     })
   })
   if (results.length > 0) return results
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
-    `${file} has no rule with examples: write them in \`spec.examples\``,
-  )
+  throw new KonorError('KONOR_CLI_USAGE', `${file} has no rule with examples: add them in \`spec.examples\``)
 }
 
 /** An apply stops at the first example that does not come true; here each one gets its line. */

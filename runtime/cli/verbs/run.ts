@@ -24,74 +24,74 @@ interface RunOptions {
 }
 
 const EXAMPLES = [
-  ['konor run --group payments-prod -- node server.js', 'restarted at every change'],
+  ['konor run --group payments-prod -- node server.js', 'Run a server and restart it after each change'],
   [
     "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' --reload 'systemctl reload nginx'",
-    'a service that systemd runs',
+    'Validate a file and reload a service that systemd runs',
   ],
-  ['konor run --group nightly --once -- ./backup.sh', 'a job: one run, with its exit code'],
-  ['konor run --group web --file /config/site.json', 'only the file, for another container'],
+  ['konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code'],
+  ['konor run --group web --file /config/site.json', 'Keep a file up to date for another container'],
 ] as const
 
 export function declareRun(program: Command): void {
   const verb = program
     .command('run')
-    .summary('run a program with the entries of a group')
+    .summary("run a command with a group's configuration")
     .description(
-      'Gives the entries as environment (rate-limit becomes RATE_LIMIT) and puts every change into effect. Without a command it keeps the files of --file up to date, and runs --reload for a program that something else supervises.',
+      "Run a command with a group's entries as environment variables (rate-limit becomes RATE_LIMIT), and apply every change. A process reads its environment only at startup, so the default is to restart it. Without a command, konor run updates the --file files and runs --reload for a process that another supervisor manages.",
     )
-    .argument('[command...]', 'the program and its arguments, after --')
-    .requiredOption('--group <name>', 'the group')
+    .argument('[command...]', 'command and its arguments, after --')
+    .requiredOption('--group <name>', 'group to read')
     .option(
-      '--on-change <what>',
-      'restart | signal:NAME | none: what a change does to the program',
+      '--on-change <action>',
+      'restart | signal:NAME | none: action after a change. To run a shell command, use --reload',
       'restart',
     )
     .option(
       '--file <path>',
-      'also write the entries here: .json .yaml .env .toml .properties .ini; KEY=PATH: one entry as it is (repeat it)',
+      'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; KEY=PATH writes one raw value (repeatable)',
       (path: string, before: readonly string[] | undefined) => [...(before ?? []), path],
     )
     .option(
       '--spread <time>',
-      'a change restarts the copies of the program, on all nodes, one after the other within this time: 6s; 0s at once',
+      'stagger the restarts of instances on all nodes over this period; 0s restarts all at once (default: 6s)',
     )
     .option(
       '--check <command>',
-      'a shell command that new values and files have to pass before they take effect, as in "nginx -t"',
+      'shell command that validates new values and files before they take effect, such as "nginx -t"',
     )
     .option(
       '--reload <command>',
-      'a shell command that makes the program load a change, such as "systemctl reload nginx"',
+      'shell command that makes the process load a change, such as "systemctl reload nginx"',
     )
     .option(
       '--verify <command>',
-      'a shell command that must pass after a change; it is retried until --settle is over',
+      'shell command that must succeed after a change; it is retried until --settle expires',
     )
     .option(
       '--settle <time>',
-      'how long the program must live with new values until they count as applied: 1s, unless given',
+      'how long the process must stay up before a change counts as applied (default: 1s)',
     )
-    .option('--grace <time>', 'how long the program may take to end before it is killed: 10s, unless given')
-    .option('--stop-signal <name>', 'the signal that stops the program: TERM, unless given')
+    .option('--grace <time>', 'how long the process has to exit before it is killed (default: 10s)')
+    .option('--stop-signal <name>', 'signal that stops the process (default: TERM)')
     .option(
       '--once',
       'run the command once, outside rollouts; without a command, exit when the files are written',
     )
-    .option('--clean-env', 'no other variables than the entries, PATH, HOME, LANG and their like')
+    .option('--clean-env', 'pass only the entries and basic variables such as PATH, HOME and LANG')
     .option(
       '--report',
-      'give the program a file, named in KONOR_REPORT, for measurements: a line such as errorRate=0.002 each',
+      'set KONOR_REPORT to a file where the process writes metrics, one per line, such as errorRate=0.002',
     )
-    .option('--socket <path>', "the agent's socket (KONOR_SOCKET)")
+    .option('--socket <path>', 'agent socket (KONOR_SOCKET)')
     .option(
       '--process <name>',
-      'what the agent calls the program; the name of the command, unless given. Different programs need different names',
+      'process name to report; each application needs its own name (default: the command name)',
     )
     .action(run)
   teach(verb, {
     examples: EXAMPLES,
-    next: 'konor describe group GROUP shows whether the node has applied.',
+    next: 'konor describe group GROUP shows whether the node applied the revision.',
   })
 }
 
@@ -131,7 +131,7 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
     if (flag !== undefined) throw new KonorError('KONOR_RUN_USAGE', `${flag} ${why}`)
   }
   for (const hook of ['reload', 'verify'] as const)
-    if (options[hook]?.trim() === '') refuse([hook], 'is empty: give a shell command')
+    if (options[hook]?.trim() === '') refuse([hook], 'is empty: specify a shell command')
   if (options.reload !== undefined)
     refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
   if (line.length > 0 && options.once)
@@ -140,7 +140,10 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
       'cannot be combined with --once and a command, which receives no changes',
     )
   if (line.length > 0) return
-  refuse(['onChange'], 'needs a command after --. For a program that something else supervises, use --reload')
+  refuse(
+    ['onChange'],
+    'needs a command after --. For a process that another supervisor manages, use --reload',
+  )
   refuse(['spread', 'grace', 'stopSignal', 'report'], 'needs a command after --')
   if (options.verify === undefined) refuse(['settle'], 'needs --verify, or a command after --')
 }

@@ -15,59 +15,67 @@ interface WaitOptions {
 
 /** `konor seal`: the keys of sealed values. */
 export function declareSeal(program: Command): void {
-  const seal = program.command('seal').summary('the keys that seal values')
-  seal.description('Shows and changes the keys of sealed values.')
+  const seal = program.command('seal').summary('manage the encryption keys for sealed values')
+  seal.description('Show, rotate and remove the keys that encrypt sealed values.')
 
   const status = seal
     .command('status')
-    .summary('the keys, and what they sealed')
+    .summary('list the encryption keys and how many values use each')
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       await printStatus(session)
     })
-  teach(status, { examples: [['konor seal status', 'which key may go']], next: 'konor seal renew --wait.' })
+  teach(status, {
+    examples: [['konor seal status', 'Find keys that are no longer in use']],
+    next: 'konor seal renew --wait.',
+  })
 
   const rotate = seal
     .command('rotate')
-    .summary('make a new key, and seal everything anew with it')
+    .summary('create a new key and re-encrypt all sealed values')
     .description(
-      'Values stay as they are, and processes notice nothing; groups roll out the new text by their policies.',
+      'Create a new key and re-encrypt all sealed values. Each group rolls out the new ciphertext with its policy. Processes see no change.',
     )
-    .option('--wait', 'follow the jobs to their end')
+    .option('--wait', 'wait for the jobs to finish')
     .action(async (options: WaitOptions, command: Command) => {
       const session = await openSession(command)
       const { id } = await session.client().write<SealKeyView>('POST', `${ROUTE}/keys`)
-      session.io.note(`key ${id} seals from now on: copy the file of keys to where you keep it`)
+      session.io.note(`key ${id} now encrypts new values: back up the value keys file`)
       await renew(session, options)
     })
   teach(rotate, {
-    examples: [['konor seal rotate --wait', 'after somebody may have seen the keys']],
-    next: 'konor seal status, then konor seal forget KEY for the old one.',
+    examples: [['konor seal rotate --wait', 'Replace keys that may have leaked']],
+    next: 'konor seal status, then konor seal forget KEY for the old key.',
   })
 
   const renewal = seal
     .command('renew')
-    .summary('seal with the newest key what is in plain or under an older one')
-    .option('--wait', 'follow the jobs to their end')
+    .summary('encrypt secrets that are in plain text or use an older key')
+    .option('--wait', 'wait for the jobs to finish')
     .action(async (options: WaitOptions, command: Command) => renew(await openSession(command), options))
   teach(renewal, {
-    examples: [['konor seal renew --wait', 'after a schema began to seal a key']],
+    examples: [['konor seal renew --wait', 'Encrypt existing values after a schema marks a key as sealed']],
     next: 'konor seal status.',
   })
 
   const forget = seal
     .command('forget')
-    .summary('take a key away that nothing in use needs')
-    .description('What it sealed in the history cannot be revealed any more, and no group can go back to it.')
-    .argument('<key>', 'as konor seal status names it')
+    .summary('remove an unused encryption key')
+    .description(
+      'Remove an unused encryption key. Past versions that it encrypted can no longer be revealed, and groups cannot roll back to them.',
+    )
+    .argument('<key>', 'key ID, as listed by konor seal status')
     .action(async (key: string, _options: object, command: Command) => {
       const session = await openSession(command)
       await session.client().write('DELETE', `${ROUTE}/keys/${encodeURIComponent(key)}`)
-      session.io.note(`key ${key} is gone`)
+      session.io.note(`key ${key} removed`)
     })
-  teach(forget, { examples: [['konor seal forget 3f9c01aa', '']], next: 'konor seal status.' })
+  teach(forget, {
+    examples: [['konor seal forget 3f9c01aa', 'Remove the old key after a rotation']],
+    next: 'konor seal status.',
+  })
   teach(seal, {
-    examples: [['konor seal status', 'the keys, and what they sealed']],
+    examples: [['konor seal status', 'List the encryption keys']],
     next: 'konor seal rotate.',
   })
 }
@@ -77,7 +85,7 @@ async function renew(session: Session, options: WaitOptions): Promise<void> {
   let isWhole = true
   for (let left = 1; left > 0;) {
     const renewed = await client.write<SealRenewalView>('POST', `${ROUTE}/renewal`)
-    for (const { path, reason } of renewed.skipped) session.io.note(`${path} stays as it is: ${reason}`)
+    for (const { path, reason } of renewed.skipped) session.io.note(`skipped ${path}: ${reason}`)
     isWhole &&= renewed.skipped.length === 0
     if (renewed.job !== null) await finishWrite(session, client, renewed.job, options)
     else if (isWhole) tellSealed(session, renewed)
@@ -88,19 +96,19 @@ async function renew(session: Session, options: WaitOptions): Promise<void> {
 
 function tellSealed({ io }: Session, { requests = [] }: SealRenewalView): void {
   for (const request of requests)
-    io.note(`request ${request} holds values under an older key until it is published or withdrawn`)
-  io.note(`everything ${requests.length === 0 ? '' : 'else '}is sealed with the newest key`)
+    io.note(`request ${request} uses an older key until it is published or withdrawn`)
+  io.note(`all ${requests.length === 0 ? '' : 'other '}sealed values use the newest key`)
 }
 
 /** A key that follows from the cluster's has no time of its own. */
 function sinceOf({ createdAt }: SealKeyView): string {
-  return Date.parse(createdAt) === 0 ? 'the beginning' : createdAt
+  return Date.parse(createdAt) === 0 ? '' : createdAt
 }
 
 const columns: readonly Column<SealKeyView>[] = [
   { title: 'KEY', cell: ({ id }) => id },
-  { title: 'SINCE', cell: sinceOf },
-  { title: 'SEALS', cell: ({ isNewest }) => (isNewest ? 'new values' : 'nothing new') },
+  { title: 'CREATED', age: 'AGE', cell: sinceOf },
+  { title: 'STATUS', cell: ({ isNewest }) => (isNewest ? 'active' : 'decrypt-only') },
   { title: 'VALUES', cell: ({ values }) => values },
 ]
 
@@ -109,10 +117,12 @@ async function printStatus(session: Session): Promise<void> {
   const { keys, lost, behind } = view
   if (lost > 0)
     session.io.note(
-      `${lost} sealed values open with no key here: put the lines of your copy of the keys back`,
+      `${lost} sealed values cannot be decrypted with these keys: restore the missing lines of the value keys file from your backup`,
     )
   if (behind > 0)
-    session.io.note(`${behind} documents hold secrets in plain or under an older key: konor seal renew`)
+    session.io.note(
+      `${behind} resources have secrets in plain text or under an older key; run: konor seal renew`,
+    )
   await session.print({
     data: view,
     names: keys.map(({ id }) => `seal-key/${id}`),

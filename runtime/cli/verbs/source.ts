@@ -8,18 +8,20 @@ import { teach } from '../verb.ts'
 
 /** Steers the repositories and folders that central follows. */
 export function declareSource(program: Command): void {
-  const source = program.command('source').summary('read a Git repository or folder of offers and rules now')
-  source.description('Steers the sources that central follows. They are declared with konor apply.')
-  const now = ['konor source sync platform', 'take what was pushed, and say what changed'] as const
+  const source = program.command('source').summary('sync manifests from a Git repository or folder')
+  source.description(
+    'Sync the Git repositories and folders that central polls. Create a Source with konor apply.',
+  )
+  const now = ['konor source sync platform', 'Sync now and list the changes'] as const
   teach(source, { examples: [now], next: 'konor get sources.' })
   const sync = source
     .command('sync')
-    .summary('look at a source now, and wait')
+    .summary('sync a source now and wait for the result')
     .description(
-      'Looks at a source now. Ends with 8 when a file is bad or something was not removed, with 6 when the source cannot be read.',
+      'Sync a source now and wait for the result. The command exits with code 8 if a file is invalid or a resource was not removed. It exits with code 6 if the source cannot be read.',
     )
-    .argument('<name>', 'as konor get sources lists it')
-    .option('--prune', 'also remove when most of the source is gone at once')
+    .argument('<name>', 'source name, as listed by konor get sources')
+    .option('--prune', 'remove resources even if most of the source disappeared at once')
     .action(async (name: string, { prune }: { readonly prune?: true }, command: Command) => {
       const session = await openSession(command)
       const route = `/api/v1/sources/${encodeURIComponent(name)}/sync`
@@ -32,10 +34,13 @@ export function declareSource(program: Command): void {
       const { state } = view.source.status
       if (state === 'synced') return
       const code = state === 'partial' ? 'KONOR_SOURCE_PARTIAL' : 'KONOR_SOURCE_UNREADABLE'
-      throw new KonorError(code, `source ${name}: ${troubleOf(view.source) ?? 'it was changed meanwhile'}`)
+      throw new KonorError(
+        code,
+        `source ${name}: ${troubleOf(view.source) ?? 'the source changed during the sync'}`,
+      )
     })
   teach(sync, {
-    examples: [now, ['konor source sync platform --prune', 'yes, all that is gone is to be removed']],
+    examples: [now, ['konor source sync platform --prune', 'Confirm a mass removal']],
     next: 'konor describe source NAME.',
   })
 }
@@ -45,7 +50,7 @@ function textOf({ changes, source: { name, status } }: SyncView): string {
   if (status.state === 'synced' || status.state === 'partial') {
     const at = status.commit === undefined ? '' : ` at ${shortCommit(status.commit)}`
     lines.push(
-      ...status.problems.map(({ file, line, message }) => `bad ${file}:${line}: ${message}`),
+      ...status.problems.map(({ file, line, message }) => `invalid ${file}:${line}: ${message}`),
       ...status.kept.map(({ address, reason }) => `kept ${address}: ${reason}`),
       `read source ${name}${at}: ${changes.length === 0 ? 'nothing' : changes.length} changed`,
     )

@@ -15,13 +15,13 @@ import { teach } from '../verb.ts'
 export function declareState(program: Command): void {
   const state = program.command('state').summary("read or replace a deployment's engine state")
   state.description(
-    "Reads or replaces a deployment's engine state. Both need the publisher role and are audited.",
+    "Read or replace a deployment's engine state. Both commands require the publisher role and are audited.",
   )
   const pull = state
     .command('pull')
     .summary('print the engine state')
-    .description('Prints the state file as the engine wrote it. The output contains secrets.')
-    .argument('<path>', 'of the deployment')
+    .description('Print the state file as the engine wrote it. The output contains secrets.')
+    .argument('<path>', 'deployment path')
     .action(async (path: string, _options: object, command: Command) => {
       const session = await openSession(command)
       const answer = await session
@@ -32,18 +32,23 @@ export function declareState(program: Command): void {
       else process.stdout.write(bytes)
     })
   teach(pull, {
-    examples: [['konor state pull /shop/orders-db > terraform.tfstate', 'to work on it with Terraform']],
+    examples: [
+      [
+        'konor state pull /shop/orders-db > terraform.tfstate',
+        'Download the state to edit it with Terraform',
+      ],
+    ],
     next: 'konor state push PATH FILE, or konor delete deployment PATH --forget.',
   })
   const push = state
     .command('push')
     .summary('replace the engine state')
     .description(
-      'Replaces the state, and changes no resource. A runner first plans with the new state to check it. Approvals apply.',
+      'Replace the engine state without changing any resource. A runner first validates the new state with a plan. Approval rules apply.',
     )
-    .argument('<path>', 'of the deployment')
-    .argument('<file>', 'the state file, or - for standard input')
-    .option('--wait', 'follow the job to its end (default)')
+    .argument('<path>', 'deployment path')
+    .argument('<file>', 'state file, or - for standard input')
+    .option('--wait', 'wait for the job to finish (default)')
     .option('--no-wait', 'return when central has accepted the job')
     .action(async (path: string, file: string, { wait = true }: { wait?: boolean }, command: Command) => {
       const session = await openSession(command)
@@ -59,11 +64,16 @@ export function declareState(program: Command): void {
       )
     })
   teach(push, {
-    examples: [['konor state push /shop/orders-db terraform.tfstate', 'after terraform import or state mv']],
+    examples: [
+      [
+        'konor state push /shop/orders-db terraform.tfstate',
+        'Upload the state after terraform import or state mv',
+      ],
+    ],
     next: 'konor diff deployment PATH.',
   })
   teach(state, {
-    examples: [['konor state pull /shop/orders-db > terraform.tfstate', 'save a copy']],
+    examples: [['konor state pull /shop/orders-db > terraform.tfstate', 'Save a copy of the state']],
     next: 'konor state push PATH FILE.',
   })
 }
@@ -101,5 +111,5 @@ function asUtf8Json(bytes: Buffer): Buffer {
 
 function checked(path: string): string {
   if (isPath(path)) return path
-  throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(path)}: expected a path, as in /shop/orders-db`)
+  throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(path)}: expected a path such as /shop/orders-db`)
 }

@@ -28,26 +28,29 @@ interface CreateOptions {
 }
 
 export function declareToken(program: Command): void {
-  const token = program.command('token').summary('subscription tokens')
+  const token = program.command('token').summary('manage join tokens')
   token.description(
-    'A token lets an agent join, and gives the node a group, labels that groups select by, or both.',
+    'Manage join tokens. An agent uses a token to join a group, to get labels, or both. Group selectors match only labels from a join token.',
   )
   declareCreate(token)
   const list = token
     .command('ls')
     .alias('list')
-    .summary('tokens, without their secrets')
+    .summary('list join tokens, without their secrets')
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const tokens = await session.client().list<TokenView>('/api/v1/tokens')
       await session.print(listOf(tokens, tokenColumns, ({ id }) => `token/${id}`))
     })
-  teach(list, { examples: [['konor token ls', 'which are still good']], next: 'konor token revoke ID.' })
+  teach(list, {
+    examples: [['konor token ls', 'List tokens with their state and expiry']],
+    next: 'konor token revoke ID.',
+  })
 
   const revoke = token
     .command('revoke')
-    .summary('make a token useless; nodes that joined stay')
-    .argument('<id>', 'see `konor token ls`')
+    .summary('revoke a join token; nodes that already joined remain')
+    .argument('<id>', 'token ID, as listed by `konor token ls`')
     .action(async (id: string, _options: object, command: Command) => {
       const session = await openSession(command)
       await session.client().write('DELETE', `/api/v1/tokens/${encodeURIComponent(id)}`)
@@ -57,9 +60,9 @@ export function declareToken(program: Command): void {
         text: () => `token/${id} revoked\n`,
       })
     })
-  teach(revoke, { examples: [['konor token revoke t-4f', 'it was lost']], next: 'konor token ls.' })
+  teach(revoke, { examples: [['konor token revoke t-4f', 'Revoke a leaked token']], next: 'konor token ls.' })
   teach(token, {
-    examples: [['konor token create payments-prod', 'one node may join']],
+    examples: [['konor token create payments-prod', 'Create a token for one node']],
     next: 'konor agent --token TOKEN on the node.',
   })
 }
@@ -67,20 +70,22 @@ export function declareToken(program: Command): void {
 function declareCreate(token: Command): void {
   const create = token
     .command('create')
-    .summary('make a token; its secret is shown once')
-    .description('Prints the token alone on standard output, so that a script can keep it.')
-    .argument('[group]', 'the group that it adds to the node')
+    .summary('create a join token')
+    .description(
+      'Create a join token. The command prints only the token on standard output. You cannot retrieve the token later.',
+    )
+    .argument('[group]', 'group that the node joins')
     .option(
       '--label <key=value>',
-      'a label that it binds to the node, for groups to select by; repeatable',
+      'label to assign to the node; group selectors match only these labels (repeatable)',
       (one: string, all: readonly string[] | undefined) => [...(all ?? []), one],
     )
-    .option('--namespace <path>', 'the Namespace whose machines get the labels; default: the cluster itself')
-    .option('--uses <count>', 'how many nodes may join with it')
-    .option('--expires <duration>', 'how long it is good, as in 30m, 24h or 7d')
+    .option('--namespace <path>', 'Namespace that owns the labeled nodes (default: the cluster)')
+    .option('--uses <count>', 'number of nodes that may join with the token')
+    .option('--expires <duration>', 'lifetime, such as 30m, 24h or 7d')
     .option(
       '--ephemeral',
-      'for pods and other nodes that are meant to end: they are forgotten then, and give their use back; 1000 at a time for 365d, unless given',
+      'for short-lived nodes such as pods. Central removes each node after it stops and frees its use of the token (default: 1000 nodes at a time, for 365d)',
     )
     .action(async (group: string | undefined, options: CreateOptions, command: Command) => {
       const binds = bindsOf(group, options)
@@ -100,22 +105,24 @@ function declareCreate(token: Command): void {
         text: () => `${created.token}\n`,
       })
       const uses = created.uses === 1 ? 'one node' : `${created.uses} nodes`
-      const what = [group ?? [], binds === undefined ? [] : `as ${labelsText(binds)}`].flat().join(' ')
+      const what = [group ?? [], binds === undefined ? [] : `with labels ${labelsText(binds)}`]
+        .flat()
+        .join(' ')
       session.io.note(
-        `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} with it until ${created.expiresAt}`,
+        `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} until ${created.expiresAt}`,
       )
       warnOfLoopback(session.io, created)
       // Only where a terminal has shown the token already: standard error of a script is often a log.
       const given =
         session.io.covered && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
-      session.io.note(`it is not shown again; on the node:\n  sudo konor agent install ${given}`)
+      session.io.note(`the token is not shown again. On the node, run:\n  sudo konor agent install ${given}`)
     })
   teach(create, {
     examples: [
-      ['konor token create payments-prod > token', 'for one node'],
-      ['konor token create payments-prod --uses 50 --expires 1h', 'for an autoscaling group'],
-      ['konor token create payments-prod --ephemeral', 'for the pods of a workload'],
-      ['konor token create --label role=web --uses 50', 'for machines that groups take by spec.nodes'],
+      ['konor token create payments-prod > token', 'Create a token for one node'],
+      ['konor token create payments-prod --uses 50 --expires 1h', 'Create a token for an autoscaling group'],
+      ['konor token create payments-prod --ephemeral', 'Create a token for the pods of a workload'],
+      ['konor token create --label role=web --uses 50', 'Label nodes for groups that select with spec.nodes'],
     ],
     next: 'konor agent --token-file FILE on the node, then konor get nodes.',
   })
@@ -135,13 +142,12 @@ function bindsOf(
 ): NodeLabels | undefined {
   const usage = (message: string): KonorError => new KonorError('KONOR_CLI_USAGE', message)
   if (label.length === 0) {
-    if (namespace !== undefined) throw usage('--namespace says whose machines get labels: give a --label too')
+    if (namespace !== undefined) throw usage('--namespace requires --label')
     if (group === undefined) throw usage('a token needs a GROUP, a --label KEY=VALUE, or both')
     return undefined
   }
   const labels = Object.fromEntries(label.map(parseLabel))
-  if (Object.keys(labels).length < label.length)
-    throw usage('--label: a node has one value for each key: give each key once')
+  if (Object.keys(labels).length < label.length) throw usage('--label: specify each key only once')
   return { labels, ...(namespace !== undefined && { namespace }) }
 }
 
@@ -149,8 +155,5 @@ function usesOf(text: string | undefined): { readonly uses?: number } {
   if (text === undefined) return {}
   const uses = Number(text)
   if (Number.isSafeInteger(uses) && uses > 0) return { uses }
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
-    `--uses: expected a whole number above 0, got ${JSON.stringify(text)}`,
-  )
+  throw new KonorError('KONOR_CLI_USAGE', `--uses: expected a positive integer, got ${JSON.stringify(text)}`)
 }

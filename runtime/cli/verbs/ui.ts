@@ -6,10 +6,10 @@ import { teach } from '../verb.ts'
 export function declareUi(program: Command): void {
   const verb = program
     .command('ui')
-    .summary('open the inspector in a browser')
+    .summary('open the inspector (web UI) in a browser')
     .description(
-      'Prints a link that signs a browser in with your API key: good once, and for ten minutes. Opens it where a person ' +
-        'watches and there is a browser.',
+      'Print a link that signs a browser in to the inspector with your API key. The link works once and expires after ten minutes. ' +
+        'On a terminal with a desktop, the command also opens the link.',
     )
     .option('--no-open', 'only print the link')
     .action(async ({ open }: { readonly open: boolean }, command: Command) => {
@@ -17,13 +17,13 @@ export function declareUi(program: Command): void {
       const link = await signInLink(session.client())
       await session.print({ data: link, names: [link.url], text: () => `${link.url}\n` })
       const isOpen = open && session.io.watched && session.format === 'table' && (await openBrowser(link.url))
-      session.io.note(isOpen ? 'opened in your browser' : 'open it within ten minutes; it works once')
+      session.io.note(isOpen ? 'opened in your browser' : 'the link works once and expires in ten minutes')
     })
   teach(verb, {
     examples: [
-      ['konor ui', 'see groups, nodes and rollouts'],
-      ['konor ui --no-open --context prod', 'a link for a browser on another machine'],
+      ['konor ui', 'Open the inspector'],
+      ['konor ui --no-open --context prod', 'Print a link for a browser on another machine'],
     ],
-    next: 'konor ui again, for another browser.',
+    next: 'run konor ui again to sign in another browser.',
   })
 }

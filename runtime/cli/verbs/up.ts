@@ -32,19 +32,19 @@ import { traceSettings } from '../settings/trace-settings.ts'
 
 const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
 const NEXT_WHILE_LOOKING =
-  'this central only looks. next: konor diff, then stop it and start it once with --take-over'
+  'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over'
 
 export function declareUp(program: Command, { simulator }: ProgramParts): void {
   const verb = program
     .command('up')
     .summary('run a central')
     .description(
-      'Runs a central. The first start makes its keys and writes the first API key to DIR/admin.key. SIGHUP reads certificates, secrets and the log level anew.',
+      'Run a central, the control plane. The first start creates its keys and writes the root key to DIR/admin.key. SIGHUP reloads certificates, secrets and the log level.',
     )
     // A flag alone: as a variable or in a file it would stay, and an old machine would take the fleet at each start.
     .option(
       '--take-over',
-      'take the nodes, though the data was restored or copied, or they follow another central; give it once',
+      'take over the nodes after a restore or copy, or from another central. Pass this flag for one start only',
     )
     .action(async ({ takeOver = false }: { readonly takeOver?: boolean }, command: Command) => {
       const reloads = new SignalledReloads()
@@ -92,14 +92,14 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
   declareSettings(verb, 'up')
   teach(verb, {
     examples: [
-      ['konor up', 'on loopback, for this machine'],
+      ['konor up', 'Listen on loopback only'],
       [
         'konor up --http 0.0.0.0:7600 --tls-cert c.pem --tls-key k.pem --link 0.0.0.0:7601 --gossip 0.0.0.0:7602 --advertise konor:7601',
-        '',
+        'Accept agents and API calls from other machines',
       ],
       [
         'konor up --journal nats://n1:4222,nats://n2:4222,nats://n3:4222 --cluster-key cluster.key',
-        'one of several centrals',
+        'Run one central of a high availability cluster',
       ],
     ],
     next: 'konor apply -f FILE, then konor token create GROUP for the first agent.',
@@ -124,9 +124,9 @@ async function checkNatsFilesAtReloads(
 ): Promise<void> {
   const { readAuthority, readCredentials } = await import('../../journal/jetstream/nats-files.ts')
   if (credsFile !== undefined)
-    reloadedSecret(reloads, 'the credentials for NATS', () => readCredentials(credsFile))
+    reloadedSecret(reloads, 'the NATS credentials', () => readCredentials(credsFile))
   if (tlsCaFile !== undefined)
-    reloadedSecret(reloads, 'the authority of NATS', () => readAuthority(tlsCaFile))
+    reloadedSecret(reloads, 'the NATS CA certificate', () => readAuthority(tlsCaFile))
 }
 
 /** The client of the identity provider is loaded only when one is set. */
@@ -162,7 +162,7 @@ async function openTraces(
   const { Tracer } = await import('../../tracing/tracer.ts')
   const resource = { 'service.version': programVersion(), 'host.name': hostname(), ...said.resource }
   const exporter = new OtlpExporter({ ...said, resource }, clock, logger)
-  logger.info({ collector: said.endpoint.host }, 'traces of changes are sent')
+  logger.info({ collector: said.endpoint.host }, 'exporting traces')
   return { tracer: new Tracer(exporter), close: () => exporter.close() }
 }
 
@@ -181,7 +181,7 @@ function sharedJournal(settings: Settings): SharedJournal | undefined {
   if (clusterKeyFile === undefined)
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      'several centrals need one --cluster-key FILE: `konor cluster-key FILE` makes it',
+      'a journal on NATS requires --cluster-key FILE: create one with `konor cluster-key FILE`',
     )
   const advertiseHttp = settings.text('advertise-http')
   const maxFileStore = settings.text('nats-max-file-store')
@@ -246,6 +246,6 @@ function addressOf(settings: Settings, name: string): string {
 function environmentOf(given: string): Environment {
   const [, label, colour] = /^([^=]{1,40})(?:=(#[0-9a-f]{3,8}|[a-z]{3,30}))?$/i.exec(given) ?? []
   if (label !== undefined) return colour === undefined ? { label } : { label, colour }
-  const expected = '--label: expected NAME or NAME=COLOUR, as production=crimson or staging=#2a6f97'
+  const expected = '--label: expected NAME or NAME=COLOR, such as production=crimson or staging=#2a6f97'
   throw new KonorError('KONOR_CLI_USAGE', `${expected}, got ${JSON.stringify(given)}`)
 }

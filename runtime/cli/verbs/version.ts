@@ -6,8 +6,8 @@ import { programVersion } from '../program-version.ts'
 export function declareVersion(program: Command): void {
   const verb = program
     .command('version')
-    .summary('the version of this program')
-    .description('Prints the version of this program; it asks no central.')
+    .summary('print the version')
+    .description('Print the version of konor. This command does not contact central.')
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const version = programVersion()
@@ -17,5 +17,8 @@ export function declareVersion(program: Command): void {
         text: () => `konor ${version}\n`,
       })
     })
-  teach(verb, { examples: [['konor version -o json', 'for a script']], next: 'konor get nodes.' })
+  teach(verb, {
+    examples: [['konor version -o json', 'Print the version as JSON']],
+    next: 'konor get nodes shows the version of each agent.',
+  })
 }

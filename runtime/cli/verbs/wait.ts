@@ -15,17 +15,18 @@ import { sleep } from '../sleep.ts'
 import { tellOnInterrupt } from '../cli-io.ts'
 import { takenBy, thingNamed } from '../things/things.ts'
 import { upgradeRoute } from '../follow-upgrade.ts'
+import { displayName } from '../output/display-name.ts'
 
 const POLL_MS = 200
 
 export function declareWait(program: Command, { things }: ProgramParts): void {
   const verb = program
     .command('wait')
-    .summary('wait until a condition holds')
+    .summary('wait for a resource to meet a condition')
     .description(
-      'Waits until the condition holds. Exit 0: it holds; 1: it never will (the job ended otherwise); 7: timed out.',
+      'Wait for a resource to meet a condition. Exit code 0 means that the condition is met. Exit code 1 means that it can no longer be met, for example because the job failed. Exit code 7 means a timeout.',
     )
-    .argument('<thing>', 'KIND/NAME, such as job/ID, group/NAME, node/NAME, deployment/PATH')
+    .argument('<resource>', 'KIND/NAME, such as job/ID, group/NAME, node/NAME or deployment/PATH')
     .requiredOption(
       '--for <condition>',
       'a state (succeeded, steady, ready, operating, alive …), applied, revision=N, exists or deleted',
@@ -44,7 +45,7 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
       const why = createWhy(session, thing)
       const stopTelling = tellOnInterrupt(
         session.io,
-        `nobody waits for ${thing} any more; it goes on by itself`,
+        `stopped waiting for ${thing}; any running change continues`,
       )
       const verdict = await poll(session, thing, options.for, async () => {
         const view = await unlessMissing(client.get<unknown>(route))
@@ -57,19 +58,20 @@ export function declareWait(program: Command, { things }: ProgramParts): void {
       await session.print({
         data,
         names,
-        text: () => `${thing} ${verdict === 'holds' ? options.for : 'never'}\n`,
+        text: () =>
+          `${thing} ${verdict === 'holds' ? options.for : `cannot meet the condition ${options.for}`}\n`,
       })
       if (verdict === 'never') throw new ExitWith(1)
     })
   teach(verb, {
     examples: [
-      ['konor wait job/01J… --for=succeeded --timeout 5m', 'in a pipeline'],
-      ['konor wait group/payments-prod --for=revision=12', 'until it committed revision 12 or a later one'],
-      ['konor wait deployment/shop/orders-db --for=ready', 'until its engine is through'],
-      ['konor wait offer/postgres --for=succeeded', 'until its deployments run its newest version'],
-      ['konor wait node/n7 --for=operating', 'until a node has joined and is in step'],
+      ['konor wait job/01J… --for=succeeded --timeout 5m', 'Wait for a job in a pipeline'],
+      ['konor wait group/payments-prod --for=revision=12', 'Wait until a group commits revision 12 or later'],
+      ['konor wait deployment/shop/orders-db --for=ready', 'Wait until a deployment is ready'],
+      ['konor wait offer/postgres --for=succeeded', 'Wait for an offer upgrade'],
+      ['konor wait node/n7 --for=operating', 'Wait until a node has joined and synced'],
     ],
-    next: 'konor describe KIND NAME, when it does not come true.',
+    next: 'konor describe KIND NAME shows why a condition is not met.',
   })
 }
 
@@ -84,13 +86,13 @@ function createWhy({ io, settings }: Session, thing: string) {
     if (settings.isOn('quiet')) return
     const { state, reason, frozen, wentBack, waitsFor, held, delivery } = (view ?? {}) as Why
     // Of a deployment. The `held` of a group is a list.
-    const ordered = typeof held === 'string' ? held : waitsFor && `waits for ${waitsFor}`
+    const ordered = typeof held === 'string' ? held : waitsFor && `waiting for ${waitsFor}`
     const instead = verdict === 'never' ? ' Wait with --for=committed.' : ''
     const unwatched = state === 'committed' ? `${delivery?.unwatched ?? ''}${instead}` : undefined
     const own = frozen ?? ordered ?? unwatched ?? (wentBack === undefined ? reason : wentBackText(wentBack))
     const isTold =
       verdict === 'holds' ? (wentBack ?? unwatched) !== undefined : own !== undefined || verdict === 'never'
-    const text = isTold ? [state, own].filter(Boolean).join(': ') : ''
+    const text = isTold ? [state && displayName(state), own].filter(Boolean).join(': ') : ''
     if (text !== '' && text !== told) io.note(`${thing} ${text}`)
     told = text
   }
@@ -109,7 +111,7 @@ async function poll(
     if (verdict !== 'not-yet') return verdict
     if (isOver(view as Parameters<typeof isOver>[0])) {
       const { needsPerson } = (view ?? {}) as Partial<UpgradeView>
-      const help = `It waits for a person, so more time does not help: \`konor rollout status ${thing}\`.`
+      const help = `A manual action is required, so a longer timeout does not help. Run \`konor rollout status ${thing}\`.`
       throw new KonorError(
         'KONOR_CLI_TIMED_OUT',
         `${thing} is not ${condition} yet`,

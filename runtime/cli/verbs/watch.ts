@@ -9,12 +9,12 @@ import { teach } from '../verb.ts'
 export function declareWatch(program: Command): void {
   const verb = program
     .command('watch')
-    .summary('events as they happen')
+    .summary('stream cluster events')
     .description(
-      'Prints public events as they happen, a line each, until Ctrl-C. Lost connections lose nothing.',
+      'Stream cluster events, one per line, until you press Ctrl-C. After a lost connection, the stream resumes without gaps.',
     )
-    .argument('[group]', 'only events of this group')
-    .option('--since <event>', 'begin after this event, TIMELINE-SEQ.K, or so long ago, as 10m')
+    .argument('[group]', 'show only the events of this group')
+    .option('--since <event>', 'start after this event ID (TIMELINE-SEQ.K), or this long ago, such as 10m')
     .action(async (group: string | undefined, options: { readonly since?: string }, command: Command) => {
       const session = await openSession(command)
       const stopped = new AbortController()
@@ -30,29 +30,28 @@ export function declareWatch(program: Command): void {
         signal: stopped.signal,
         awayMsMax: Infinity,
         onConnected: async isAgain =>
-          isAgain
-            ? session.io.note('connected again: what happened meanwhile follows')
-            : client.learnOthers(),
+          isAgain ? session.io.note('reconnected; missed events follow') : client.learnOthers(),
         onLost(cause) {
-          if (cause !== undefined) session.io.detail(`the stream broke: ${String(cause)}`)
-          session.io.note('connection lost; connecting again …')
+          if (cause !== undefined) session.io.detail(`stream interrupted: ${String(cause)}`)
+          session.io.note('connection lost; reconnecting …')
         },
       })
       for await (const event of events) session.io.out(`${lineOf(session, event)}\n`)
     })
   teach(verb, {
     examples: [
-      ['konor watch payments-prod', 'one group'],
-      ['konor watch --since 1h30m', 'what happened lately, and goes on'],
-      ['konor watch -o jsonl | jq .type', 'as data'],
+      ['konor watch payments-prod', 'Stream the events of one group'],
+      ['konor watch --since 1h30m', 'Print recent events, then stream new ones'],
+      ['konor watch -o jsonl | jq .type', 'Stream events as JSON lines'],
     ],
-    next: 'konor describe KIND NAME for what an event names.',
+    next: 'konor describe KIND NAME shows the resource in an event.',
   })
 }
 
 function lineOf({ format, io }: Session, { event, data }: StreamedEvent): string {
   if (format !== 'table' && format !== 'wide') return data
-  if (event === 'reset') return io.paint('yellow', 'history before this point is not there any more; now:')
+  if (event === 'reset')
+    return io.paint('yellow', 'earlier events are no longer available; continuing from now')
   const view = JSON.parse(data) as EventView
   const details = Object.entries(view.data).map(([key, value]) => `${key}=${JSON.stringify(value)}`)
   return [io.paint('dim', view.at), view.address, io.paint('cyan', view.type), ...details].join('  ')

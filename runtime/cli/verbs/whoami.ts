@@ -7,13 +7,15 @@ import { teach } from '../verb.ts'
 export function declareWhoAmI(program: Command): void {
   const verb = program
     .command('whoami')
-    .summary('who central takes you for, and what you may do')
-    .description('Names the key or person that speaks, their teams, and their role at each path.')
+    .summary('show your identity, teams and roles')
+    .description(
+      'Show the API key or user that you are authenticated as, with your teams and your role at each path.',
+    )
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
       const data = await session.client().get<WhoView>('/api/v1/whoami')
       const { kind, name, teams, roles, warning } = data
-      const who = `${kind}/${name}${teams.length === 0 ? '' : `, of ${teams.join(', ')}`}\n`
+      const who = `${kind}/${name}${teams.length === 0 ? '' : ` (teams: ${teams.join(', ')})`}\n`
       await session.print({
         data,
         names: [`${kind}/${name}`],
@@ -23,18 +25,19 @@ export function declareWhoAmI(program: Command): void {
     })
   teach(verb, {
     examples: [
-      ['konor whoami', 'with the key or the sign-in that you use now'],
-      ['KONOR_API_KEY=$TOKEN konor whoami', 'with a token of the identity provider'],
+      ['konor whoami', 'Check the current API key or sign-in'],
+      ['KONOR_API_KEY=$TOKEN konor whoami', 'Check a token from the identity provider'],
     ],
-    next: 'konor get namespaces, for what is asked of whom.',
+    next: 'konor get namespaces lists owners and required approvals.',
   })
 }
 
 /** A list of roles alone would look as if all other paths were closed. */
 function openText({ elsewhere, strictAccess }: WhoView): string {
-  if (strictAccess === true) return 'strict access is on: paths in no Namespace are for operators only\n'
+  if (strictAccess === true)
+    return 'strict access is on: only operators can access paths outside a Namespace\n'
   const may = elsewhere === 'viewer' ? 'read them' : 'read and change them'
-  return `paths in no Namespace are open to every key: you may ${may}\n`
+  return `paths outside a Namespace are open to every API key: you may ${may}\n`
 }
 
 const ROLE_COLUMNS = [
