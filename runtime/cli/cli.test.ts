@@ -134,7 +134,7 @@ test('apply --wait follows to the end: 0, or 8 with its reason, or 7', async t =
   const bad = await endNext('failed')
   t.is(bad.code, 8)
   t.like(JSON.parse(bad.out), { state: 'failed' })
-  t.regex(bad.err, /KONOR_CLI_JOB_FAILED: job j2 ended failed \(n1 rejected it\)/)
+  t.regex(bad.err, /KONOR_CLI_JOB_FAILED: job j2 failed \(n1 rejected it\)/)
   t.is((await konor(['apply', '-f', '-', '--wait', '--timeout', '300ms'], { input: MANIFEST })).code, 7)
 })
 

@@ -9,5 +9,5 @@ test('an order is followed until its outputs are rolled out, and its log steers 
   const log = await konor(0, `job log ${/^(\w+) +deploy/m.exec(made)?.[1]} --follow`)
   t.regex(log, /== apply of \S+ on r1\nmaking \\u001b\[31mdb\n/)
   const described = await konor(0, `describe deployment ${DB}`)
-  t.regex(described, /db-host +"small.db.example"\n +db-password +sealed[^]*for: payments/)
+  t.regex(described, /db-host +"small.db.example"\n +db-password +sealed[^]*groups: payments/)
 })

@@ -66,7 +66,7 @@ test('dotted keys that contradict each other are refused', t => {
     message: /cannot set pool\.max: pool already/,
   })
   t.throws(() => chosenIn(NESTED, ['pool.max=2'], ['pool=/a#b']), { message: /cannot set pool\.max/ })
-  t.throws(() => chosenIn(NESTED, ['pool.max=2'], ['pool.max=/a#b']), { message: /given twice/ })
+  t.throws(() => chosenIn(NESTED, ['pool.max=2'], ['pool.max=/a#b']), { message: /specified twice/ })
   t.throws(() => chosenIn(NESTED, ['pool..max=2']), { message: /a name on each side/ })
   t.throws(() => chosenIn(NESTED, [`extra${'.a'.repeat(32)}=1`]), { message: /at most 32/ })
 })

@@ -85,7 +85,7 @@ test('a restored backup only looks; taking over is a rollout that a person can s
   t.regex(diff.err, /recovery mode/)
   t.regex(
     diff.out,
-    /policy by-hand\n-rate-limit: 2000\n\+rate-limit: 1000\n2 of 2 nodes.*\n.*new tokens: later/,
+    /policy by-hand\n-rate-limit: 2000\n\+rate-limit: 1000\n2 of 2 nodes.*\n.*new tokens\): later/,
   )
   t.false(fleet.given.includes(1000))
   await looking.stop()

@@ -7,7 +7,7 @@ import { declareRun } from './verbs/run.ts'
 import { declareVersion } from './verbs/version.ts'
 
 const OTHER_VERBS =
-  'This binary has only the node commands. For the others, such as up and get, install the konorkestra package.'
+  'This executable has only the node commands. For the others, such as up and get, install the konorkestra package.'
 
 const program = createRootCommand(root => {
   for (const declare of [declareAgent, declareRun, declareRead, declareVersion]) declare(root)

@@ -25,8 +25,13 @@ test('each way in which a file cannot be read has its reason and a next step of 
     ],
     [
       /"€" in Windows/,
-      /Binary files are not supported/,
+      /Save the file as UTF-8/,
       () => readText(file('a.properties', Buffer.from([0x61, 0x3d, 0x80])), '', 'latin1'),
+    ],
+    [
+      /a\.p12/,
+      /^Binary files are not supported/,
+      () => readText(file('a.p12', Buffer.from([0x30, 0x82, 0, 1, 0xff])), ''),
     ],
     [/is empty/, /you saved it/, json('empty.json', '\n')],
     [/line 1: /, /Fix this line/, json('comma.json', '{ "a": 1,, "b": 2 }')],

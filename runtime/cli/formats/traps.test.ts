@@ -47,7 +47,7 @@ test('a key of an .ini that stands twice is refused, and a list is a list', t =>
   judge(t, [
     ['a.ini', 'to = a\nto = b\n', [2, /also defined on line 1/]],
     ['a.ini', '[a]\nb = 1\n[c]\n[a]\nd = 1\n', [4, /already started on line 1/]],
-    ['a.ini', 'a = 1\n[a]\nb = 1\n', [2, /name of a key/]],
+    ['a.ini', 'a = 1\n[a]\nb = 1\n', [2, /same name as a key/]],
     ['a.ini', 'to[] = a\nto[] = 2\n', { to: ['a', 2] }, 'to'],
     [
       'a.cnf',
@@ -126,7 +126,7 @@ test('a time of TOML is the text that stands there, to the microsecond', t =>
 test('JSON and .properties say which line is wrong, and what to write', t =>
   judge(t, [
     ['a.json', '{ "a": 1,\n"b": NaN }', [2, /false or null/]],
-    ['a.json', '{"a": 1}\n{"b": 2}', [2, /another value/]],
+    ['a.json', '{"a": 1}\n{"b": 2}', [2, /second value/]],
     ['a.json', '{ "a": { "b": 1,\n "b": 2 } }', [2, /twice/]],
     ['a.json', '{ "a": 12345678901234567890 }', { a: '12345678901234567890' }, 'a'],
     ['a.properties', 'a=1\nb=C:\\users\n', [2, /write \\\\/]],

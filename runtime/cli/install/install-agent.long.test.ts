@@ -61,5 +61,5 @@ test('a dry run shows no token, and bad input is refused before the machine is l
   )
   const named = await konor(['agent', 'install', '--dry-run'], { env: { ...env, KONOR_NAME: 'n7' } })
   t.regex(named.err, /would not receive KONOR_NAME/)
-  t.regex((await konor(['agent', 'copy', 'there'])).err, /not the standalone binary/)
+  t.regex((await konor(['agent', 'copy', 'there'])).err, /not the single-file executable/)
 })

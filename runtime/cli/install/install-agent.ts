@@ -112,8 +112,8 @@ export async function uninstallAgent(session: Session, purge: boolean, isDryRun:
 /** Copies the single file to `target`, or into it when that is a folder. */
 export function copyProgram(session: Session, target: string): void {
   if (!isSingleFile())
-    throw new KonorError('KONOR_CLI_USAGE', 'cannot copy this konor: it is not the standalone binary', {
-      help: 'The standalone binary is in the konorkestra-agent image and packages.',
+    throw new KonorError('KONOR_CLI_USAGE', 'cannot copy this konor: it is not the single-file executable', {
+      help: 'The single-file executable is in the konorkestra-agent image and packages.',
     })
   const isFolder = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true
   takeSteps(session, [
@@ -167,7 +167,7 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
       'KONOR_CLI_INSTALL_FAILED',
       `the service cannot run ${hidden}: its unit hides home directories and /tmp`,
       {
-        help: 'Use the standalone binary or a package, or install Node and konorkestra system-wide.',
+        help: 'Use the single-file executable or a package, or install Node and konorkestra system-wide.',
       },
     )
   }

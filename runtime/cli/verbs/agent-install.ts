@@ -33,7 +33,7 @@ export function declareAgentInstall(agent: Command): void {
     .command('uninstall')
     .summary('stop the service and remove its unit and token')
     .description(
-      'Stop the service and remove its unit and token. The binary, the user and /etc/konor/konor.yaml remain. The data remains unless you pass --purge.',
+      'Stop the service and remove its unit and token. The executable, the user and /etc/konor/konor.yaml remain. The data remains unless you pass --purge.',
     )
     .option('--purge', "also remove the data and the node's key, so the node needs a new token to rejoin")
     .option('--dry-run', 'print the steps without changing anything')
@@ -48,14 +48,16 @@ export function declareAgentInstall(agent: Command): void {
 
   const copy = agent
     .command('copy')
-    .summary('copy the standalone binary, for example into a shared volume')
+    .summary('copy the single-file executable, for example into a shared volume')
     .argument('<path>', 'destination file or directory')
     .action(async (path: string, _options: object, command: Command) => {
       const { copyProgram } = await import('../install/install-agent.ts')
       copyProgram(await openSession(command), path)
     })
   teach(copy, {
-    examples: [['konor agent copy /shared/konor', 'Copy the binary in an init container that has no shell']],
+    examples: [
+      ['konor agent copy /shared/konor', 'Copy the executable in an init container that has no shell'],
+    ],
     next: '/shared/konor run --group GROUP -- COMMAND, in the application container.',
   })
 }
