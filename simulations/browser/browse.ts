@@ -39,7 +39,7 @@ export class Person {
     await this.page.goto(`${this.url}${path}`)
     await this.page.locator('h1').waitFor()
     // Everything that was asked for is there.
-    const asking = this.page.getByText('asking central')
+    const asking = this.page.getByText('Loading…')
     while ((await asking.count()) > 0) await asking.first().waitFor({ state: 'detached' })
   }
 

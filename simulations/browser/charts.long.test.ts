@@ -45,7 +45,7 @@ testInBrowser('an author sees where a rollout is, and finds the mistake in a dra
 
   await page.setViewportSize({ width: 1440, height: 900 })
   await page.getByRole('link', { name: 'Edit a draft' }).click()
-  const draft = page.getByLabel('The policy as YAML')
+  const draft = page.getByLabel('Policy YAML')
   await draft.fill((await draft.inputValue()).replace('manual', 'automatic'))
   await state('waiting').waitFor({ state: 'detached' })
   await press('Rehearse')
@@ -53,7 +53,7 @@ testInBrowser('an author sees where a rollout is, and finds the mistake in a dra
   await page.getByText(/[1-9]\d* of 20 runs/).waitFor({ timeout: 150_000 })
 
   await draft.fill(HASTY.replace('10m: baking', '10m: bakin'))
-  await person.sees('The drawing is of an earlier text')
+  await person.sees('The diagram shows the last valid version')
   await draft.fill(HASTY)
   await press('Check')
   await isLit('begin')
@@ -86,9 +86,9 @@ testInBrowser(
     )
     await page.emulateMedia({ reducedMotion: 'reduce' })
     await person.goTo(`/actors?record=${begun?.seq}`)
-    const messages = page.getByRole('region', { name: 'Who told whom' })
+    const messages = page.getByRole('region', { name: 'Messages', exact: true })
     await messages.locator('.under-way').waitFor({ state: 'attached' })
-    t.regex(await messages.getByRole('listitem').first().innerText(), /^the input → /)
+    t.regex(await messages.getByRole('listitem').first().innerText(), /^input → /)
     await messages.getByRole('button', { name: 'Next' }).click()
     await person.sees(/step 2 of/)
     t.is(await page.evaluate(`getComputedStyle(document.querySelector('.under-way')).animationName`), 'none')
@@ -96,12 +96,12 @@ testInBrowser(
 
     await person.goTo('/actors/group/checkout')
     await page.getByRole('button', { name: 'Since yesterday' }).click()
-    await person.sees('The journal does not go back a whole day')
-    await person.sees('Central knew no such actor.')
+    await person.sees('The journal covers less than one day')
+    await person.sees('The actor did not exist.')
     // A day later the same click finds the newest record.
     await page.clock.setFixedTime(Date.now() + 86_400_000)
     await page.getByRole('button', { name: 'Since yesterday' }).click()
-    await person.sees('What it knows is the same.')
+    await person.sees('The context did not change.')
     t.deepEqual([await person.barriers(), person.complaints], [[], []])
   },
 )

@@ -20,12 +20,12 @@ testInBrowser(
     const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
     person.page.setDefaultTimeout(HANG_MS)
     await person.goTo(`/deployments${DB}`)
-    const panel = person.page.getByRole('region', { name: 'Delivery' })
+    const panel = person.page.getByRole('region', { name: 'GitOps delivery' })
     t.regex(
       await panel.innerText(),
-      new RegExp(`team\\.git[^]*${commit}[^]*was Synced at \\w+ and Healthy; seen: \\w`),
+      new RegExp(`team\\.git[^]*${commit}[^]*as Synced at \\w+ and Healthy\\. Last seen: \\w`),
     )
-    await person.page.getByRole('region', { name: 'Why it failed' }).getByText(FILE).waitFor()
+    await person.page.getByRole('region', { name: 'Errors' }).getByText(FILE).waitFor()
     t.deepEqual(await person.barriers(), [])
   },
 )

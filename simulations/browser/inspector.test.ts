@@ -83,10 +83,13 @@ testInBrowser(
 
     // The next one is paused, and then given up; the button says whom that reaches.
     const second = control.put('web/limit', 2)
-    await person.sees(/Wave 1 of 2/)
+    await person.sees('wave 1/2')
     await person.does('Pause')
     await person.sees('paused')
-    t.regex(await person.does('Abort'), /is given up, and 1 node may have to go back to revision/)
+    t.regex(
+      await person.does('Abort'),
+      /stops\. The group rolls back to revision \d+, which affects up to 1 node/,
+    )
     const given = (await second)?.id ?? ''
     await pollUntil('the job has ended', async () => {
       const { state } = await control.get<JobView>(`/api/v1/jobs/${given}`)
@@ -104,7 +107,7 @@ testInBrowser(
     // What was given up is no longer rolled out, and not forgotten either; the way there and back needs no mouse.
     for (const key of ['g', 'o']) await page.keyboard.press(key)
     await page.getByRole('heading', { name: 'Overview' }).waitFor()
-    await person.sees(/stays at version \d+, while version \d+ is declared: it was taken back/)
+    await person.sees(/Version \d+ of \/web was rolled back\. Nodes run version \d+/)
     await page.keyboard.press('/')
     await page.keyboard.type('web')
     await page.getByRole('listitem').filter({ hasText: 'group web' }).waitFor()
@@ -112,7 +115,7 @@ testInBrowser(
     await page.getByRole('button', { name: 'Retry', exact: true }).waitFor()
 
     // Somebody else was faster: a decision about another revision than the one that was seen is refused.
-    await page.getByRole('button', { name: 'Undo', exact: true }).click()
+    await page.getByRole('button', { name: 'Roll back', exact: true }).click()
     const third = control.put('web/limit', 3)
     await pollUntil(
       'the next rollout has begun',
@@ -120,7 +123,7 @@ testInBrowser(
     )
     await page
       .getByRole('dialog')
-      .getByRole('button', { name: /^Undo / })
+      .getByRole('button', { name: /^Roll back / })
       .click()
     await person.sees(/is at revision \d+ by now, not \d+/)
     await page.getByRole('button', { name: 'Cancel' }).click()
@@ -130,9 +133,9 @@ testInBrowser(
     // The past, as its address says it.
     const seq = await newestRecord(cluster)
     await person.goTo(`/groups/web?at=${seq}`)
-    await person.sees(`what central knew after record ${seq}`)
+    await person.sees(`the state at journal record ${seq}`)
     await page
-      .getByRole('button', { name: /not possible, this is the past/ })
+      .getByRole('button', { name: /unavailable, you are viewing a past state/ })
       .first()
       .waitFor()
     t.truthy(promoted.committed)
@@ -143,7 +146,7 @@ testInBrowser(
     await other.goto(`${person.url}/`)
     await central.restart()
     const fourth = control.put('web/limit', 4)
-    await person.sees(/Wave 1 of 2/)
+    await person.sees('wave 1/2')
     await person.does('Promote')
     t.is((await fourth)?.state, 'succeeded')
     await other.bringToFront()
@@ -192,11 +195,11 @@ testInBrowser(
       t.deepEqual(await viewer.page.getByRole('alert').allInnerTexts(), [], `${path} in the past`)
     }
     await viewer.goTo(`/actors/group/web?at=${seq}`)
-    await viewer.page.getByRole('slider', { name: 'Record that this page shows' }).waitFor()
+    await viewer.page.getByRole('slider', { name: 'Journal record to view' }).waitFor()
     await viewer.goTo('/groups/web')
-    t.is(await viewer.page.getByRole('button', { name: /not possible, your key may only read/ }).count(), 4)
+    t.is(await viewer.page.getByRole('button', { name: /unavailable, your API key is read-only/ }).count(), 4)
     await viewer.goTo('/config/web')
-    t.is(await viewer.page.getByRole('button', { name: /^change/ }).count(), 0)
+    t.is(await viewer.page.getByRole('button', { name: /^Edit/ }).count(), 0)
 
     // Of a long list one finds any, by parts of its name or page by page, and the way back leads to the same ones.
     const type = { 'Content-Type': 'application/yaml' }
@@ -204,21 +207,21 @@ testInBrowser(
     await viewer.goTo('/config')
     await viewer.sees('1 to 50 of 121')
     await viewer.page.getByRole('link', { name: 'Next' }).first().click()
-    await viewer.page.getByRole('searchbox', { name: 'Find in: ConfigSets' }).fill('TEAM 119')
-    await viewer.sees('1 found in 121')
+    await viewer.page.getByRole('searchbox', { name: 'Filter: ConfigSets' }).fill('TEAM 119')
+    await viewer.sees('1 match in 121')
     await viewer.page.waitForURL(/\?find=TEAM\+119$/)
     await viewer.page.getByRole('link', { name: '/team/119' }).click()
     await viewer.page.getByRole('heading', { name: '/team/119' }).waitFor()
     await viewer.page.goBack()
-    await viewer.sees('1 found in 121')
+    await viewer.sees('1 match in 121')
 
     // What looks like a secret is covered wherever its value stands, until somebody asks for it.
     await cluster.control.put('team/119/db-password', 'battery staple')
     await viewer.goTo('/config/team/119')
-    await viewer.sees('covered')
+    await viewer.sees(/^hidden$/)
     await viewer.sees('Version 2')
     t.notRegex(await viewer.page.locator('body').innerText(), /battery/)
-    await viewer.page.getByRole('button', { name: 'show db-password' }).first().click()
+    await viewer.page.getByRole('button', { name: 'Show db-password' }).first().click()
     await viewer.sees('battery staple')
 
     // A secret is covered while it is typed, also where its key is new, and nothing else on the page tells it.
@@ -227,14 +230,14 @@ testInBrowser(
     await page.goto(`${viewer.url}/config/web`)
     await page.getByLabel('New key').fill('token')
     await page.keyboard.press('Enter')
-    const field = page.getByLabel('value of token')
-    await page.getByRole('button', { name: 'show what is typed for token' }).waitFor()
+    const field = page.getByLabel('Value of token', { exact: true })
+    await page.getByRole('button', { name: 'Show the new value of token' }).waitFor()
     await page.keyboard.type('correct horse')
     t.is(await field.inputValue(), 'correct horse')
     t.is(await page.evaluate(COVER), 'disc')
-    await page.getByRole('heading', { name: 'What this changes' }).waitFor()
+    await page.getByRole('heading', { name: 'Review changes' }).waitFor()
     t.notRegex(await page.locator('body').innerText(), /correct/)
-    await page.getByRole('button', { name: 'show what is typed for token' }).click()
+    await page.getByRole('button', { name: 'Show the new value of token' }).click()
     t.is(await page.evaluate(COVER), 'none')
   },
 )

@@ -38,7 +38,7 @@ testInBrowser('after a rollback, keeping the running version is the primary acti
   })
   t.deepEqual([after.held, after.committed?.digest], [[], committed?.digest])
   await person.goTo('/')
-  await person.sees('Nothing waits for you')
+  await person.sees('Nothing needs attention')
   t.deepEqual(person.complaints, [])
 })
 

@@ -37,7 +37,7 @@ const TASKS: readonly (readonly [
     async ({ page, fleet }) => {
       const node = await pollUntil('a node refuses', () => fleet.refusing[0])
       await page
-        .getByRole('region', { name: 'What needs you' })
+        .getByRole('region', { name: 'Needs attention' })
         .getByText(new RegExp(`${node}.*${REFUSAL}`))
         .waitFor()
     },
@@ -47,9 +47,9 @@ const TASKS: readonly (readonly [
     2,
     async ({ page, click }) => {
       await click('link', 'checkout')
-      await click('link', 'who changed rate-limit')
+      await click('link', 'History of rate-limit')
       await page
-        .getByRole('region', { name: 'Who changed rate-limit' })
+        .getByRole('region', { name: 'History of rate-limit' })
         .getByText(/key\/ana/)
         .first()
         .waitFor()
@@ -60,8 +60,8 @@ const TASKS: readonly (readonly [
     3,
     async ({ page, click, fleet }) => {
       await click('link', 'checkout')
-      await click('button', 'Undo')
-      await click('button', /^Undo /, page.getByRole('dialog'))
+      await click('button', 'Roll back')
+      await click('button', /^Roll back /, page.getByRole('dialog'))
       await pollUntil(
         'it has gone back',
         async () => (await fleet.ask<GroupView>('GET', 'groups/checkout')).rollout === undefined,
@@ -73,11 +73,11 @@ const TASKS: readonly (readonly [
     4,
     async ({ page, click, paste: run }) => {
       await click('link', 'Nodes', page.getByRole('navigation', { name: 'Main' }))
-      await click('link', 'Add a machine')
-      await click('button', 'Make the line')
-      await click('button', 'show the line')
+      await click('link', 'Add a node')
+      await click('button', 'Create join command')
+      await click('button', 'Show the command')
       run(await page.locator('.secret-text code').innerText())
-      await page.getByText(/has joined and has revision/).waitFor({ timeout: 90_000 })
+      await page.getByText(/joined and received revision/).waitFor({ timeout: 90_000 })
     },
   ],
 ]
@@ -99,12 +99,12 @@ testInBrowser('six tasks of somebody on call take few clicks', async (t, chromiu
   const proves = async ({ click }: Scene): Promise<void> => {
     await click('link', 'Groups', page.getByRole('navigation', { name: 'Main' }))
     await click('link', 'checkout')
-    await click('link', 'What ran when?')
+    await click('link', 'Point-in-time lookup')
     const local = new Date(noon - new Date(noon).getTimezoneOffset() * 60_000)
-    await page.getByLabel(/^Time in /).fill(local.toISOString().slice(0, 19).replace(/:00$/, ''))
+    await page.getByLabel(/^Time \(/).fill(local.toISOString().slice(0, 19).replace(/:00$/, ''))
     await click('button', 'Show')
     await page.getByRole('row', { name: /rate-limit\s+100/ }).waitFor()
-    await person.sees('Programs had applied it on 200.')
+    await person.sees('Processes had applied it on 200 nodes.')
   }
   for (const [title, clicksMax, task] of [...TASKS, ['prove what ran at noon', 4, proves] as const]) {
     let clicks = 0

@@ -18,8 +18,8 @@ testInBrowser('the overview names each cause once, and its buttons end it', asyn
   const { control } = cluster
   const person = await Person.arrives(await openBrowser(t, chromium), cluster)
   const { page } = person
-  const needs = page.getByRole('region', { name: 'What needs you' })
-  await person.sees('Nothing waits for you')
+  const needs = page.getByRole('region', { name: 'Needs attention' })
+  await person.sees('Nothing needs attention')
   await person.sees('2 groups are steady. 2 nodes are alive.')
 
   // A refusal and a waiting wave raise alerts as well, which are no further items.
@@ -34,10 +34,10 @@ testInBrowser('the overview names each cause once, and its buttons end it', asyn
     items.map(({ kind }) => kind),
     ['rollout-waits', 'went-back'],
   )
-  await person.sees('2 things need you')
+  await person.sees('2 items need attention')
   await needs.getByText(/n2: .*n2-a was told to reject/).waitFor()
   await needs.getByRole('link', { name: 'n2', exact: true }).waitFor()
-  await needs.getByText('limit new: 250').waitFor()
+  await needs.getByText('limit added: 250').waitFor()
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme })
     t.deepEqual(await person.barriers(), [])
@@ -45,17 +45,17 @@ testInBrowser('the overview names each cause once, and its buttons end it', asyn
 
   // A list is narrowed by its address, and a sentence there has the button too.
   await person.goTo('/jobs')
-  await page.getByRole('link', { name: 'waits for a person 1' }).click()
+  await page.getByRole('link', { name: 'needs action 1' }).click()
   await page.waitForURL(/\?state=waits\+for\+a\+person$/)
   const [asked] = await Promise.all([page.waitForRequest('**/rollout/promote'), person.does('Promote')])
   t.is(asked.headers()['if-match'], `"${items[0]?.cases[0]?.revision}"`)
   t.is((await waiting)?.state, 'succeeded')
-  await person.sees('Nothing here is “waits for a person”.')
+  await person.sees('No rows in state “needs action”.')
 
   // The search, without a mouse.
   await page.keyboard.press('/')
   await page.keyboard.type('no-such-thing')
-  await person.sees('Nothing found for “no-such-thing”')
+  await person.sees('No results for “no-such-thing”')
   await page.keyboard.press('Escape')
   await page.keyboard.type('limit 250')
   await page.keyboard.press('Enter')
@@ -83,7 +83,7 @@ testInBrowser('an empty cluster leads to the beginning, and one change is one it
   const { first, url } = await governed(t)
   const { body } = await first('POST', 'keys', { name: 'ana' })
   const newcomer = await Person.arrives(browser, { control: { url, apiKey: () => body.key } })
-  await newcomer.page.getByRole('main').getByRole('link', { name: 'Begin here' }).click()
+  await newcomer.page.getByRole('main').getByRole('link', { name: 'Get started' }).click()
   await newcomer.page.waitForURL('**/begin')
 
   const groups = Array.from({ length: 6 }, (_, at) => ({ ...GROUPS[0], name: `g${at}` }))
@@ -91,9 +91,9 @@ testInBrowser('an empty cluster leads to the beginning, and one change is one it
   const sets = groups.map(({ name }) => manifest('ConfigSet', { path: `/${name}` }, { entries: { a: 1 } }))
   await cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body: sets.join('') })
   const person = await Person.arrives(browser, cluster)
-  await person.sees('6 rollouts wait for a person')
-  await person.sees('1 thing needs you')
+  await person.sees('6 rollouts are waiting to be promoted or resumed')
+  await person.sees('1 item needs attention')
   t.deepEqual(await person.barriers(), [])
-  await person.page.getByRole('link', { name: '6 rollouts wait for a person' }).click()
+  await person.page.getByRole('link', { name: '6 rollouts are waiting to be promoted or resumed' }).click()
   await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()
 })

@@ -14,14 +14,14 @@ const showsWhereValuesDiffer: Story = async (t, { ben, person, page }) => {
   const [change = ''] = await page.locator('.history .changes').allInnerTexts()
   t.regex(change, /1\s+"1"\s+a number became text/)
   t.regex(change, /…x+1\s+…x+2/)
-  await page.getByText('all of it').first().click()
+  await page.getByText('Full value').first().click()
   await page.locator('.whole ins', { hasText: /^x{400}2$/ }).waitFor()
   const file = (port: number): string => ['a', 'b', 'c', 'd', `listen ${port};`, 'e', ''].join('\n')
   await ben('PATCH', 'config/long/', { set: { file: file(80) } })
   await ben('PATCH', 'config/long/', { set: { file: file(8080) } })
   const lines = page.locator('.history .text-lines').first()
   await lines.locator('ins', { hasText: 'listen 8080;' }).waitFor()
-  t.regex(await lines.innerText(), /^show 1 unchanged line\n b\n c\n d\n-listen 80;\n\+listen 8080;\n e/)
+  t.regex(await lines.innerText(), /^Show 1 unchanged line\n b\n c\n d\n-listen 80;\n\+listen 8080;\n e/)
 }
 
 /** The audit goes back as far as there is something. */
@@ -34,11 +34,11 @@ const looksBackInTheAudit: Story = async (t, { ben, person, page }) => {
   await page.getByRole('link', { name: 'Older' }).click()
   await page.getByRole('link', { name: 'Newest' }).waitFor()
   await pollUntil('the rest is there', async () => (await page.getByRole('row').count()) === 3)
-  await page.getByLabel('from').fill('2001-02-03T04:05')
+  await page.getByLabel('From').fill('2001-02-03T04:05')
   t.notRegex(String(await page.evaluate('location.search')), /from=/, 'somebody is still typing')
-  await page.getByLabel('to', { exact: true }).fill('2001-02-03T04:06')
-  await page.getByLabel('to', { exact: true }).press('Enter')
-  await person.sees('Nothing that fits.')
+  await page.getByLabel('To', { exact: true }).fill('2001-02-03T04:06')
+  await page.getByLabel('To', { exact: true }).press('Enter')
+  await person.sees('No entries match.')
   t.regex(page.url(), /from=2001-02-0\dT\d\d%3A\d\d%3A00.000Z/)
 }
 
@@ -70,10 +70,10 @@ const seesSlowNodesArrive: Story = async (_, { ben, person, page }) => {
   Object.assign(group, { state: 'rolling' })
   node.progress = { revision: 1, phase: 'staging' }
   await ben('PUT', 'config/other/a', { value: 1 })
-  await page.getByRole('cell', { name: 'offered' }).waitFor()
+  await page.getByRole('cell', { name: 'staging' }).waitFor()
   node.progress.phase = 'activated'
   await page.clock.fastForward(5_000)
-  await page.getByRole('cell', { name: 'has it' }).waitFor()
+  await page.getByRole('cell', { name: 'delivered' }).waitFor()
 }
 
 /** Where one group went back, a change starts from the version that is chosen. */
@@ -85,22 +85,22 @@ const startsFromTheVersionThatIsChosen: Story = async (t, { ben, person, page })
   const begin = async (): Promise<void> => {
     await person.goTo('/config/layered')
     for (const key of ['a', 'b']) {
-      await page.getByRole('button', { name: `change ${key}` }).click()
-      await page.getByLabel(`value of ${key}`).fill('3')
+      await page.getByRole('button', { name: `Edit ${key}` }).click()
+      await page.getByLabel(`Value of ${key}`, { exact: true }).fill('3')
     }
-    const unclear = page.getByRole('button', { name: /not possible, groups run different versions/ })
+    const unclear = page.getByRole('button', { name: /unavailable, groups run different versions/ })
     await unclear.first().waitFor()
-    await page.getByLabel('A change starts from').selectOption('version 1: other')
+    await page.getByLabel('Base version').selectOption('version 1: other')
     // Nothing else hinders it: that `a` was 2 in the other version is no change by others.
     await page
-      .getByRole('button', { name: /not possible/ })
+      .getByRole('button', { name: /unavailable/ })
       .first()
       .waitFor({ state: 'detached' })
     await page.locator('.review', { hasText: /a\s*1\s*3/ }).waitFor()
   }
   await begin()
   t.regex(await person.does('Request'), /konor request create \/layered a=3 b=3 --from 1 --submit/)
-  await person.sees('What it changes')
+  await person.sees(/^Changes$/)
   const [request] = (await ben('GET', 'requests')).body.items
   t.deepEqual(request.changes, [{ path: '/layered', set: { a: 3, b: 3 }, remove: [], from: 1 }])
   await begin()
@@ -137,7 +137,7 @@ const showsWhatMatters: Story = async (t, { person, page }) => {
   await answer('groups/web/nodes?*', { items, next: null })
   await answer('groups/web/rollout/retry', {})
   await person.goTo('/groups/web')
-  const trouble = page.getByRole('table', { name: 'Nodes in trouble or on their way' })
+  const trouble = page.getByRole('table', { name: 'Nodes in progress or with problems' })
   t.is(await trouble.getByRole('row').count(), 2)
   const asked = page.waitForRequest('**/rollout/retry')
   await person.does('Retry')
@@ -150,10 +150,10 @@ const tellsPastFromPresent: Story = async (t, { person, page }) => {
   await person.goTo('/jobs?at=4')
   await page.getByRole('link', { name: 'Groups', exact: true }).click()
   t.regex(page.url(), /\/groups\?at=4$/)
-  await person.sees('No group is declared yet.')
+  await person.sees('No groups yet.')
   await page.keyboard.press('g')
   await page.keyboard.press('n')
-  await page.getByRole('link', { name: 'Back to now' }).click()
+  await page.getByRole('link', { name: 'Return to the present' }).click()
   t.regex(page.url(), /\/nodes$/)
 
   await page.clock.install()
@@ -165,8 +165,8 @@ const tellsPastFromPresent: Story = async (t, { person, page }) => {
   await (await asked).finished()
   await person.context.setOffline(true)
   await page.clock.fastForward(2_000)
-  const said = await page.getByText(/Central does not answer. What you see is/).innerText()
-  t.regex(said, /is \d+ s old/)
+  const said = await page.getByText(/Central is unreachable. This page was last updated/).innerText()
+  t.regex(said, /updated \d+s ago/)
   await person.context.setOffline(false)
 }
 

@@ -8,12 +8,15 @@ const testInBrowser = await testWith('chromium')
 const asksBeforeAnEditUndoesAnother: Story = async (t, { ben, person, page }) => {
   await ben('POST', 'apply', manifests('ConfigSet /edited { entries: { limits: { a: 1, b: 1 }, on: true } }'))
   await person.goTo('/config/edited')
-  await page.getByRole('button', { name: 'change limits' }).click()
-  await page.getByLabel('value of limits').fill('{ "a": 2, "b": 1 }')
+  await page.getByRole('button', { name: 'Edit limits' }).click()
+  await page.getByLabel('Value of limits').fill('{ "a": 2, "b": 1 }')
   await ben('PUT', 'config/edited/limits', { value: { a: 1, b: 2 } })
-  await person.sees('others changed this, and your change would undo it')
-  t.is(await page.getByRole('button', { name: /not possible, others changed limits meanwhile/ }).count(), 2)
-  await page.getByRole('button', { name: 'Put mine in its place' }).click()
+  await person.sees('Your edit would overwrite the new values')
+  t.is(
+    await page.getByRole('button', { name: /unavailable, limits changed while you were editing/ }).count(),
+    2,
+  )
+  await page.getByRole('button', { name: 'Overwrite' }).click()
   await person.does('Apply')
   t.deepEqual((await ben('GET', 'config/edited/limits')).body.value, { a: 2, b: 1 })
 }
@@ -25,7 +28,7 @@ const undoesWhatItShows: Story = async (t, { ben, person, page }) => {
   for (const value of [2, 3]) await ben('PUT', 'config/undone/a', { value })
   await page.route('**/api/v1/groups/undone/undo', route => route.fulfill({ json: { to: 1 } }))
   await person.goTo('/groups/undone')
-  const said = await person.does('Undo')
+  const said = await person.does('Roll back')
   t.regex(said, /content of revision 1/)
   t.is((await ben('GET', 'config/undone/a')).body.running[0].value, 1)
 
@@ -33,7 +36,7 @@ const undoesWhatItShows: Story = async (t, { ben, person, page }) => {
   await page.route('**/api/v1/groups/undone/undo', route => route.fulfill({ status: 404, json: {} }))
   await person.goTo('/groups/undone')
   const rollback = page.waitForRequest('**/groups/undone/rollback')
-  const [asked] = await Promise.all([rollback, person.does('Undo')])
+  const [asked] = await Promise.all([rollback, person.does('Roll back')])
   t.is(asked.postData(), null)
 }
 
@@ -52,22 +55,22 @@ const takesUpTheSessionOfTheBrowser: Story = async (_, { ben, person, page }) =>
   await (await asked).finished()
   await page.getByRole('button', { name: 'Freeze' }).click()
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
-  await person.sees('admin has signed in here meanwhile, in place of ana')
+  await person.sees('the signed-in user changed from ana to admin')
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
   await person.sees('The cluster is frozen')
 
   // It ends while somebody types: nothing of that is lost, and signing in at one tab lets the other go on.
   await ben('POST', 'thaw')
   await person.goTo('/config/edited')
-  await page.getByRole('button', { name: 'change on' }).click()
-  await page.getByLabel('value of on').fill('false')
+  await page.getByRole('button', { name: 'Edit on' }).click()
+  await page.getByLabel('Value of on').fill('false')
   await person.context.clearCookies()
   await ben('PUT', 'config/other/a', { value: 2 })
-  await person.sees('Your session has ended.')
+  await person.sees('Your session has expired.')
   const again = await ben('POST', 'session/codes')
   await other.goto('about:blank')
   await other.goto(`${person.url}/#code=${again.body.code}`)
-  await page.getByText('Your session has ended.').waitFor({ state: 'detached' })
+  await page.getByText('Your session has expired.').waitFor({ state: 'detached' })
   await person.does('Apply')
 
   await person.context.clearCookies()
@@ -97,13 +100,13 @@ spec:
   const verified = async (name: string): Promise<string> => {
     await person.goTo(`/policies/${name}`)
     await page.getByRole('button', { name: 'Check' }).click()
-    const promises = page.getByRole('region', { name: 'Promises' })
+    const promises = page.getByRole('region', { name: 'Guarantees' })
     await promises.getByRole('status').waitFor()
     return promises.innerText()
   }
   // One that comes with the product, too.
   const eventual = await verified('eventual')
-  t.regex(eventual, /It keeps all of them/)
+  t.regex(eventual, /The policy meets every guarantee/)
   t.notRegex(eventual, /refuted/)
   t.regex(
     await verified('hasty'),

@@ -9,7 +9,7 @@ testInBrowser('a question that was left open releases no later wave', async (t, 
   await fleet.change(250)
   const person = await Person.arrives(await openBrowser(t, chromium), fleet)
   await person.page.getByRole('button', { name: 'Promote', exact: true }).click()
-  await person.sees('1 node may have it now')
+  await person.sees('It has reached up to 1 node')
   // A page that hears of the next wave takes the question away. This one does not hear of it.
   await person.page.route('**/api/v1/needs*', () => undefined)
   const { rollout } = await fleet.promote()
@@ -35,15 +35,18 @@ testInBrowser('a rollout is a picture in time, and a red cell says why', async (
 
   // The page asks, and the picture follows what is decided.
   await person.goTo('/groups/checkout')
-  await page.getByRole('heading', { name: 'Revision 2 waits for you' }).waitFor()
+  await page.getByRole('heading', { name: 'Revision 2 is waiting for promotion' }).waitFor()
+  const top = page.locator('.rollout-now')
+  const diffFirst = /rate-limit\s*100\s*250.*By key\/ana.*wave 1\/\d delivered 1\/1 applied 1\/1/s
+  await top.filter({ hasText: diffFirst }).waitFor()
   const wave = page.getByRole('group', { name: 'Wave 2: 10%' })
   await wave.getByText('planned').waitFor()
   await person.does('Promote')
   await wave.getByText('58 applied').waitFor()
-  await wave.getByText('1 refused').waitFor()
+  await wave.getByText('1 rejected').waitFor()
   const [refusing = ''] = fleet.refusing
   t.is(await wave.getByRole('button').count(), 1, 'of a large wave only the node in trouble stays single')
-  await page.getByRole('listitem').filter({ hasText: 'ana let it go on' }).waitFor()
+  await page.getByRole('listitem').filter({ hasText: 'ana promoted the rollout' }).waitFor()
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme })
     t.deepEqual(await person.barriers(), [])
@@ -51,12 +54,12 @@ testInBrowser('a rollout is a picture in time, and a red cell says why', async (
 
   // Trouble is the first cell of its part.
   await person.goTo('/nodes')
-  await page.getByLabel('Grouped by').selectOption('tier')
+  await page.getByLabel('Group by').selectOption('tier')
   t.regex(page.url(), /by=tier/)
   const part = page.getByRole('group', { name: /^(core|edge)$/ }).filter({ hasText: refusing })
   await part.locator('.map-cells svg').click({ position: { x: 4, y: 4 } })
   const why = page.getByRole('region', { name: `Node ${refusing}` })
-  await why.getByText('It refused revision 2').waitFor()
+  await why.getByText('This node rejected revision 2').waitFor()
   await why.filter({ hasText: /rate-limit\s*100\s*250/ }).waitFor()
   t.regex(await why.innerText(), new RegExp(`billing.*${REFUSAL}`, 's'))
   t.deepEqual(await person.barriers(), [])
@@ -72,11 +75,11 @@ testInBrowser('a rollout is a picture in time, and a red cell says why', async (
 
   // After the undo, the job still shows how it went.
   await person.goTo('/groups/checkout')
-  await person.does('Undo')
+  await person.does('Roll back')
   await person.goTo(`/jobs/${rollout?.job}`)
-  await page.getByRole('listitem').filter({ hasText: 'ana undid it' }).waitFor()
+  await page.getByRole('listitem').filter({ hasText: 'ana rolled back the revision' }).waitFor()
   await wave.getByRole('button', { name: refusing }).click()
-  await why.getByText('It refused revision 2').waitFor()
+  await why.getByText('This node rejected revision 2').waitFor()
 
   // A sealed value that changed is named, and not shown.
   await fleet.ask('PUT', 'config/shop/checkout/supplier', { value: 'okapi-and-sons', seal: true })

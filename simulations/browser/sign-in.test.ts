@@ -20,7 +20,7 @@ testInBrowser(
 
     provider.as = { sub: '1', email: 'eve@example.com' }
     await page.goto(`${url}/audit`)
-    const button = page.getByRole('button', { name: /^Sign in at 127/ })
+    const button = page.getByRole('button', { name: /^Sign in with 127/ })
     await button.click()
     await page.getByText(/eve@example.com is in no team here/).waitFor()
 

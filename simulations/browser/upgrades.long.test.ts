@@ -18,7 +18,7 @@ testInBrowser(
     t.deepEqual(await person.barriers(), [])
     await person.does('Promote')
     await person.sees('2 upgraded')
-    await person.does('Undo')
-    await person.sees('2 went-back')
+    await person.does('Roll back')
+    await person.sees('2 rolled-back')
   },
 )

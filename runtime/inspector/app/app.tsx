@@ -23,7 +23,7 @@ export function App() {
   if (who === undefined)
     return (
       <p class="quiet" role="status">
-        {state === 'away' ? 'Central does not answer; it is asked again by itself.' : 'asking central …'}
+        {state === 'away' ? 'Central is unreachable. Retrying…' : 'Loading…'}
       </p>
     )
   return who === null ? <SignInPage /> : <Shell />
@@ -41,7 +41,7 @@ function Shell() {
   return (
     <Needs.Provider value={needs}>
       <a class="skip" href="#main">
-        Skip to the page
+        Skip to main content
       </a>
       {who?.environment !== undefined && (
         <p class="environment" style={labelColours(who.environment.colour)}>
@@ -70,11 +70,11 @@ function CutOff() {
   if (!useStore(isCutOff)) return null
   return (
     <p class="banner bad" role="status">
-      Your session has ended. What you have not sent is still here:{' '}
+      Your session has expired. To keep your unsaved changes,{' '}
       <a href="/" target="_blank" rel="noreferrer">
         sign in in another tab
       </a>
-      , and go on.
+      , then continue here.
     </p>
   )
 }
@@ -93,11 +93,11 @@ function Away() {
   if (isOut || now - awayMs.current < TOLD_AFTER_MS) return null
   return (
     <p class="banner bad" role="status">
-      Central does not answer. What you see is {span(now - heardMs)} old; it is asked again by itself.
+      Central is unreachable. This page was last updated {span(now - heardMs)} ago. Retrying automatically.
       {others.length > 0 &&
         (hasUnsent()
-          ? ' What you have not sent is only here, so this page stays. Without it, go on at '
-          : ' If it stays away, the page goes on at ')}
+          ? ' This page will not fail over, because it has unsaved changes. To discard them, switch to '
+          : ' If central stays unreachable, this page fails over to ')}
       {others.map((other, at) => (
         <Fragment key={other.url}>
           {at > 0 && (at === others.length - 1 ? ' or ' : ', ')}
@@ -127,9 +127,9 @@ function Arrived() {
   if (from === undefined) return null
   return (
     <p class="banner" role="status">
-      This page went on here, at {location.host}, since {from} does not answer.{' '}
+      This page failed over to {location.host} because {from} is unreachable.{' '}
       <button type="button" onClick={() => cameFrom.set(undefined)}>
-        Hide
+        Dismiss
       </button>
     </p>
   )
@@ -142,9 +142,9 @@ function Past() {
   if (seq === undefined) return null
   return (
     <p class="banner past" role="status">
-      This is the past: what central knew after record {seq}. Nothing can be changed here.{' '}
+      You are viewing the state at journal record {seq}. This view is read-only.{' '}
       <a href={withQuery(route, { at: null })} data-now>
-        Back to now
+        Return to the present
       </a>
     </p>
   )

@@ -10,12 +10,12 @@ export const KEYS = [
   },
   {
     key: 'f',
-    does: 'Find in the list of this page',
+    does: 'Filter the list on this page',
     press: () => document.querySelector<HTMLElement>('main input[type=search]')?.focus(),
   },
   {
     key: '?',
-    does: 'Show these keys',
+    does: 'Show keyboard shortcuts',
     press: () => document.querySelector<HTMLDialogElement>('#keys')?.showModal(),
   },
 ] as const

@@ -20,15 +20,15 @@ export function Later({ page }: { readonly page: (pages: typeof PlatformPages) =
     if (document.activeElement?.closest('input') === null)
       document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true })
   }, [pages])
-  if (pages === undefined) return <p class="quiet">asking central …</p>
+  if (pages === undefined) return <p class="quiet">Loading…</p>
   if (pages !== 'failed') return <>{page(pages)}</>
   return (
     <>
       <Heading title="This page could not be loaded" />
       <p role="alert">
-        Central was away, or has another version by now.{' '}
+        Central was unreachable, or it has been upgraded.{' '}
         <button type="button" onClick={() => location.reload()}>
-          Load it again
+          Reload
         </button>
       </p>
     </>

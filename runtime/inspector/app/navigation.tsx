@@ -43,7 +43,7 @@ export function Navigation() {
       </div>
       <footer>
         <span>
-          {who?.name} {who?.role === 'viewer' && '(may read)'}
+          {who?.name} {who?.role === 'viewer' && '(read-only)'}
         </span>
         <button type="button" onClick={signOut}>
           Sign out
@@ -81,7 +81,7 @@ function NeedsCount() {
   return (
     <span class="count" data-tone={gravest}>
       {items.length}
-      <span class="unseen"> for you to look at</span>
+      <span class="unseen"> to review</span>
     </span>
   )
 }

@@ -74,7 +74,7 @@ export function pageAt(path: string): ComponentChild {
   const pages = section && PAGES[section.path]
   if (pages !== undefined && rest === '') return pages.list()
   const page = rest === undefined ? undefined : pages?.one?.(rest)
-  return page ?? <Heading title="There is no such page" />
+  return page ?? <Heading title="Page not found" />
 }
 
 /** Undefined for what no browser would write. */

@@ -19,7 +19,7 @@ const KINDS: Readonly<Record<FoundKind, readonly [word: string, href: (found: Fo
   deployment: ['deployment', ({ name }) => deploymentHref(name)],
   offer: ['offer', ({ name }) => offerHref(name)],
   policy: ['policy', ({ name }) => `/policies/${encodeURIComponent(name)}`],
-  person: ['person', ({ name }) => `/audit?actor=${encodeURIComponent(name)}`],
+  person: ['user', ({ name }) => `/audit?actor=${encodeURIComponent(name)}`],
   request: ['request', ({ name }) => `/requests/${name}`],
   job: ['job', ({ name }) => `/jobs/${name}`],
 }
@@ -122,7 +122,7 @@ function rowsOf({ text, found }: Answer): readonly Row[] {
   // Central has no search of actors: what looks like the address of one leads there.
   const isAddress = rows.length === 0 && /^[a-z-]+\/\S+$/.test(text)
   return isAddress
-    ? [{ word: 'actor', name: text, href: addressHref(text), detail: 'if there is one' }]
+    ? [{ word: 'actor', name: text, href: addressHref(text), detail: 'Open this address' }]
     : rows
 }
 
@@ -137,7 +137,7 @@ function Results({ answer, end, showMore }: ResultsProps) {
   if (found instanceof Problem)
     return (
       <div class="found">
-        <p class="bad">The search failed: {found.message}</p>
+        <p class="bad">Search failed: {found.message}</p>
       </div>
     )
   const rows = rowsOf(answer)
@@ -147,8 +147,8 @@ function Results({ answer, end, showMore }: ResultsProps) {
     <div class="found" onMouseDown={event => event.preventDefault()}>
       {found.items.length === 0 && (
         <p>
-          Nothing found for “{text}”.{' '}
-          <span class="quiet">Secrets, and what you have no role for, are not searched.</span>
+          No results for “{text}”.{' '}
+          <span class="quiet">Search skips secrets and resources that you cannot access.</span>
         </p>
       )}
       <ul>
@@ -167,7 +167,7 @@ function Results({ answer, end, showMore }: ResultsProps) {
       </ul>
       {more > 0 && (
         <p class="quiet">
-          {more.toLocaleString()} more: another word narrows it.{' '}
+          {more.toLocaleString()} more. Add a word to narrow the search.{' '}
           {showMore && (
             <button type="button" onClick={showMore}>
               Show more

@@ -18,8 +18,8 @@ export function StateCard({ chart, path, out, options }: StateCardProps) {
     <div class="state-card" id="state-card">
       {state === undefined ? (
         <p class="quiet">
-          The straight line is the way without trouble. Point at a state, or reach it with Tab, to see every
-          way out of it.
+          The straight line is the normal path. Hover over a state, or focus it with Tab, to see its
+          transitions.
         </p>
       ) : (
         <div>
@@ -27,7 +27,7 @@ export function StateCard({ chart, path, out, options }: StateCardProps) {
             <strong>{path === '' ? 'any state' : path}</strong>
             {state.description !== undefined &&
               `: ${state.description.replaceAll('`', '').replace(/[^.]$/, '$&.')}`}
-            {state.type === 'final' && <span class="quiet"> is an end.</span>}
+            {state.type === 'final' && <span class="quiet"> (final state)</span>}
             {does.length > 0 && <span class="quiet"> On entry: {does.join(', ')}.</span>}
           </p>
           <ul>
@@ -35,7 +35,7 @@ export function StateCard({ chart, path, out, options }: StateCardProps) {
               <li key={id}>
                 → <strong>{to}</strong>{' '}
                 {when
-                  .map(text => withLength(text, options) || (out.length > 1 ? 'otherwise' : 'at once'))
+                  .map(text => withLength(text, options) || (out.length > 1 ? 'otherwise' : 'immediately'))
                   .join(', ')}
               </li>
             ))}

@@ -57,12 +57,12 @@ export function Statechart({
         {off.length > 0 && (
           <label class="chart-switch">
             <input type="checkbox" checked={isWhole} onChange={() => setWhole(!isWhole)} /> Also show{' '}
-            {plural(off.length, 'state')} that these options switch off
+            {plural(off.length, 'state')} that these options disable
           </label>
         )}
         <div class="chart-frame" ref={frame}>
-          {drawn === undefined && <p class="quiet">drawing the chart …</p>}
-          {drawn === 'failed' && <p role="alert">This chart could not be drawn.</p>}
+          {drawn === undefined && <p class="quiet">Drawing the statechart…</p>}
+          {drawn === 'failed' && <p role="alert">The statechart could not be drawn.</p>}
           {typeof drawn === 'object' && (
             <ChartPicture
               drawing={drawn}

@@ -22,7 +22,7 @@ export class Problem extends Error {
   readonly faults: readonly Fault[]
 
   constructor(status: number, { title, detail, code = '', errors = [] }: ProblemBody) {
-    super(detail ?? title ?? 'central does not answer')
+    super(detail ?? title ?? 'central is unreachable')
     this.status = status
     this.code = code
     this.errors = errors.map(({ message }) => message)
@@ -124,7 +124,7 @@ async function asked(path: string, init: RequestInit): Promise<Response> {
     return await fetch(`${API}${path}`, { credentials: 'same-origin', ...init })
   } catch (cause) {
     if (init.signal?.aborted === true) throw cause
-    throw new Problem(0, { title: 'central does not answer' })
+    throw new Problem(0, { title: 'central is unreachable' })
   }
 }
 
@@ -134,7 +134,7 @@ async function answerOf<Body>(response: Response): Promise<Body> {
   if (response.ok) return body as Body
   if (response.status === 401 && keeper?.hasEnded() === true)
     throw new Problem(401, {
-      detail: 'your session has ended: sign in in another tab, then do it again here',
+      detail: 'your session has expired: sign in in another tab, then try again here',
     })
   throw new Problem(response.status, (body ?? { title: text.slice(0, 200) }) as ProblemBody)
 }

@@ -67,7 +67,7 @@ keepSession({
     // Taken up unseen, it would let the next button that is pressed act as somebody else.
     if (!isAnother || !isByItself) taken(found)
     if (!isAnother) return
-    const detail = `${found.name} has signed in here meanwhile, in place of ${before.name}: do it again to do it as ${found.name}`
+    const detail = `the signed-in user changed from ${before.name} to ${found.name}: try again to continue as ${found.name}`
     throw new Problem(403, { detail })
   },
   hasEnded() {
@@ -100,7 +100,7 @@ export async function resumeSession(): Promise<void> {
   if (secret !== undefined) {
     history.replaceState(null, '', location.pathname + location.search)
     const name = kind as keyof typeof SECRETS
-    if (name === 'ticket') cameFrom.set('the central where it was')
+    if (name === 'ticket') cameFrom.set('the previous central')
     try {
       const body = { [name]: decodeURIComponent(secret) }
       const found = await send<SessionView & { readonly from?: string }>('POST', SECRETS[name], { body })

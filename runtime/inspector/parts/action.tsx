@@ -5,6 +5,7 @@ import { useMoment } from '../data/moment.ts'
 import { session } from '../data/session.ts'
 import { createStore, type Store, useStore } from '../data/store.ts'
 import { ProblemNotice } from './panel.tsx'
+import { capital } from './words.ts'
 
 export interface ActionProps {
   /** The verb, as the command line has it. */
@@ -54,11 +55,11 @@ export function Action(props: ActionProps) {
         onClick={open}
       >
         {label}
-        {why !== undefined && <span class="unseen">: not possible, {why}</span>}
+        {why !== undefined && <span class="unseen">: unavailable, {why}</span>}
       </button>
       {isTold && why !== undefined && (
         <span class="quiet" role="status">
-          Not possible: {why}.
+          Unavailable: {why}.
         </span>
       )}
       {asked !== undefined && (
@@ -80,8 +81,8 @@ function leaveFocus(button: HTMLElement | null): void {
 export function useHindrance(unless: string | undefined): string | undefined {
   const moment = useMoment()
   const who = useStore(session)
-  if (moment.seq !== undefined) return 'this is the past'
-  if (who?.role === 'viewer') return 'your key may only read'
+  if (moment.seq !== undefined) return 'you are viewing a past state'
+  if (who?.role === 'viewer') return 'your API key is read-only'
   return unless
 }
 
@@ -120,7 +121,7 @@ function Confirmation({
       {problem !== undefined && <ProblemNotice problem={problem} />}
       <footer>
         <button type="button" autofocus onClick={close}>
-          {verb === 'cancel' ? 'Go back' : 'Cancel'}
+          {verb === 'cancel' ? 'Close' : 'Cancel'}
         </button>
         <button
           type="button"
@@ -133,10 +134,6 @@ function Confirmation({
       </footer>
     </>
   )
-}
-
-function capital(text: string): string {
-  return text.slice(0, 1).toUpperCase() + text.slice(1)
 }
 
 /** A command, an id or a document, with a button that copies it. */
@@ -153,8 +150,8 @@ export function Copyable({ text, name = text }: { readonly text: string; readonl
   return (
     <p class="copyable">
       <code>{text}</code>
-      <button type="button" onClick={copy} aria-label={`copy: ${name}`}>
-        {copied === text ? 'copied' : 'copy'}
+      <button type="button" onClick={copy} aria-label={`Copy: ${name}`}>
+        {copied === text ? 'Copied' : 'Copy'}
       </button>
     </p>
   )
@@ -170,5 +167,5 @@ interface OnlyNowProps {
 export function OnlyNow({ what, children }: OnlyNowProps) {
   const { seq } = useMoment()
   if (seq === undefined) return <>{children}</>
-  return what === undefined ? null : <p class="quiet">{what} as they are now, not as they were.</p>
+  return what === undefined ? null : <p class="quiet">{what} are not available for a past state.</p>
 }

@@ -11,7 +11,7 @@ interface CoveredProps {
 }
 
 /** Something that looks like a secret: covered until somebody wants to see it, since others may look on. */
-export function Covered({ name, children, cover = <span class="quiet">covered</span> }: CoveredProps) {
+export function Covered({ name, children, cover = <span class="quiet">hidden</span> }: CoveredProps) {
   const [isShown, setShown] = useState(false)
   return (
     <span>
@@ -27,7 +27,7 @@ interface ShowButtonProps {
 }
 
 export function ShowButton({ name, isShown, show }: ShowButtonProps) {
-  const verb = isShown ? 'cover' : 'show'
+  const verb = isShown ? 'Hide' : 'Show'
   return (
     <button type="button" aria-label={`${verb} ${name}`} onClick={() => show(!isShown)}>
       {verb}

@@ -27,7 +27,7 @@ interface EntryChangesProps {
 
 /** What changes, key by key: before and after side by side, and of long values what differs in them. */
 export function EntryChanges({ changes, isSecret = () => false }: EntryChangesProps) {
-  if (changes.length === 0) return <p class="quiet">Nothing differs.</p>
+  if (changes.length === 0) return <p class="quiet">No changes.</p>
   return (
     <>
       <ul class="changes">
@@ -100,7 +100,7 @@ function Changed({ change, isHidden }: ChangedProps) {
         <li>
           {isCut && bounds !== MORE && (
             <button type="button" onClick={() => setBounds(MORE)}>
-              show more
+              Show more
             </button>
           )}
           {isLong && <Whole before={before} after={after} />}
@@ -132,7 +132,7 @@ function Whole({ before, after }: { readonly before: unknown; readonly after: un
   const [isOpen, setOpen] = useState(false)
   return (
     <details class="whole" onToggle={event => setOpen(event.currentTarget.open)}>
-      <summary>all of it</summary>
+      <summary>Full value</summary>
       {isOpen && before !== undefined && <del>{wholeText(before)}</del>}
       {isOpen && after !== undefined && <ins>{wholeText(after)}</ins>}
     </details>

@@ -88,7 +88,7 @@ export function Form({ label, denied, lacks, isDone = false, act, children }: Fo
           {label}
         </button>
         <span class="quiet" role="status">
-          {isUnderWay ? 'Waiting for central …' : told !== undefined && `Not possible: ${told}.`}
+          {isUnderWay ? 'Submitting…' : told !== undefined && `Cannot continue: ${told}.`}
         </span>
       </div>
     </form>
@@ -121,14 +121,15 @@ export function SecretText({ name, text, covered }: SecretTextProps) {
         <code>{isShown ? text : covered}</code>
         <span>
           {covered !== text && <ShowButton name={name} isShown={isShown} show={setShown} />}
-          <button type="button" onClick={copy} aria-label={`copy ${name}`}>
-            {copied === text ? 'copied' : 'copy'}
+          <button type="button" onClick={copy} aria-label={`Copy ${name}`}>
+            {copied === text ? 'Copied' : 'Copy'}
           </button>
         </span>
       </div>
       {isRefused && (
         <p class="quiet" role="status">
-          This browser lets the page copy nothing, as is usual without HTTPS. Show the text and select it.
+          The browser blocked clipboard access, which usually requires HTTPS. Show the text and copy it
+          manually.
         </p>
       )}
     </>

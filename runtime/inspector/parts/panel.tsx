@@ -35,13 +35,13 @@ interface LoadedProps<Body> {
 /** What was asked for once it is there; a refusal in its own words; what is old says so and stays. */
 export function Loaded<Body>({ of: { data, problem, atMs }, children }: LoadedProps<Body>) {
   if (data === undefined)
-    return problem === undefined ? <p class="quiet">asking central …</p> : <ProblemNotice problem={problem} />
+    return problem === undefined ? <p class="quiet">Loading…</p> : <ProblemNotice problem={problem} />
   const isOld = problem !== undefined && atMs > 0
   return (
     <>
       {isOld && (
         <p class="note warn">
-          This is {span(Date.now() - atMs)} old: {problem.message}
+          Last updated {span(Date.now() - atMs)} ago. Refresh failed: {problem.message}
         </p>
       )}
       {children(data)}

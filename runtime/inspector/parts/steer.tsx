@@ -88,7 +88,7 @@ function Effect({ verb, of, path, saw }: EffectProps) {
       saw(undefined)
     }
   }, [])
-  if (found === undefined) return <p class="quiet">asking central …</p>
+  if (found === undefined) return <p class="quiet">Loading…</p>
   return found instanceof Problem ? <ProblemNotice problem={found} /> : <>{found.effect}</>
 }
 
@@ -102,19 +102,19 @@ async function readGroup(verb: SteerVerb, path: string, signal: AbortSignal): Pr
   const versions = held.map(one => `${one.path} version ${one.head}`).join(', ')
   const running = held.flatMap(({ path, pinned }) => (pinned === null ? [] : `${path} version ${pinned}`))
   const sentence = {
-    promote: `Revision ${revision} goes on where its policy waits for a person. ${reached} may have it now.`,
-    resume: `Further nodes get revision ${revision}. ${reached} may have it now.`,
-    abort: `Revision ${revision} is given up, and ${reached} may have to go back to revision ${committed?.revision ?? 'none'}.`,
-    retry: `What was taken back or refused is rolled out again, by ${policy}${versions && `: ${versions}`}.`,
-    keep: `The running content becomes the declared head: ${running.join(', ')}. No process receives other values. The change that was rolled back stays in the history.`,
+    promote: `The rollout of revision ${revision} advances to its next step. It has reached up to ${reached}.`,
+    resume: `The rollout of revision ${revision} continues. It has reached up to ${reached}.`,
+    abort: abortText(revision, committed?.revision, reached),
+    retry: `Central rolls out the rejected or rolled-back change again with policy ${policy}${versions && `: ${versions}`}.`,
+    keep: `The running content becomes the new head: ${running.join(', ')}. Processes keep their current values. The rolled-back change stays in the history.`,
   }[verb]
   const refused = rollout?.counts['rejected'] ?? 0
   const effect = (
     <>
-      {refused > 0 && <p class="note bad">{plural(refused, 'node')} refused it.</p>}
+      {refused > 0 && <p class="note bad">{plural(refused, 'node')} rejected this revision.</p>}
       <p>
         {candidate === undefined && verb !== 'retry' && verb !== 'keep'
-          ? 'Nothing is being rolled out any more.'
+          ? 'The rollout has already ended.'
           : sentence}
       </p>
       {candidate && committed && (
@@ -130,15 +130,28 @@ export function promotionOf(rollout: GroupView['rollout']): Write {
   return rollout?.wave === undefined ? {} : { body: { wave: rollout.wave.index } }
 }
 
+export function abortText(
+  revision: number | undefined,
+  committed: number | undefined,
+  nodes: string,
+): string {
+  const stops = `The rollout of revision ${revision} stops.`
+  return committed === undefined
+    ? `${stops} The group has no committed revision to roll back to.`
+    : `${stops} The group rolls back to revision ${committed}, which affects up to ${nodes}.`
+}
+
 async function readDeployment(verb: SteerVerb, path: string, signal: AbortSignal): Promise<Seen> {
   const { unknown, planDigest } = await getJson<DeploymentView>(path, signal)
   const write = verb === 'promote' ? { body: { plan: planDigest } } : {}
   if (verb === 'abort')
-    return { write, effect: <p>What is ordered is given up. What an apply has made by now stays.</p> }
+    return { write, effect: <p>The operation is cancelled. Resources that it already created remain.</p> }
   if (unknown !== undefined) {
     const effect = (
       <div class="note bad">
-        <p>Go on only when you have looked whether this happened, and have taken away what is half made:</p>
+        <p>
+          Before you continue, check whether these changes happened and remove any partly created resources:
+        </p>
         <Resources changes={unknown} />
       </div>
     )
@@ -146,7 +159,7 @@ async function readDeployment(verb: SteerVerb, path: string, signal: AbortSignal
   }
   if (verb !== 'promote') {
     const anew =
-      'It is planned anew and applied. A plan that destroys or replaces anything waits for a person.'
+      'The runner creates a new plan and applies it. A plan that destroys or replaces resources waits for approval.'
     return { write, effect: <p>{anew}</p> }
   }
   const plan = await getJson<EnginePlanView>(path.replace('/deployments/', '/engine-plans/'), signal)
@@ -154,7 +167,7 @@ async function readDeployment(verb: SteerVerb, path: string, signal: AbortSignal
     <>
       <Losses plan={plan} />
       <Notes plan={plan} />
-      <p>{countsText(plan)} Exactly this plan is applied, once it has all the approvals that it needs.</p>
+      <p>{countsText(plan)} The runner applies exactly this plan once it has all required approvals.</p>
     </>
   )
   return { effect, write: { body: { plan: plan.digest ?? planDigest } } }
@@ -179,7 +192,7 @@ export function Changed({ group, from, to, keysMax }: ChangedProps) {
       {changes.slice(0, keysMax).map(({ key, op, before, after }) => (
         <li key={key}>
           <code>{key}</code>{' '}
-          {op === 'added' ? 'new:' : <Value name={key} value={before} lengthMax={VALUE_LENGTH_MAX} />}
+          {op === 'added' ? 'added:' : <Value name={key} value={before} lengthMax={VALUE_LENGTH_MAX} />}
           {op === 'added' ? ' ' : ' → '}
           {op === 'removed' ? 'removed' : <Value name={key} value={after} lengthMax={VALUE_LENGTH_MAX} />}
         </li>

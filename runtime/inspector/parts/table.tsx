@@ -1,7 +1,9 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { currentRoute, go, useRoute, withQuery } from '../app/route.ts'
+import { displayWord } from './display-words.ts'
 import { StateFilter } from './state-filter.tsx'
+import { plural } from './words.ts'
 
 export interface Column<Row> {
   readonly title: string
@@ -81,7 +83,7 @@ export function LongTable<Row>(props: LongTableProps<Row>) {
     [rows, state, statesOf],
   )
   if (statesOf === undefined) return <PagedTable {...props} />
-  const none = props.isAll ? `Nothing here is “${state}”.` : `Nothing that was read so far is “${state}”.`
+  const none = `No rows in state “${displayWord(state ?? '')}”${props.isAll ? '' : ' have loaded so far'}.`
   return (
     <>
       <StateFilter {...{ rows, statesOf, prefix }} />
@@ -96,10 +98,10 @@ export function LongTable<Row>(props: LongTableProps<Row>) {
 }
 
 function PagedTable<Row>(props: LongTableProps<Row>) {
-  const { rows, wordsOf, isAll, prefix = '', pageRows = PAGE_ROWS, whole, empty, caption } = props
+  const { rows, wordsOf, statesOf, isAll, prefix = '', pageRows = PAGE_ROWS, whole, empty, caption } = props
   const route = useRoute()
   const [text, setText] = useAddressText(`${prefix}find`, { [`${prefix}page`]: null })
-  const words = useMemo(() => rows.map(row => wordsOf(row).toLowerCase()), [rows, wordsOf])
+  const words = useMemo(() => rows.map(row => searchText(row, props)), [rows, wordsOf, statesOf])
   const wanted = text.toLowerCase().split(/\s+/)
   const found = text === '' ? rows : rows.filter((_, at) => wanted.every(part => words[at]?.includes(part)))
   const pages = Math.max(1, Math.ceil(found.length / pageRows))
@@ -130,17 +132,17 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
       {(rows.length > FEW_ROWS || text !== '') && (
         <p class="fields">
           <label>
-            Find{' '}
+            Filter{' '}
             <input
               type="search"
-              aria-label={`Find in: ${caption}`}
+              aria-label={`Filter: ${caption}`}
               value={text}
-              placeholder="parts of words"
+              placeholder="keywords"
               onInput={event => setText(event.currentTarget.value)}
             />
           </label>
           <span class="quiet" role="status">
-            {text !== '' && `${found.length.toLocaleString()} found in ${total}`}
+            {text !== '' && `${plural(found.length, 'match', 'matches')} in ${total}`}
             {text === '' && `${pages === 1 ? '' : `${shown} of `}${total}`}
             {text !== '' && pages > 1 && `: ${shown}`}
           </span>
@@ -151,11 +153,16 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
       <Table
         {...props}
         rows={found.slice(first, last)}
-        empty={rows.length === 0 ? empty : `Nothing here has “${text}” in it.`}
+        empty={rows.length === 0 ? empty : `No rows match “${text}”.`}
       />
       {pages > 1 && <p class="fields">{turning}</p>}
     </>
   )
+}
+
+/** A row also matches the displayed names of its states. */
+function searchText<Row>(row: Row, { wordsOf, statesOf }: LongTableProps<Row>): string {
+  return [wordsOf(row), ...(statesOf?.(row) ?? []).map(displayWord)].join(' ').toLowerCase()
 }
 
 interface PageLinkProps {

@@ -30,7 +30,7 @@ export function TextLines({ text: { hunks, unshown }, whole }: TextLinesProps) {
           <pre>{numbered(hunk).map(([number, line]) => lineOf(number, line))}</pre>
         </Fragment>
       ))}
-      {unshown > 0 && <p class="fold">and {plural(unshown, 'line')} more</p>}
+      {unshown > 0 && <p class="fold">and {plural(unshown, 'more line')}</p>}
       {unshown === 0 && lines !== undefined && (
         <Fold from={ends.at(-1) ?? 1} to={lines.length + 1} lines={lines} />
       )}
@@ -66,8 +66,8 @@ function Fold({ from, to, lines }: FoldProps) {
         onClick={() => setOpened(left > 0 ? opened + UNFOLDED_MAX : 0)}
       >
         {left > 0
-          ? `show ${plural(left, opened > 0 ? 'more line' : 'unchanged line')}`
-          : `fold ${plural(to - from, 'unchanged line')}`}
+          ? `Show ${plural(left, opened > 0 ? 'more line' : 'unchanged line')}`
+          : `Hide ${plural(to - from, 'unchanged line')}`}
       </button>
       {opened > 0 && (
         <pre>

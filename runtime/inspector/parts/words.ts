@@ -4,15 +4,15 @@ import { isSealed } from '../../sealing/sealed-value.ts'
 const UNITS = [
   ['d', 86_400],
   ['h', 3_600],
-  ['min', 60],
+  ['m', 60],
   ['s', 1],
 ] as const
 
-/** `3 min`, `2 h`; the largest unit that fits. */
+/** `3m`, `2h`; the largest unit that fits. */
 export function span(ms: number): string {
   const seconds = Math.round(Math.abs(ms) / 1_000)
-  for (const [unit, size] of UNITS) if (seconds >= size) return `${Math.floor(seconds / size)} ${unit}`
-  return '0 s'
+  for (const [unit, size] of UNITS) if (seconds >= size) return `${Math.floor(seconds / size)}${unit}`
+  return '0s'
 }
 
 // Made once: to make them takes longer than to draw the row that a time stands in.
@@ -31,8 +31,19 @@ export function clockTime(iso: string, now = new Date()): string {
   return at.toDateString() === now.toDateString() ? time : `${DAY.format(at)} ${time}`
 }
 
+const FULL = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' })
+
+/** Date, time and zone. */
+export function fullText(iso: string): string {
+  return FULL.format(new Date(iso))
+}
+
 export function plural(count: number, one: string, many = `${one}s`): string {
   return `${count.toLocaleString()} ${count === 1 ? one : many}`
+}
+
+export function capital(text: string): string {
+  return text.slice(0, 1).toUpperCase() + text.slice(1)
 }
 
 const NAMES = new Intl.Collator('en', { numeric: true })
@@ -75,7 +86,7 @@ export function keyHref(path: string, key: string): string {
 
 /** The first characters of a commit, as people know it. */
 export function commitText(commit: string | null): string {
-  return commit === null ? 'nothing' : commit.slice(0, 12)
+  return commit === null ? 'none' : commit.slice(0, 12)
 }
 
 /** The page of an offer; central has the offer itself at the same path. */

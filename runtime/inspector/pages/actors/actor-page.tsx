@@ -31,18 +31,18 @@ export function ActorPage({ address }: { readonly address: string }) {
         {found => (
           <>
             <p>
-              In <strong>{found.state}</strong>
-              {found.ended ? ', ended' : ''}; last changed by record {found.changedSeq}.
+              State: <strong>{found.state}</strong>
+              {found.ended ? ' (ended)' : ''}. Last changed in record {found.changedSeq}.
             </p>
             <TwoMoments path={path} actor={found} events={events.data ?? []} />
             <Messages key={seq} seq={found.changedSeq} own={address} />
-            <Panel title="Chart">
+            <Panel title="Statechart">
               <Statechart
                 chart={found.chart as unknown as StateConfig}
                 lit={activePaths(found.value)}
                 follows
               >
-                <h3>What it knows</h3>
+                <h3>Context</h3>
                 <JsonView value={found.context} depth={1} />
               </Statechart>
             </Panel>

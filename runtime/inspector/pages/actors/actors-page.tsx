@@ -59,15 +59,15 @@ export function ActorsPage() {
         {({ items, next }) => (
           <LongTable
             caption={`Actors of kind ${explainKind(kind)}`}
-            empty="None."
+            empty="No actors of this kind."
             keyOf={({ address }) => address}
             wordsOf={({ address, state }) => `${address} ${state}`}
             isAll={next === null}
             rows={items}
             columns={[
               { title: 'Address', cell: ({ address }) => <a href={addressHref(address)}>{address}</a> },
-              { title: 'State', cell: ({ state, ended }) => (ended ? `${state}, ended` : state) },
-              { title: 'Deadlines', cell: ({ timers }) => timers, isNumber: true },
+              { title: 'State', cell: ({ state, ended }) => (ended ? `${state} (ended)` : state) },
+              { title: 'Timers', cell: ({ timers }) => timers, isNumber: true },
               { title: 'Last changed', cell: ({ changedSeq }) => `record ${changedSeq}` },
             ]}
           />

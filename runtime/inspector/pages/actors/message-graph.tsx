@@ -26,14 +26,14 @@ export function MessageGraph({ parties, tellings, at, seq, own }: MessageGraphPr
   const drawn = usePlaced(useMemo(() => graphOf(parties, tellings), [tellings]))
   const frame = useRef<HTMLDivElement>(null)
   useEffect(() => keepInView(frame.current), [drawn, at])
-  if (drawn === 'failed') return <p role="alert">These messages could not be drawn.</p>
+  if (drawn === 'failed') return <p role="alert">The message graph could not be drawn.</p>
   const told = tellings.slice(0, at + 1)
   const now = told.at(-1)
   const underWay = drawn?.transitions.find(({ id }) => now && id === arrowId(now))
   return (
     <div class="chart-frame" ref={frame}>
       {drawn === undefined ? (
-        <p class="quiet">drawing the messages …</p>
+        <p class="quiet">Drawing the message graph…</p>
       ) : (
         <svg
           class="statechart"
@@ -135,7 +135,7 @@ function graphOf(parties: readonly Party[], tellings: readonly Telling[]): Graph
 
 function boxOf({ id, kind, addresses }: Party): GraphNode {
   const isMany = addresses.length > 1
-  const text = id === ROUTER ? 'the input' : isMany ? `${addresses.length} × ${kind}` : kind
+  const text = id === ROUTER ? 'input' : isMany ? `${addresses.length} × ${kind}` : kind
   const name = isMany ? '' : id.slice(kind.length + 1)
   // Names of one kind differ at their ends.
   const note = name.length > NAME_LENGTH_MAX ? `…${name.slice(1 - NAME_LENGTH_MAX)}` : name

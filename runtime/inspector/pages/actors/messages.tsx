@@ -28,7 +28,7 @@ export function Messages({ seq, own, aside }: MessagesProps) {
     </button>
   )
   return (
-    <Panel title="Who told whom" aside={newer || aside}>
+    <Panel title="Messages" aside={newer || aside}>
       <Loaded of={record}>
         {found => (
           <Played record={found} own={own} at={held?.at ?? 0} onStep={at => setHeld({ seq: shown, at })} />
@@ -54,11 +54,11 @@ function Played({ record, own, at, onStep }: PlayedProps) {
       <strong>Record {seq}</strong>, <Time at={record.at} />
       <br />
       <span class="quiet">
-        Caused by {causes[0] ?? 'nothing that it names'}
+        Input: {causes[0] ?? 'none'}
         {inputs.length > 1 && ` and ${plural(inputs.length - 1, 'other input')}`}.{' '}
-        {messages.length === 0 && 'No actor told another anything.'}
+        {messages.length === 0 && 'No actor sent a message.'}
         {moreMessages !== undefined &&
-          `Only the first ${messages.length} of its ${messages.length + moreMessages} messages are shown.`}
+          `Showing the first ${messages.length} of ${messages.length + moreMessages} messages.`}
       </span>
     </p>
   )
@@ -82,5 +82,5 @@ function lineOf({ from, to, event, count }: Telling): string {
 }
 
 function nameOf({ id, kind, addresses }: Party): string {
-  return id === ROUTER ? 'the input' : addresses.length > 1 ? `${addresses.length} × ${kind}` : id
+  return id === ROUTER ? 'input' : addresses.length > 1 ? `${addresses.length} × ${kind}` : id
 }

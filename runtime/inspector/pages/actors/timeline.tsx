@@ -37,17 +37,17 @@ export function Timeline({ events, changedSeq }: TimelineProps) {
           min={0}
           max={records.length}
           value={chosen}
-          aria-label="Record that this page shows"
+          aria-label="Journal record to view"
           aria-valuetext={seq === undefined ? 'now' : `record ${seq}`}
           onInput={event => go(at(records[Number(event.currentTarget.value)]), { replace: true })}
         />
       )}
       <p class="fields">
-        {shown !== undefined && shown > 1 && <a href={at(shown - 1)}>one record back</a>}
-        {seq !== undefined && <a href={at(seq + 1)}>one record on</a>}
+        {shown !== undefined && shown > 1 && <a href={at(shown - 1)}>Previous record</a>}
+        {seq !== undefined && <a href={at(seq + 1)}>Next record</a>}
         {seq !== undefined && (
           <a href={at(undefined)} data-now>
-            now
+            Now
           </a>
         )}
       </p>

@@ -58,17 +58,17 @@ export function TwoMoments({ path, actor, events }: TwoMomentsProps) {
     </>
   )
   return (
-    <Panel title="What changed">
+    <Panel title="Changes">
       <p class="fields">
         <button type="button" onClick={sinceYesterday}>
-          {seq === undefined ? 'Since yesterday' : 'Since a day before'}
+          {seq === undefined ? 'Since yesterday' : 'Since the previous day'}
         </button>
         <Choice chosen={chosen} events={events} onChoose={choose} />
       </p>
       {problem !== undefined && <ProblemNotice problem={problem} />}
       {chosen !== undefined && short === chosen && (
         <p class="note" role="status">
-          The journal does not go back a whole day: this compares with its oldest record.
+          The journal covers less than one day, so this comparison starts at its oldest record.
         </p>
       )}
       {wasAbsent ? compared(undefined) : <Loaded of={before}>{compared}</Loaded>}
@@ -107,7 +107,7 @@ function Choice({ chosen, events, onChoose }: ChoiceProps) {
     <label class="record-choice">
       or since{' '}
       <select value={chosen ?? ''} onChange={event => onChoose(event.currentTarget.value)}>
-        <option value="">before its last change</option>
+        <option value="">just before the last change</option>
         {chosen !== undefined && !records.has(chosen) && <option value={chosen}>record {chosen}</option>}
         {[...records].map(([seq, text]) => (
           <option key={seq} value={seq}>
@@ -131,17 +131,17 @@ function Moment({ title, at, actor }: MomentProps) {
       <h3>{title}</h3>
       {at !== undefined && <Time at={at} />}
       {actor === undefined ? (
-        <p class="quiet">Central knew no such actor.</p>
+        <p class="quiet">The actor did not exist.</p>
       ) : (
         <>
           <p>
-            In <strong>{actor.state}</strong>
-            {actor.ended && ', ended'}
+            State: <strong>{actor.state}</strong>
+            {actor.ended && ' (ended)'}
           </p>
           {actor.timers.map(({ id, event }) => (
             <p key={id} class="quiet">
-              Deadline <code>{id}</code>
-              {event !== id && ` brings ${event}`}
+              Timer <code>{id}</code>
+              {event !== id && ` sends ${event}`}
             </p>
           ))}
         </>
@@ -152,7 +152,7 @@ function Moment({ title, at, actor }: MomentProps) {
 
 function Changes({ changes }: { readonly changes: readonly EntryDiff[] }) {
   return changes.length === 0 ? (
-    <p class="quiet">What it knows is the same.</p>
+    <p class="quiet">The context did not change.</p>
   ) : (
     <EntryChanges changes={changes} />
   )

@@ -14,12 +14,12 @@ const ALWAYS = { isMoving: () => true } as const
 
 const columns: readonly Column<AppView>[] = [
   { title: 'Application', cell: app => <a href={appHref(app)}>{app.name}</a> },
-  { title: 'Server', cell: ({ node }) => <a href={`/nodes/${encodeURIComponent(node)}`}>{node}</a> },
-  { title: 'Server is', cell: ({ liveness }) => <Status is={liveness} /> },
+  { title: 'Node', cell: ({ node }) => <a href={`/nodes/${encodeURIComponent(node)}`}>{node}</a> },
+  { title: 'Liveness', cell: ({ liveness }) => <Status is={liveness} /> },
   { title: 'State', cell: ({ state, reason }) => <Status is={state} detail={reason} /> },
-  { title: 'Runs', cell: ({ applied }) => commitText(applied) },
-  { title: 'Wanted', cell: ({ wanted }) => commitText(wanted) },
-  { title: 'Why', cell: ({ reason }) => reason },
+  { title: 'Running commit', cell: ({ applied }) => commitText(applied) },
+  { title: 'Desired commit', cell: ({ wanted }) => commitText(wanted) },
+  { title: 'Reason', cell: ({ reason }) => reason },
 ]
 
 /** Applications from Git on all servers. */
@@ -27,7 +27,7 @@ export function AppsPage() {
   return (
     <>
       <Heading title="Apps" />
-      <OnlyNow what="Applications are seen">
+      <OnlyNow what="Applications">
         <AppsList />
       </OnlyNow>
     </>
@@ -41,7 +41,7 @@ function AppsList() {
       {({ items, next }) => (
         <LongTable
           caption="Applications from Git"
-          empty="No server keeps applications from Git. An agent does with konor agent --apps."
+          empty="No applications. To deploy Compose applications from Git, start an agent with konor agent --apps."
           keyOf={appHref}
           wordsOf={wordsOf}
           isAll={next === null}
@@ -58,7 +58,7 @@ export function AppPage({ name }: { readonly name: string }) {
   return (
     <>
       <Heading title={name} kind="app" />
-      <OnlyNow what="Applications are seen">
+      <OnlyNow what="Applications">
         <AppDetails name={name} />
       </OnlyNow>
     </>
@@ -76,14 +76,14 @@ function AppDetails({ name }: { readonly name: string }) {
             <Status is={found.state} /> {found.reason}
           </p>
           <p>
-            It runs {commitText(found.applied)}; the repository has {commitText(found.wanted)}. Told{' '}
-            <Time at={found.heardAt} /> by a server that is <Status is={found.liveness} />.
+            Running commit: {commitText(found.applied)}. Desired commit: {commitText(found.wanted)}. Last
+            report: <Time at={found.heardAt} />. The node is <Status is={found.liveness} />.
           </p>
           <AppActions app={found} path={path} name={name} />
           <Panel title="Services">
             <Table
               caption="Services"
-              empty="None runs."
+              empty="No services are running."
               keyOf={service => service.name}
               rows={found.services}
               columns={[
@@ -114,17 +114,18 @@ function AppActions({ app: { state, node }, path, name }: AppActionsProps) {
   return (
     <div class="actions">
       {state === 'pinned' ? (
-        <Action {...common('unpin')} effect={`${node} follows the repository again.`} />
+        <Action {...common('unpin')} effect={`${node} deploys new commits from the repository again.`} />
       ) : (
         <Action
           {...common('rollback')}
-          effect="The release before, with the images that it had, runs again and stays until it is unpinned."
+          verb="roll back"
+          effect="The previous release runs again with its original images. It stays pinned until you unpin it."
         />
       )}
       <Action
         {...common('retry')}
-        effect="The newest content is tried once more."
-        unless={state === 'failed' ? undefined : 'nothing failed'}
+        effect="The agent tries to deploy the latest commit again."
+        unless={state === 'failed' ? undefined : 'only a failed application can be retried'}
       />
     </div>
   )

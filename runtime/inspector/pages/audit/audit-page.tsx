@@ -7,8 +7,8 @@ import { Heading, Loaded } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
-import { Time } from '../../parts/time.tsx'
-import { addressHref, localText } from '../../parts/words.ts'
+import { Age } from '../../parts/time.tsx'
+import { addressHref, capital, localText } from '../../parts/words.ts'
 
 const FILTERS = { actor: 'key/admin', resource: 'group/payments-prod', action: 'apply' } as const
 const TIMES = ['from', 'to'] as const
@@ -38,14 +38,14 @@ export function AuditPage() {
         title="Audit"
         aside={
           <a class="step-link" href="/audit/ran" data-now>
-            What ran when?
+            Point-in-time lookup
           </a>
         }
       />
       <p class="fields">
         {Object.entries(FILTERS).map(([name, example]) => (
           <label key={name}>
-            {name}{' '}
+            {capital(name)}{' '}
             <input
               type="search"
               value={query.get(name) ?? ''}
@@ -55,7 +55,12 @@ export function AuditPage() {
           </label>
         ))}
         {TIMES.map(name => (
-          <TimeField key={name} label={name} value={query.get(name)} choose={value => choose(name, value)} />
+          <TimeField
+            key={name}
+            label={capital(name)}
+            value={query.get(name)}
+            choose={value => choose(name, value)}
+          />
         ))}
       </p>
       <Loaded of={audit}>{found => <Entries {...found} />}</Loaded>
@@ -68,13 +73,13 @@ function Entries({ items, next }: Page<AuditView>) {
   return (
     <>
       <Table
-        caption="Audit, the newest first"
-        empty={next === null ? 'Nothing that fits.' : 'Nothing that fits so far: older entries may.'}
+        caption="Audit log, newest first"
+        empty={next === null ? 'No entries match.' : 'No matches on this page. Older entries may match.'}
         keyOf={({ id }) => id}
         rows={items}
         columns={[
-          { title: 'When', cell: ({ at }) => <Time at={at} /> },
-          { title: 'Who', cell: ({ actor }) => actor },
+          { title: 'When', cell: ({ at }) => <Age at={at} /> },
+          { title: 'Actor', cell: ({ actor }) => actor },
           {
             title: 'Action',
             cell: ({ action, message }) => (
@@ -85,7 +90,7 @@ function Entries({ items, next }: Page<AuditView>) {
           },
           { title: 'Resource', cell: ({ resource }) => <a href={addressHref(resource)}>{resource}</a> },
           { title: 'Outcome', cell: ({ outcome, code }) => <Status is={outcome} detail={code} /> },
-          { title: 'Detail', cell: ({ detail }) => <JsonView value={detail} depth={0} /> },
+          { title: 'Details', cell: ({ detail }) => <JsonView value={detail} depth={0} /> },
         ]}
       />
       <p class="fields">

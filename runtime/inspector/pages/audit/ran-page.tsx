@@ -19,7 +19,7 @@ export function RanPage() {
   const [group, time] = [query.get('group'), query.get('time')]
   return (
     <>
-      <Heading title={group === null ? 'What ran when' : `What ran in ${group}`} />
+      <Heading title={group === null ? 'Point-in-time lookup' : `Point-in-time lookup: ${group}`} />
       <Question key={`${group} ${time}`} group={group ?? ''} time={time} />
       {group !== null && time !== null && <Answer group={group} time={time} />}
     </>
@@ -59,7 +59,7 @@ function Question({ group, time }: { readonly group: string; readonly time: stri
         ))}
       </datalist>
       <label>
-        Time in {ZONE}{' '}
+        Time ({ZONE}){' '}
         <input
           required
           type="datetime-local"

@@ -6,15 +6,12 @@ import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Value } from '../../parts/covered.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
+import { displayWord } from '../../parts/display-words.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { byName, keyHref, plural } from '../../parts/words.ts'
+import { byName, fullText, keyHref, plural } from '../../parts/words.ts'
 import type { DiffView } from '../../../control/reads.ts'
-
-/** With the day and the zone: a proof is read on another day, and elsewhere. */
-const FULL = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' })
-const fullText = (iso: string): string => FULL.format(new Date(iso))
 
 const THEN = { isAtItsOwnTime: true } as const
 
@@ -32,36 +29,37 @@ export function RanThen({ name, time, moment: { seq, at, until } }: RanThenProps
   if (group.problem?.status === 404)
     return (
       <p class="note warn">
-        Central knew no group {name} on {fullText(time)}.
+        Group {name} did not exist on {fullText(time)}.
       </p>
     )
   return (
     <Loaded of={group}>
       {({ committed, rollout, counts }) => (
         <>
-          <section class="review" aria-label="The answer">
+          <section class="review" aria-label="Result">
             <h2>
-              On {fullText(time)}, {name} had{' '}
-              {committed === null ? 'no revision yet' : `revision ${committed.revision}`}
+              On {fullText(time)}, {name}{' '}
+              {committed === null ? 'had no revision yet' : `ran revision ${committed.revision}`}
             </h2>
             {committed !== null && (
               <>
                 <p>
-                  {counts.has.toLocaleString()} of {plural(counts.nodes, 'node')} had it.{' '}
+                  The revision was delivered to {counts.has.toLocaleString()} of{' '}
+                  {plural(counts.nodes, 'node')}.{' '}
                   {counts.programs === 0
-                    ? 'No program was known to read it.'
-                    : `Programs had applied it on ${counts.applied.toLocaleString()}.`}
+                    ? 'No known process read this group.'
+                    : `Processes had applied it on ${plural(counts.applied, 'node')}.`}
                 </p>
                 <p>
-                  That revision was made on {fullText(committed.at)}
-                  {committed.by !== undefined && `, by ${committed.by}`}
+                  The revision was committed on {fullText(committed.at)}
+                  {committed.by !== undefined && ` by ${committed.by}`}
                   {committed.job !== undefined && (
                     <>
                       {' '}
-                      (<a href={pathAt(`/jobs/${committed.job}`)}>job</a>)
+                      (<a href={pathAt(`/jobs/${committed.job}`)}>view job</a>)
                     </>
                   )}
-                  ; its digest is <code>{committed.digest}</code>.
+                  . Its digest is <code>{committed.digest}</code>.
                 </p>
               </>
             )}
@@ -69,15 +67,15 @@ export function RanThen({ name, time, moment: { seq, at, until } }: RanThenProps
               <Candidate path={path} pathAt={pathAt} from={committed?.revision} to={rollout.revision} />
             )}
             <p class="quiet">
-              This is what nodes had told central up to record {seq} of {fullText(at)}
-              {until !== undefined && `; the next record is of ${fullText(until)}`}.{' '}
-              <a href={pathAt(path)}>The page of the group at that moment</a>
+              This result uses node reports up to journal record {seq}, written on {fullText(at)}
+              {until !== undefined && `. The next record was written on ${fullText(until)}`}.{' '}
+              <a href={pathAt(path)}>View the group at that time</a>
             </p>
             <Copyable
               name="the link"
               text={`${location.origin}${location.pathname}?group=${encodeURIComponent(name)}&time=${new Date(time).toISOString().replace('.000', '')}`}
             />
-            <p class="quiet">The link shows the same for as long as the journal keeps that record.</p>
+            <p class="quiet">This link shows the same result as long as the journal retains that record.</p>
           </section>
           <Nodes path={path} pathAt={pathAt} committed={committed?.revision} />
           {committed !== null && (
@@ -104,9 +102,7 @@ function Candidate({
   const changes = useResource<DiffView>(asked, THEN).data?.groups.flatMap(one => one.changes)
   return (
     <>
-      <p class="note warn">
-        Revision {to} was being rolled out: the list of nodes says which had it already.
-      </p>
+      <p class="note warn">Revision {to} was rolling out. The node list shows which nodes had received it.</p>
       {changes !== undefined && <EntryChanges changes={changes} />}
     </>
   )
@@ -120,12 +116,12 @@ function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: nu
     processes.every(({ revision, state }) => revision === committed && state === 'running')
   const nodes = useAll<GroupNodeView>(pathAt(`${path}/nodes`), THEN)
   return (
-    <Panel title="Nodes then">
+    <Panel title="Nodes at that time">
       <Loaded of={nodes}>
         {({ items, next }) => (
           <LongTable
-            caption="Nodes then"
-            empty="It had no nodes."
+            caption="Nodes at that time"
+            empty="The group had no nodes."
             keyOf={({ node }) => node}
             wordsOf={one => `${one.node} ${one.liveness} ${programsText(one)}`}
             isAll={next === null}
@@ -139,10 +135,10 @@ function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: nu
               },
               { title: 'State', cell: ({ liveness }) => <Status is={liveness} /> },
               {
-                title: 'Agent had',
-                cell: ({ active }) => (active === null ? 'nothing' : `revision ${active}`),
+                title: 'Delivered',
+                cell: ({ active }) => (active === null ? 'none' : `revision ${active}`),
               },
-              { title: 'Programs', cell: programsText },
+              { title: 'Processes', cell: programsText },
             ]}
           />
         )}
@@ -153,8 +149,8 @@ function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: nu
 
 function programsText({ processes }: GroupNodeView): string {
   const told = processes.map(({ process, revision, state }) => {
-    const applied = revision === null ? 'had applied nothing' : `had applied revision ${revision}`
-    return `${process} ${applied}${state === 'running' ? '' : ` (${state})`}`
+    const applied = revision === null ? 'had not applied a revision' : `had applied revision ${revision}`
+    return `${process} ${applied}${state === 'running' ? '' : ` (${displayWord(state)})`}`
   })
   return [...new Set(told)].join('; ') || 'none known'
 }
@@ -162,12 +158,12 @@ function programsText({ processes }: GroupNodeView): string {
 function Values({ path, pathAt }: PartProps) {
   const effective = useResource<EffectiveView>(pathAt(path), THEN)
   return (
-    <Panel title="Values then">
+    <Panel title="Values at that time">
       <Loaded of={effective}>
         {({ entries, from }) => (
           <LongTable
-            caption="Values then"
-            empty="None."
+            caption="Values at that time"
+            empty="No values."
             keyOf={([key]) => key}
             wordsOf={([key]) => key}
             isAll
@@ -180,7 +176,7 @@ function Values({ path, pathAt }: PartProps) {
                 cell: ([key, value]) => <Value name={key} value={value} lengthMax={1_000} />,
               },
               {
-                title: 'From',
+                title: 'ConfigSet',
                 cell: ([key]) => <a href={pathAt(keyHref(from[key] ?? '/', key))}>{from[key]}</a>,
               },
             ]}

@@ -27,9 +27,9 @@ interface Made {
 const BY_LABELS = '*'
 
 const LIFETIMES = [
-  ['1h', 'an hour'],
-  ['24h', 'a day'],
-  ['7d', 'a week'],
+  ['1h', '1 hour'],
+  ['24h', '1 day'],
+  ['7d', '7 days'],
 ] as const
 
 /** A token in a line to paste, and the nodes that join with it. */
@@ -40,7 +40,7 @@ export function AddMachine() {
       {({ items }) =>
         items.length === 0 ? (
           <p>
-            A machine joins a group, and there is none yet. <a href="/begin/group">Declare a group</a> first.
+            A node joins a group, and no groups exist yet. <a href="/begin/group">Create a group</a> first.
           </p>
         ) : (
           <Joining groups={items.map(({ name }) => name)} />
@@ -65,7 +65,7 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
   const uses = Number(typed.uses)
   const machine = { name: typed.name.trim(), labels: wordsIn(typed.labels) }
   const isByLabels = group === BY_LABELS
-  const unnamed = isByLabels && machine.labels.length === 0 ? 'give a label' : undefined
+  const unnamed = isByLabels && machine.labels.length === 0 ? 'enter at least one label' : undefined
   const make = async (): Promise<void> => {
     const grant = isByLabels ? boundBy(machine, typed.namespace.trim()) : { group }
     const token = await send<Made>('POST', '/tokens', { body: { ...grant, uses, expires: typed.expires } })
@@ -75,7 +75,7 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
   return (
     <div class="making">
       <Form
-        label={made === undefined ? 'Make the line' : 'Make another line'}
+        label={made === undefined ? 'Create join command' : 'Create another join command'}
         isDone={made !== undefined}
         denied={useHindranceAt(`group/${group}`)}
         lacks={group === '' ? 'choose a group' : (unnamed ?? wrongIn(machine, uses))}
@@ -83,23 +83,28 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
       >
         <GroupField group={group} groups={groups} />
         <div class="form-row">
-          <Field label="Name" hint="Left empty: the name of the host." {...field('name')} />
+          <Field label="Name" hint="Defaults to the hostname." {...field('name')} />
           <Field
             label="Labels"
-            hint={isByLabels ? 'As in role=web.' : 'Optional, as in zone=eu-1.'}
+            hint={isByLabels ? 'For example, role=web.' : 'Optional. For example, zone=eu-1.'}
             {...field('labels')}
           />
         </div>
         {isByLabels && (
           <Field
             label="Namespace"
-            hint="Whose machine it is. Left empty: the cluster’s."
+            hint="The Namespace that owns the node. Leave empty for a cluster-wide node."
             {...field('namespace')}
           />
         )}
         <div class="form-row">
-          <Field label="Machines" hint="How many may join with this line." {...field('uses')} />
-          <Field label="Good for" hint="Nodes that joined stay." choices={LIFETIMES} {...field('expires')} />
+          <Field label="Uses" hint="How many nodes can join with this token." {...field('uses')} />
+          <Field
+            label="Expires after"
+            hint="Expiry does not affect nodes that have joined."
+            choices={LIFETIMES}
+            {...field('expires')}
+          />
         </div>
       </Form>
       {made !== undefined && <Line key={made.id} made={made} />}
@@ -115,9 +120,9 @@ function GroupField({ group, groups }: { readonly group: string; readonly groups
       value={group}
       set={name => go(withQuery(route, { group: name }), { replace: true })}
       choices={[
-        ...(group === '' ? [['', 'choose one'] as const] : []),
+        ...(group === '' ? [['', 'choose a group'] as const] : []),
         ...groups.map(one => [one, one] as const),
-        [BY_LABELS, 'every one that selects its labels'],
+        [BY_LABELS, 'all groups that select the node’s labels'],
       ]}
     />
   )
@@ -131,24 +136,24 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
   useEffect(() => heading.current?.focus(), [])
   const isGood = known === undefined || known.state === 'active'
   return (
-    <section class="review" aria-label="The line to paste">
+    <section class="review" aria-label="Join command">
       <h2 ref={heading} tabIndex={-1}>
         {isGood
-          ? 'Paste this on the machine'
-          : `This line is ${known.state === 'exhausted' ? 'used up' : known.state}`}
+          ? 'Run this command on the node'
+          : `This token is ${known.state === 'exhausted' ? 'used up' : known.state}`}
       </h2>
       {isGood && (
         <>
-          <SecretText name="the line" text={joinLine(token, machine)} covered={joinLine(DOTS, machine)} />
+          <SecretText name="the command" text={joinLine(token, machine)} covered={joinLine(DOTS, machine)} />
           <p class="quiet">
-            It needs <code>konor</code> installed there, and the agent stays in that terminal. The token is
-            shown only here, and only until you leave this page.
+            Install <code>konor</code> on the node first. The agent runs in the foreground. You cannot view
+            the token again after you leave this page.
           </p>
           {address !== undefined && isLoopback(address) && (
             <p class="note warn">
-              Agents look for central at <code>{address}</code>, so this works only on central’s own machine.
-              For others, start central with <code>--link</code> and <code>--gossip</code> on an address that
-              they reach, and make a new line.
+              Central advertises <code>{address}</code>, so this command works only on central’s own host. To
+              add other nodes, restart central with <code>--link</code> and <code>--gossip</code> on an
+              address that they can reach. Then create a new command.
             </p>
           )}
         </>
@@ -162,7 +167,7 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
         {known?.state === 'active' && (
           <p>
             <Status is="waiting" tone="busy" /> for{' '}
-            {plural(known.uses - known.used, known.used > 0 ? 'more machine' : 'machine')} to join{' '}
+            {plural(known.uses - known.used, known.used > 0 ? 'more node' : 'node')} to join{' '}
             {group ?? 'by labels'}.
           </p>
         )}
@@ -173,18 +178,18 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
             verb="revoke"
             object={`token ${id}`}
             label="Revoke"
-            effect="No further machine can join with this line. Nodes that joined stay."
+            effect="No more nodes can join with this token. Nodes that have joined are not affected."
             command={`konor token revoke ${id}`}
             act={() => send('DELETE', `/tokens/${encodeURIComponent(id)}`)}
           />
           <span>
-            Good until <Time at={known.expiresAt} />
+            Expires at <Time at={known.expiresAt} />
           </span>
         </div>
       )}
       {known !== undefined && known.used > 0 && (
         <p>
-          Next, start a program there with its values:{' '}
+          Next, start a process with this configuration on the node:{' '}
           <code>konor run --group {group ?? 'GROUP'} -- COMMAND</code>
         </p>
       )}
@@ -202,7 +207,7 @@ function Joined({ name, group }: { readonly name: string; readonly group: string
   const active = activeIn(data)
   return (
     <li>
-      <a href={path}>{name}</a> has joined{active !== null && ` and has revision ${active}`}.{' '}
+      <a href={path}>{name}</a> joined{active !== null && ` and received revision ${active}`}.{' '}
       {data !== undefined && <Status is={data.liveness === 'alive' ? data.lifecycle : data.liveness} />}
     </li>
   )

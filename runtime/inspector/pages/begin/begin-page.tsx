@@ -11,30 +11,32 @@ import { NewSet } from './new-set.tsx'
 const STEPS = [
   {
     step: 'config',
-    title: 'Write down values',
-    about: 'A ConfigSet holds keys and values at a path.',
+    title: 'Create a ConfigSet',
+    about: 'A ConfigSet stores keys and values at a path.',
     link: 'New ConfigSet',
     Form: NewSet,
   },
   {
     step: 'policy',
-    title: 'Choose how changes go out',
-    about: 'All at once, in waves, or to a canary first. The built-in policies work as they are.',
+    title: 'Choose a rollout policy',
+    about:
+      'A policy rolls changes out all at once, in waves, or to canary nodes first. You can use a built-in policy.',
     link: 'New policy',
     Form: NewPolicy,
   },
   {
     step: 'group',
-    title: 'Say who gets them',
-    about: 'A group layers ConfigSets and rolls them out by a policy.',
+    title: 'Create a group',
+    about: 'A group combines ConfigSets and rolls them out to its nodes with a policy.',
     link: 'New group',
     Form: NewGroup,
   },
   {
     step: 'machine',
-    title: 'Let a machine join',
-    about: 'One line starts an agent there, and programs read their values from it.',
-    link: 'Add a machine',
+    title: 'Add a node',
+    about:
+      'One command starts an agent on the node. Your processes read their configuration from that agent.',
+    link: 'Add a node',
     Form: AddMachine,
   },
 ] as const
@@ -53,10 +55,10 @@ export function BeginPage() {
   const next = STEPS.find(({ step }) => there[step]?.items.length === 0)
   return (
     <>
-      <Heading title="Begin here" />
+      <Heading title="Get started" />
       <p class="lead-in">
-        From nothing to a machine that has its configuration. You review each step before it is applied, and
-        get it as YAML for Git.
+        Follow these steps to deliver configuration to your first node. You review each resource before you
+        apply it, and you can copy its YAML to Git.
       </p>
       <ol class="first-steps">
         {STEPS.map(({ step, title, about, link }, at) => (
@@ -76,8 +78,8 @@ export function BeginPage() {
         ))}
       </ol>
       <p>
-        For colleagues and pipelines, <a href="/keys">make an API key</a> each: the audit then names who did
-        what.
+        <a href="/keys">Create an API key</a> for each user and pipeline, so that the audit log shows who made
+        each change.
       </p>
     </>
   )
@@ -92,10 +94,10 @@ function thereText(found: Page<{ readonly name: string } | { readonly path: stri
 
 export function StepPage({ step }: { readonly step: string }) {
   const found = STEPS.find(one => one.step === step)
-  if (found === undefined) return <Heading title="There is no such page" />
+  if (found === undefined) return <Heading title="Page not found" />
   return (
     <>
-      <Heading title={found.link} aside={<a href="/begin">All first steps</a>} />
+      <Heading title={found.link} aside={<a href="/begin">All steps</a>} />
       <p class="lead-in">{found.about}</p>
       <found.Form />
     </>

@@ -79,14 +79,16 @@ function Review(props: DeclareProps & { readonly asked: string; readonly diff: D
     window.scrollTo(0, 0)
   }
   return (
-    <section class="review" aria-label="What this does">
+    <section class="review" aria-label="Review changes">
       <h2 ref={heading} tabIndex={-1}>
-        What this does
+        Review changes
       </h2>
-      <Form label={diff === undefined ? 'Request it' : 'Apply'} act={apply}>
+      <Form label={diff === undefined ? 'Submit request' : 'Apply'} act={apply}>
         <div>
           <p>
-            {diff === undefined ? 'Changes here need approval: nothing changes until others agree.' : effect}
+            {diff === undefined
+              ? 'This change requires approval. Nothing changes until the request is approved and published.'
+              : effect}
           </p>
           {diff?.sets.map(
             ({ path, changes }) => changes.length > 0 && <EntryChanges key={path} changes={changes} />,
@@ -94,7 +96,7 @@ function Review(props: DeclareProps & { readonly asked: string; readonly diff: D
           {diff?.groups.map(({ group, changes }) => (
             <details key={group} open={JSON.stringify(changes).length <= FEW_CHARACTERS}>
               <summary>
-                The nodes of {group} get {plural(changes.length, 'value')}
+                Nodes in {group} receive {plural(changes.length, 'value')}
               </summary>
               <EntryChanges changes={changes} />
             </details>
@@ -119,7 +121,7 @@ async function refuseTaken({ metadata }: Declared, asked: string): Promise<void>
     throw thrown
   }
   const name = 'path' in metadata ? metadata.path : metadata.name
-  throw new Problem(409, { title: `${name} exists already, and this would replace it. Choose another name.` })
+  throw new Problem(409, { title: `${name} already exists. Choose another name.` })
 }
 
 function AsYaml({ document }: { readonly document: Declared }) {
@@ -130,11 +132,11 @@ function AsYaml({ document }: { readonly document: Declared }) {
   const textOf = (one: Declared): string =>
     yaml?.stringify(one, { compat: 'yaml-1.1' }) ?? JSON.stringify(one, null, 2)
   return (
-    <section aria-label="As YAML">
-      <h2>As YAML</h2>
+    <section aria-label="Manifest">
+      <h2>Manifest</h2>
       <SecretText name="the YAML" text={textOf(document)} covered={textOf(coveredDocument(document))} />
       <p class="quiet">
-        In a file, <code>konor apply -f FILE</code> does the same.
+        You can also save this YAML to a file and run <code>konor apply -f FILE</code>.
       </p>
     </section>
   )

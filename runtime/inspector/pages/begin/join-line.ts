@@ -26,12 +26,12 @@ export function boundBy({ labels }: Machine, namespace: string) {
 
 /** Why the line would fail on the machine, where nobody wants to find that out. */
 export function wrongIn({ name, labels }: Machine, uses: number): string | undefined {
-  if (!Number.isSafeInteger(uses) || uses < 1) return 'the number of machines is a whole number above 0'
-  if (name !== '' && uses > 1) return 'several machines cannot have one name: leave it empty'
+  if (!Number.isSafeInteger(uses) || uses < 1) return 'the number of uses must be a positive integer'
+  if (name !== '' && uses > 1) return 'nodes cannot share a name, so leave the name empty'
   if (name !== '' && !isName(name))
-    return 'a name has lower-case letters, digits, and “-”, “.” or “_” between them'
+    return 'a name may contain only lowercase letters and digits, separated by “-”, “.” or “_”'
   const wrong = labels.find(label => !label.includes('=') || !isName(label.slice(0, label.indexOf('='))))
-  return wrong === undefined ? undefined : `${wrong} is no label: write it as zone=eu-1`
+  return wrong === undefined ? undefined : `${wrong} is not a valid label. Use the form zone=eu-1`
 }
 
 /** Whether only central's own machine reaches all addresses of a token. */

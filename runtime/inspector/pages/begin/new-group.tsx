@@ -3,6 +3,7 @@ import { useAll } from '../../app/list.ts'
 import { useKept } from '../../data/kept.ts'
 import { Field, wordsIn } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
+import { capital } from '../../parts/words.ts'
 import { Declare } from './declare.tsx'
 import { documentOf } from './documents.ts'
 
@@ -22,7 +23,8 @@ export function NewGroup() {
       {({ items }) =>
         items.length === 0 ? (
           <p>
-            There is no ConfigSet to layer yet. <a href="/begin/config">Declare a ConfigSet</a> first.
+            A group needs a ConfigSet, and none exists yet. <a href="/begin/config">Create a ConfigSet</a>{' '}
+            first.
           </p>
         ) : (
           <GroupForm paths={items.map(({ path }) => path)} />
@@ -46,32 +48,37 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
     <Declare
       document={documentOf('Group', { name }, { sets, policy, ...(processes.length > 0 && { processes }) })}
       href={`/groups/${encodeURIComponent(name)}`}
-      lacks={name === '' ? 'it needs a name' : sets.length === 0 ? 'it needs a ConfigSet' : undefined}
-      effect={`It declares the group ${name}, whose changes go out by ${policy}. It has no nodes until you add a machine.`}
+      lacks={name === '' ? 'enter a name' : sets.length === 0 ? 'add at least one ConfigSet' : undefined}
+      effect={`This creates the group ${name} with policy ${policy}. The group starts without nodes.`}
       done={() => keep(undefined)}
     >
-      <Field label="Name" hint="As in shop-prod." value={draft.name} set={text => change({ name: text })} />
+      <Field
+        label="Name"
+        hint="For example, shop-prod."
+        value={draft.name}
+        set={text => change({ name: text })}
+      />
       <Field
         label="ConfigSets"
-        hint="Where several have the same key, the later one wins."
+        hint="If several ConfigSets have the same key, the last one wins."
         value=""
         set={path => path !== '' && change({ sets: [...sets, path] })}
         choices={[
-          ['', free.length === 0 ? 'all are chosen' : 'add one'],
+          ['', free.length === 0 ? 'all ConfigSets are added' : 'add a ConfigSet'],
           ...free.map(path => [path, path] as const),
         ]}
       />
       {sets.length > 0 && (
-        <ol class="form-layers" aria-label="Chosen ConfigSets">
+        <ol class="form-layers" aria-label="Selected ConfigSets">
           {sets.map(path => (
             <li key={path}>
               <code>{path}</code>{' '}
               <button
                 type="button"
-                aria-label={`remove ${path}`}
+                aria-label={`Remove ${path}`}
                 onClick={() => change({ sets: sets.filter(one => one !== path) })}
               >
-                remove
+                Remove
               </button>
             </li>
           ))}
@@ -81,8 +88,8 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
         label="Policy"
         hint={
           <>
-            {summary !== undefined && `It ${summary}. `}
-            <a href="/begin/policy">Make your own</a>; what you typed here stays.
+            {summary !== undefined && `${capital(summary).replace(/\.?$/, '.')} `}
+            You can <a href="/begin/policy">create a policy</a> without losing this form.
           </>
         }
         value={policy}
@@ -90,8 +97,8 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
         choices={policies.map(one => [one.name, one.name] as const)}
       />
       <Field
-        label="Programs"
-        hint="Optional: the programs that each node should run. A node without one of them has not applied."
+        label="Processes"
+        hint="Optional. The processes that each node must run. A node that lacks one does not count as applied."
         value={draft.processes}
         set={text => change({ processes: text })}
       />

@@ -60,11 +60,16 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
         { uses, ...(Object.keys(given).length > 0 && { with: given }) },
       )}
       href={`/policies/${encodeURIComponent(name)}`}
-      lacks={name === '' ? 'it needs a name' : wrong}
-      effect={`It declares the policy ${name}. Nothing goes out by it until a group names it.`}
+      lacks={name === '' ? 'enter a name' : wrong}
+      effect={`This creates the policy ${name}. It has no effect until a group uses it.`}
       done={() => keep(undefined)}
     >
-      <Field label="Name" hint="As in careful." value={draft.name} set={text => change({ name: text })} />
+      <Field
+        label="Name"
+        hint="For example, careful."
+        value={draft.name}
+        set={text => change({ name: text })}
+      />
       <fieldset>
         <legend>Based on</legend>
         {builtIn.map(one => (
@@ -104,7 +109,7 @@ function useValues(options: readonly Option[], typed: Draft['typed']) {
     try {
       given[option.name] = optionValue(option, text, one => (yaml ?? JSON).parse(one))
     } catch {
-      wrong ??= `${option.name} cannot be read: write it as in YAML`
+      wrong ??= `${option.name} is not valid YAML`
     }
   }
   return { given, wrong }

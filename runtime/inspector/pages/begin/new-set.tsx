@@ -48,11 +48,16 @@ export function NewSet() {
       href={pathHref(path)}
       asked={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
       denied={denied}
-      lacks={/^(\/[^/]+)+$/.test(path) ? wrongIn(rows) : 'it needs a path such as /shop/web'}
-      effect={`It declares ${path} with ${plural(entries.length, 'key')}.`}
+      lacks={/^(\/[^/]+)+$/.test(path) ? wrongIn(rows) : 'enter a path such as /shop/web'}
+      effect={`This creates ${path} with ${plural(entries.length, 'key')}.`}
       done={() => keep(undefined)}
     >
-      <Field label="Path" hint="As in /shop/web." value={draft.path} set={text => change({ path: text })} />
+      <Field
+        label="Path"
+        hint="For example, /shop/web."
+        value={draft.path}
+        set={text => change({ path: text })}
+      />
       <fieldset>
         <legend>Values</legend>
         {draft.rows.map((row, at) => (
@@ -72,8 +77,8 @@ export function NewSet() {
       </fieldset>
       {secrets.length > 0 && (
         <p class="note warn">
-          What looks like a secret ({namesText(secrets)}) is stored as it is, unless a schema seals it. To
-          seal it yourself, leave it out here and add it on the page of the ConfigSet.
+          Possible secrets: {namesText(secrets)}. Central stores them in plain text unless a schema seals
+          them. To seal a value yourself, omit it here and add it later on the ConfigSet’s page.
         </p>
       )}
     </Declare>
@@ -86,13 +91,13 @@ function hasSecret(row: Row): boolean {
 
 function wrongIn(rows: readonly Row[]): string | undefined {
   const keys = rows.map(({ key }) => key.trim())
-  if (keys.includes('')) return 'a value has no key'
+  if (keys.includes('')) return 'every value needs a key'
   const twice = keys.find((key, at) => keys.indexOf(key) !== at)
-  if (twice !== undefined) return `${twice} is there twice`
+  if (twice !== undefined) return `the key ${twice} appears twice`
   const dropped = rows.find(({ isDropped }) => isDropped)
-  if (dropped !== undefined) return `the value of ${dropped.key} was not kept: type it again`
+  if (dropped !== undefined) return `the value of ${dropped.key} was not saved, so enter it again`
   const wrong = rows.find(row => 'wrong' in valueOf(row))
-  return wrong && `the value of ${wrong.key} is not of the type “${wrong.type}”`
+  return wrong && `the value of ${wrong.key} does not match the type “${wrong.type}”`
 }
 
 interface EntryRowProps {
@@ -106,7 +111,7 @@ function EntryRow({ row, number, edit, remove }: EntryRowProps) {
   return (
     <div class="form-entry">
       <input
-        aria-label={`key ${number}`}
+        aria-label={`Key ${number}`}
         placeholder="key"
         autocomplete="off"
         autocapitalize="off"
@@ -115,8 +120,8 @@ function EntryRow({ row, number, edit, remove }: EntryRowProps) {
         onInput={event => edit({ ...row, key: event.currentTarget.value })}
       />
       <textarea
-        aria-label={`value ${number}`}
-        placeholder={row.isDropped === true ? 'not kept: type it again' : 'value'}
+        aria-label={`Value ${number}`}
+        placeholder={row.isDropped === true ? 'not saved: enter it again' : 'value'}
         class={hasSecret(row) ? 'covered' : undefined}
         autocomplete="off"
         spellcheck={false}
@@ -125,7 +130,7 @@ function EntryRow({ row, number, edit, remove }: EntryRowProps) {
         onInput={event => edit({ ...row, text: event.currentTarget.value, isDropped: false })}
       />
       <select
-        aria-label={`type of value ${number}`}
+        aria-label={`Type of value ${number}`}
         value={row.type}
         onChange={event => edit({ ...row, type: event.currentTarget.value as ValueType })}
       >
@@ -133,8 +138,8 @@ function EntryRow({ row, number, edit, remove }: EntryRowProps) {
           <option key={type}>{type}</option>
         ))}
       </select>
-      <button type="button" aria-label={`remove key ${number}`} onClick={remove}>
-        remove
+      <button type="button" aria-label={`Remove key ${number}`} onClick={remove}>
+        Remove
       </button>
     </div>
   )

@@ -22,12 +22,12 @@ export function CatalogPage() {
       <Heading title="Catalog" />
       <p class="fields" hidden={isEmpty}>
         <label>
-          Find{' '}
+          Filter{' '}
           <input
             type="search"
-            aria-label="Find in: Catalog"
+            aria-label="Filter: Catalog"
             value={text}
-            placeholder="parts of words"
+            placeholder="keywords"
             onInput={event => setText(event.currentTarget.value)}
           />
         </label>
@@ -47,8 +47,8 @@ export function CatalogPage() {
               ))}
             </div>
             <p class="quiet" role="status">
-              {items.length === 0 && wanted !== '' && `No offer has “${wanted}” in it.`}
-              {next !== null && `These are the first ${items.length}: the others are found by their words.`}
+              {items.length === 0 && wanted !== '' && `No offers match “${wanted}”.`}
+              {next !== null && `Showing the first ${items.length} offers. Use the filter to find others.`}
             </p>
             {items.length === 0 && wanted === '' && <NoOffers />}
           </>
@@ -63,21 +63,21 @@ function NoOffers() {
   return (
     <>
       <p>
-        Nothing is on offer to your teams. An offer is a form and a module, such as a database by Terraform:
-        ask your platform team for one.
+        No offers are available to your teams. An offer is an infrastructure template, such as a Terraform
+        module for a database. Ask your platform team to publish one.
       </p>
       <p>
-        If you are that team: <code>konor agent --engine terraform</code> starts an agent that runs modules,
-        and <code>konor apply -f FILE</code> declares a document of the kind <code>Offer</code>. The guide{' '}
-        <code>docs/guides/platform/offers.md</code> has one to begin with.
+        To publish an offer yourself, start a runner with <code>konor agent --engine terraform</code>. Then
+        apply an <code>Offer</code> manifest with <code>konor apply -f FILE</code>. For an example, see{' '}
+        <code>docs/guides/platform/offers.md</code>.
       </p>
     </>
   )
 }
 
 function factsOf({ version, fallback, engines, owner }: OfferView): string {
-  const ordered = fallback === undefined ? version : `${fallback} (${version} went back)`
-  return `Version ${ordered}, made with ${engines.join(' or ')}${owner === undefined ? '' : `, offered by ${owner}`}`
+  const ordered = fallback === undefined ? version : `${fallback} (version ${version} was rolled back)`
+  return `Version ${ordered}. Engine: ${engines.join(' or ')}.${owner === undefined ? '' : ` Owner: ${owner}.`}`
 }
 
 export function OfferPage({ name }: { readonly name: string }) {
@@ -90,10 +90,10 @@ export function OfferPage({ name }: { readonly name: string }) {
           <>
             <p class="reason">{found.about}</p>
             <p class="quiet">
-              {factsOf(found)}, for {namesText(found.for)}; changed <Time at={found.updatedAt} />.
+              {factsOf(found)} Available to: {namesText(found.for)}. Updated: <Time at={found.updatedAt} />.
             </p>
             <Upgrade offer={name} />
-            <Panel title="Order">
+            <Panel title="New deployment">
               <OrderForm key={name} offer={found} />
             </Panel>
           </>

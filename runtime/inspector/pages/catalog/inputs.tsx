@@ -59,15 +59,15 @@ interface FieldInputProps {
 }
 
 const HOW = {
-  JSON: 'As JSON.',
-  reference: 'A deployment and its output, such as /platform/network#id.',
+  JSON: 'Enter JSON.',
+  reference: 'Enter a deployment path and an output name, such as /platform/network#id.',
 } as const
 
 export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps) {
   const { title, kind, choices, isRequired, fallback } = field
   const how = kind === 'JSON' || kind === 'reference' ? HOW[kind] : undefined
   const about = how === undefined ? field.about : `${field.about ?? ''} ${how}`
-  const other = kind === 'reference' ? 'give a value' : 'take from a deployment'
+  const other = kind === 'reference' ? 'Enter a value' : 'Use a deployment output'
   const aside = refer && (
     <button
       type="button"
@@ -97,7 +97,7 @@ export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps
           )
         return (
           <select {...tied} value={text} onInput={onInput}>
-            <option value="">{placeholder ?? 'not chosen'}</option>
+            <option value="">{placeholder ?? 'not set'}</option>
             {choices.map(choice => (
               <option key={textOf(field, choice)} value={textOf(field, choice)}>
                 {valueText(choice)}
@@ -145,8 +145,8 @@ export function GroupsInput({ chosen, faults, choose }: GroupsInputProps) {
         <p class="quiet">
           {groups.problem?.message ??
             (groups.data?.items.length === 0
-              ? 'There is none yet that could get its outputs.'
-              : 'Their processes get its outputs.')}
+              ? 'No groups exist yet to receive the outputs.'
+              : 'Processes in the selected groups receive the deployment’s outputs.')}
         </p>
       </div>
     </fieldset>

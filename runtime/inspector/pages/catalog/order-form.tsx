@@ -55,11 +55,11 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
   }
   return (
     <div class="columns">
-      <div class="order" ref={form} role="form" aria-label={`Order of ${offer.name}`}>
+      <div class="order" ref={form} role="form" aria-label={`Deploy ${offer.name}`}>
         {newest.version !== offer.version && (
           <p class="note warn" role="status">
-            This is the form of version {offer.version}, and the offer has version {newest.version} by now:
-            load the page again for its form.
+            This form is for version {offer.version}, but the offer is now at version {newest.version}. Reload
+            the page to get the new form.
           </p>
         )}
         <Inputs
@@ -94,7 +94,7 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, re
             ...OWN,
             title: 'Path',
             isRequired: true,
-            about: `Such as /shop/staging/${offer.name}: its name, and that of the ConfigSet with its outputs.`,
+            about: `For example, /shop/staging/${offer.name}. The path names the deployment and the ConfigSet that holds its outputs.`,
           }}
           text={draft.path}
           faults={faultsAt(PATH)}
@@ -119,8 +119,8 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, re
           field={{
             ...OWN,
             kind: 'JSON',
-            title: 'Further values',
-            about: 'An object of what has no field above.',
+            title: 'Additional values',
+            about: 'An object with the values that have no field above.',
           }}
           text={draft.further}
           faults={faultsAt(FURTHER)}
@@ -132,7 +132,7 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, re
         field={{
           ...OWN,
           title: 'Prefix',
-          about: 'Stands before the name of each output, for a group that has two deployments.',
+          about: 'Added to the start of each output name. Use it when a group has two deployments.',
         }}
         text={draft.prefix}
         faults={faultsAt(PREFIX)}
@@ -146,19 +146,15 @@ type VersionInputProps = Pick<InputsProps, 'offer' | 'draft' | 'change'> & { rea
 
 function VersionInput({ offer, before, draft, change }: VersionInputProps) {
   return (
-    <Labelled
-      title="Version of the offer"
-      faults={[]}
-      about={`The fields below are those of version ${offer.version}.`}
-    >
+    <Labelled title="Offer version" faults={[]} about={`The fields below are from version ${offer.version}.`}>
       {tied => (
         <select
           {...tied}
           value={draft.version}
           onInput={event => change({ version: Number(event.currentTarget.value) })}
         >
-          <option value={before.version}>stay at {before.version}</option>
-          <option value={offer.version}>move to {offer.version}</option>
+          <option value={before.version}>keep version {before.version}</option>
+          <option value={offer.version}>change to version {offer.version}</option>
         </select>
       )}
     </Labelled>
@@ -169,7 +165,9 @@ function VersionInput({ offer, before, draft, change }: VersionInputProps) {
 function Refusal({ problem, places }: { readonly problem: Problem; readonly places: readonly string[] }) {
   const others = problem.faults.filter(fault => placeOf(fault, places) === undefined)
   const isAtFields = others.length < problem.faults.length
-  const message = isAtFields ? 'Central refuses this order: see the marked fields.' : problem.message
+  const message = isAtFields
+    ? 'Central rejected this deployment. Correct the marked fields.'
+    : problem.message
   const errors = others
     .filter(fault => !message.includes(fault.message))
     .map(fault => `${fault.pointer ?? ''} ${fault.message}`)

@@ -36,8 +36,9 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
   const there = first.data?.items.find(one => one.path === path)
   const [agreed, setAgreed] = useState(before)
   const isOther = there !== undefined && there.updatedAt !== agreed?.updatedAt
-  const incomplete = path === '' ? 'it has no path yet' : isReadable ? undefined : 'a field cannot be read'
-  const taken = before === undefined ? `${path} is taken` : 'somebody changed it meanwhile'
+  const incomplete = path === '' ? 'the path is empty' : isReadable ? undefined : 'a field is invalid'
+  const taken =
+    before === undefined ? `${path} already exists` : 'the deployment changed while you were editing'
   const preview = usePreview(order, refuse)
   const noPlan = useHindrance(incomplete)
   const place = async (): Promise<void> => {
@@ -51,7 +52,7 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
     }
   }
   return (
-    <section aria-label="The order">
+    <section aria-label="Review and deploy">
       {isOther && <InTheWay there={there} agree={before && (() => setAgreed(there))} />}
       {before === undefined && <QuotasAt {...{ path, uses }} />}
       {children}
@@ -63,33 +64,35 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
           onClick={() =>
             noPlan === undefined
               ? preview.ask()
-              : refuse(new Problem(0, { title: `No plan can be made: ${noPlan}.` }))
+              : refuse(new Problem(0, { title: `Cannot create a plan: ${noPlan}.` }))
           }
         >
-          Show the plan
+          Preview plan
         </button>
         <Action
-          verb="order"
+          verb="deploy"
           object={`${uses} at ${path}`}
           unless={incomplete ?? (isOther ? taken : undefined)}
           command={command}
           effect={
             <p>
-              Its engine plans it anew and applies that plan; one that destroys or replaces anything waits for
-              a person.{' '}
-              {groups.length === 0 ? 'No group gets its outputs.' : `Its outputs go to ${namesText(groups)}.`}
+              The runner creates a new plan and applies it. A plan that destroys or replaces resources waits
+              for approval.{' '}
+              {groups.length === 0
+                ? 'No group receives the outputs.'
+                : `The outputs roll out to ${namesText(groups)}.`}
             </p>
           }
           act={place}
         />
       </div>
       <div role="status">
-        {preview.isAsking && <p class="quiet">Its engine is making the plan …</p>}
+        {preview.isAsking && <p class="quiet">Planning…</p>}
         {preview.diff !== undefined && <Preview diff={preview.diff} isChange={before !== undefined} />}
       </div>
       {command !== undefined && (
         <>
-          <h3>As a command</h3>
+          <h3>CLI command</h3>
           <Copyable text={command} />
         </>
       )}
@@ -108,18 +111,18 @@ function InTheWay({ there, agree }: InTheWayProps) {
   if (agree === undefined)
     return (
       <p class="note warn" role="status">
-        {there.path} is a deployment of {there.uses} already, by {there.by}. Choose another path, or{' '}
-        <a href={`${deploymentHref(there.path)}?change=1`}>change that one</a>.
+        {there.by} has already deployed {there.uses} at {there.path}. Choose another path, or{' '}
+        <a href={`${deploymentHref(there.path)}?change=1`}>edit that deployment</a>.
       </p>
     )
   return (
     <div class="note warn" role="status">
       <p>
-        Since you began, {there.by} has changed it to <code>{JSON.stringify(there.with)}</code> for{' '}
-        {namesText(there.for) || 'no group'}, and your order would undo that.
+        While you were editing, {there.by} changed the inputs to <code>{JSON.stringify(there.with)}</code>{' '}
+        (groups: {namesText(there.for) || 'none'}). Your edit would overwrite that change.
       </p>
       <button type="button" onClick={agree}>
-        Put mine in its place
+        Overwrite
       </button>
     </div>
   )
@@ -134,7 +137,7 @@ async function refuseUnseen(path: string, agreed: DeploymentView | undefined): P
   })
   if (now !== undefined && now.updatedAt !== agreed?.updatedAt)
     throw new Problem(409, {
-      title: `${now.by} has ordered something at ${path} meanwhile: nothing was sent.`,
+      title: `${now.by} deployed to ${path} while you were editing. Your change was not submitted.`,
     })
 }
 
@@ -165,9 +168,9 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
   const changes = (diff.documents ?? []).flatMap(one => one.changes)
   return (
     <section class="review">
-      <h3>The plan</h3>
+      <h3>Plan</h3>
       {plan === undefined || 'unplanned' in plan ? (
-        <p class="note warn">There is no plan to show: {plan?.unplanned ?? 'central has asked no engine'}.</p>
+        <p class="note warn">No plan is available: {plan?.unplanned ?? 'central did not run an engine'}.</p>
       ) : (
         <EnginePlan plan={plan} />
       )}
@@ -178,7 +181,7 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
       ))}
       {isChange && changes.length > 0 && (
         <>
-          <h3>What changes in the order</h3>
+          <h3>Manifest changes</h3>
           <EntryChanges changes={changes} />
         </>
       )}
@@ -193,7 +196,7 @@ function AsYaml({ order }: { readonly order: Order }) {
   return (
     <>
       <h3>
-        As YAML, for Git and <code>konor apply -f</code>
+        Manifest for Git or <code>konor apply -f</code>
       </h3>
       <Copyable name="the YAML" text={yaml?.stringify(order) ?? JSON.stringify(order, null, 2)} />
     </>

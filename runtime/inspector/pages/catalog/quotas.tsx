@@ -30,8 +30,8 @@ function Used({ of: { path, of, used, max } }: { readonly of: Limit }) {
 }
 
 const columns: readonly Column<Limit>[] = [
-  { title: 'Below', cell: ({ path }) => path },
-  { title: 'Of', cell: ({ of }) => (of === ALL ? 'all deployments' : of) },
+  { title: 'Namespace', cell: ({ path }) => path },
+  { title: 'Offer', cell: ({ of }) => (of === ALL ? 'all offers' : of) },
   { title: 'Used', cell: limit => <Used of={limit} /> },
 ]
 
@@ -67,7 +67,7 @@ export function QuotasAt({ path, uses }: { readonly path: string; readonly uses:
     <ul class="plain" aria-label="Quotas">
       {limits.map(limit => (
         <li key={wordsOf(limit)} class="reason">
-          Quota of {limit.of} below {limit.path}: <Used of={limit} />
+          Quota for {limit.of} in {limit.path}: <Used of={limit} />
         </li>
       ))}
     </ul>

@@ -8,6 +8,7 @@ import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
+import { displayWord } from '../../parts/display-words.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
@@ -18,17 +19,18 @@ interface Of {
   readonly of: UpgradeView
 }
 
-const GATE = 'Each plan passes the gate of its deployment.'
+const GATE = 'The usual approval rules apply to each deployment’s plan.'
 const EFFECTS: Readonly<Record<UpgradeAction, (of: UpgradeView) => string>> = {
   start: ({ latest, policy }) =>
-    `Version ${latest} goes to the deployments in the waves of ${policy}. ${GATE}`,
-  retry: ({ version }) => `Version ${version} goes to those that are still behind, in waves. ${GATE}`,
-  pause: () => 'No further order is placed. Those that are placed go on.',
-  resume: () => 'Further deployments are ordered.',
+    `Version ${latest} rolls out to the deployments in waves, with policy ${policy}. ${GATE}`,
+  retry: ({ version }) =>
+    `Version ${version} rolls out in waves to the deployments that are still behind. ${GATE}`,
+  pause: () => 'No more deployments start to upgrade. Operations in progress continue.',
+  resume: () => 'The upgrade continues with the remaining deployments.',
   promote: ({ wave }) =>
-    `It waits no longer for wave ${wave}. Plans that wait at a gate stay there, for the publishers of their teams.`,
-  abort: () => `The upgrade is given up, and what it has moved is ordered back. ${GATE}`,
-  undo: ({ version }) => `All that upgrades have brought to version ${version} is ordered back. ${GATE}`,
+    `The upgrade stops waiting for wave ${wave}. Plans that need approval still wait for their teams’ publishers.`,
+  abort: () => `The upgrade stops, and the upgraded deployments roll back. ${GATE}`,
+  undo: ({ version }) => `All deployments that were upgraded to version ${version} roll back. ${GATE}`,
 }
 
 /** The upgrade of an offer's deployments; nothing where none has begun and none is behind. */
@@ -44,7 +46,7 @@ export function Upgrade({ offer }: { readonly offer: string }) {
     return null
   const all = `/deployments?uses=${encodeURIComponent(offer)}`
   return (
-    <Panel title="Upgrade" aside={<a href={all}>all its deployments</a>}>
+    <Panel title="Upgrade" aside={<a href={all}>All deployments of this offer</a>}>
       <Loaded of={upgrade}>
         {found => (
           <>
@@ -67,7 +69,7 @@ function Summary({ of: { state, version, reason, until, counts } }: Of) {
         Version {version} {state !== 'none' && <Status is={state} />} <Reason text={reason} />{' '}
         {until !== undefined && <Time at={until} />}
       </p>
-      <p class="quiet">{some.map(([is, count]) => `${count} ${is}`).join(', ')}</p>
+      <p class="quiet">{some.map(([is, count]) => `${count} ${displayWord(is)}`).join(', ')}</p>
     </div>
   )
 }
@@ -77,13 +79,15 @@ function Steering({ of }: Of) {
   const { offer, actions, number, wave, policy } = of
   const hindrance = useHindranceAt(`upgrade/${offer}`)
   const unnamed =
-    policy === undefined ? `it names no policy: konor rollout start offer/${offer} --policy NAME` : undefined
+    policy === undefined
+      ? `the offer has no upgrade policy. Run konor rollout start offer/${offer} --policy NAME`
+      : undefined
   return (
     <div class="actions">
       {actions.map(verb => (
         <Action
           key={verb}
-          verb={verb}
+          verb={verb === 'undo' ? 'roll back' : verb}
           object={`offer/${offer}`}
           isGrave={verb === 'abort' || verb === 'undo'}
           unless={hindrance ?? unnamed}
@@ -103,15 +107,15 @@ function Steering({ of }: Of) {
 function Waves({ of: { waves, wave, policy } }: Of) {
   return (
     <Table
-      caption={`Waves, by the policy ${policy}`}
-      empty="It has no waves."
+      caption={`Waves of policy ${policy}`}
+      empty="This upgrade has no waves."
       rows={waves.map((one, index) => ({ ...one, index: index + 1 }))}
       keyOf={({ index }) => String(index)}
       columns={[
-        { title: 'Wave', cell: ({ index }) => (index === wave ? <strong>{index} (reached)</strong> : index) },
-        { title: 'Reaches', cell: ({ reach }) => reach },
+        { title: 'Wave', cell: ({ index }) => (index === wave ? <strong>{index} (current)</strong> : index) },
+        { title: 'Target', cell: ({ reach }) => reach },
         { title: 'Planned', cell: ({ planned }) => planned },
-        { title: 'Ordered', cell: ({ ordered }) => ordered },
+        { title: 'Started', cell: ({ ordered }) => ordered },
         { title: 'Upgraded', cell: ({ upgraded }) => upgraded },
         { title: 'Failed', cell: ({ failed }) => failed },
       ]}
@@ -128,8 +132,8 @@ function Behind({ of: { deployments } }: Of) {
       keyOf={({ path }) => path}
       columns={[
         { title: 'Not upgraded', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
-        { title: 'Is', cell: ({ is }) => <Status is={is} /> },
-        { title: 'Why', cell: ({ reason }) => <Reason text={reason} /> },
+        { title: 'State', cell: ({ is }) => <Status is={is} /> },
+        { title: 'Reason', cell: ({ reason }) => <Reason text={reason} /> },
       ]}
     />
   )

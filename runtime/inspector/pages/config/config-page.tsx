@@ -37,8 +37,8 @@ export function ConfigListPage() {
             caption="ConfigSets"
             empty={
               <>
-                None yet: <code>konor config import PATH FILE</code> or <code>konor apply -f FILE</code> makes
-                one.
+                No ConfigSets yet. Create one with <code>konor config import PATH FILE</code> or{' '}
+                <code>konor apply -f FILE</code>.
               </>
             }
             keyOf={({ path }) => path}
@@ -51,7 +51,7 @@ export function ConfigListPage() {
                 cell: ({ path }) => (
                   <span>
                     <a href={pathHref(path)}>{path}</a>{' '}
-                    {drafts.includes(draftName(path)) && <span class="tag">changes not applied</span>}
+                    {drafts.includes(draftName(path)) && <span class="tag">unsaved changes</span>}
                   </span>
                 ),
               },
@@ -86,7 +86,7 @@ export function ConfigPage({ path }: { readonly path: string }) {
                     <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>
                   </Fragment>
                 ))}{' '}
-                {groups.length === 1 ? 'runs' : 'run'} version {version}, not the one that is declared.
+                {groups.length === 1 ? 'runs' : 'run'} version {version}, which is not the latest version.
               </p>
             ))}
             {Object.entries(found.warnings ?? {}).map(([key, warning]) => (

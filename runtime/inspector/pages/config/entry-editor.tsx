@@ -32,11 +32,11 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const made = madeOf(edits, set.items)
   useUnsent(Object.keys(made).length > 0)
   return (
-    <Panel title="Values" aside={isReader && <span class="quiet">Your key may only read.</span>}>
+    <Panel title="Values" aside={isReader && <span class="quiet">Your API key is read-only.</span>}>
       {editing.dropped.length > 0 && (
         <p class="note warn" role="status">
-          Your change of {namesText(editing.dropped)} was not kept when the page was loaded again: what may be
-          a secret is never put into the browser’s storage.{' '}
+          Your edit of {namesText(editing.dropped)} was discarded when the page reloaded. The inspector never
+          saves possible secrets in browser storage.{' '}
           {Object.keys(edits).length === 0 && (
             <button type="button" onClick={editing.forget}>
               Dismiss
@@ -75,7 +75,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
           />
         ))}
       </ul>
-      {set.next !== null && <p class="quiet">These are the first {set.items.length} keys.</p>}
+      {set.next !== null && <p class="quiet">Showing the first {set.items.length} keys.</p>}
       {canEdit && <NewKey taken={[...known, ...added]} add={key => edit(key, { type: 'text', text: '' })} />}
       {Object.keys(made).length > 0 && (
         <Review
@@ -119,8 +119,8 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
         )}
         {text === undefined && (
           <span class="entry-actions">
-            <a href={keyHref(path, name)} aria-label={`who changed ${name}`}>
-              who changed
+            <a href={keyHref(path, name)} aria-label={`History of ${name}`}>
+              History
             </a>
             {canEdit && (
               <>
@@ -129,12 +129,12 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
                   onClick={() =>
                     edit(name, isSealed(value) ? { type: 'text', text: '' } : typedTextOf(value))
                   }
-                  aria-label={`change ${name}`}
+                  aria-label={`Edit ${name}`}
                 >
-                  change
+                  Edit
                 </button>
-                <button type="button" onClick={() => edit(name, null)} aria-label={`remove ${name}`}>
-                  remove
+                <button type="button" onClick={() => edit(name, null)} aria-label={`Remove ${name}`}>
+                  Remove
                 </button>
               </>
             )}
@@ -142,7 +142,7 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
         )}
         {text === null && (
           <button type="button" onClick={() => edit(name, undefined)}>
-            keep
+            Keep
           </button>
         )}
       </li>
@@ -157,7 +157,7 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
         edit={next => edit(name, next)}
       />
       <button type="button" onClick={() => edit(name, undefined)}>
-        undo
+        Undo
       </button>
     </li>
   )
@@ -203,16 +203,16 @@ function SealedEntry({ path, name, version }: SealedEntryProps) {
     return (
       <span>
         <code class="value">{valueText(value.value, 1_000)}</code>{' '}
-        <button type="button" onClick={() => setValue(undefined)} aria-label={`cover ${name}`}>
-          cover
+        <button type="button" onClick={() => setValue(undefined)} aria-label={`Hide ${name}`}>
+          Hide
         </button>
       </span>
     )
   return (
     <span>
       <code class="value">sealed</code>{' '}
-      <button type="button" onClick={reveal} aria-label={`reveal ${name}`}>
-        reveal
+      <button type="button" onClick={reveal} aria-label={`Reveal ${name}`}>
+        Reveal
       </button>
       {problem !== undefined && <ProblemNotice problem={problem} />}
     </span>

@@ -33,7 +33,7 @@ export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
   const history = useList<HistoryView>(`/history${path}?key=${encodeURIComponent(name)}`, {}, OF_KEY_MAX)
   return (
     <div class="key-history">
-      <Panel title={`Who changed ${name}`} aside={<a href={pathHref(path)}>Close</a>}>
+      <Panel title={`History of ${name}`} aside={<a href={pathHref(path)}>Close</a>}>
         {running
           .flatMap(({ version, groups }) => groups.map(group => ({ version, group })))
           .slice(0, OF_KEY_MAX)
@@ -47,8 +47,8 @@ export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
               {(items.length === 0 || next !== null) && (
                 <p class="quiet">
                   {next === null
-                    ? 'None of the versions that central keeps has changed it.'
-                    : 'It was changed before, too.'}{' '}
+                    ? 'No retained version changed this key.'
+                    : 'This key also has older changes.'}{' '}
                   <AuditLink path={path} />
                 </p>
               )}
@@ -66,12 +66,12 @@ function RunsOlder({ group, version }: { readonly group: string; readonly versio
   const { committed, candidate } = useResource<GroupView>(href).data ?? {}
   return (
     <p class="note warn">
-      <a href={href}>{group}</a> runs version {version}: newer ones below{' '}
-      {candidate ? 'are not committed' : 'do not run'} there.{' '}
+      <a href={href}>{group}</a> runs version {version}. The newer versions below{' '}
+      {candidate ? 'are not committed' : 'do not run'} in this group.{' '}
       {committed?.job && !candidate && (
         <>
-          It came to that <Time at={committed.at} />, in{' '}
-          <a href={`/jobs/${committed.job}`}>a job of {committed.by}</a>.
+          Its current revision was committed at <Time at={committed.at} /> by{' '}
+          <a href={`/jobs/${committed.job}`}>a job that {committed.by} started</a>.
         </>
       )}
     </p>
@@ -79,7 +79,7 @@ function RunsOlder({ group, version }: { readonly group: string; readonly versio
 }
 
 function AuditLink({ path }: { readonly path: string }) {
-  return <a href={`/audit?resource=${encodeURIComponent(`configset${path}`)}`}>All changes, in the audit</a>
+  return <a href={`/audit?resource=${encodeURIComponent(`configset${path}`)}`}>View in the audit log</a>
 }
 
 interface VersionsProps {
@@ -97,7 +97,7 @@ function Versions({ versions, isOfKey = false }: VersionsProps) {
             <Time at={at} />{' '}
             {outcome !== undefined && (
               <>
-                <Status is={outcome.state} /> <a href={`/jobs/${job}`}>job</a>
+                <Status is={outcome.state} /> <a href={`/jobs/${job}`}>View job</a>
               </>
             )}
           </p>
@@ -109,18 +109,18 @@ function Versions({ versions, isOfKey = false }: VersionsProps) {
           {isOfKey && message === undefined && (
             <p class="quiet">
               {outcome === undefined
-                ? 'Its job is no longer kept; the audit has its message, if it had one.'
-                : 'No reason was given.'}
+                ? 'The job is no longer retained. Check the audit log for its message.'
+                : 'No message.'}
             </p>
           )}
           {outcome?.reason !== undefined && <p class="quiet">{outcome.reason}</p>}
           {changes === undefined ? (
-            <p class="quiet">What it changed is not known: the version before it is no longer kept.</p>
+            <p class="quiet">The diff is not available because the previous version is no longer retained.</p>
           ) : (
             <EntryChanges changes={changes} />
           )}
           {changes !== undefined && changed > changes.length && (
-            <p class="quiet">It also changed {plural(changed - changes.length, 'other key')}.</p>
+            <p class="quiet">This version also changed {plural(changed - changes.length, 'other key')}.</p>
           )}
         </li>
       ))}

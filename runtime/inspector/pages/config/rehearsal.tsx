@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { RehearsalView } from '../../../rehearsals/rehearsal-view.ts'
 import { Problem, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
+import { displayWord } from '../../parts/display-words.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'
 import type { Change } from './change-commands.ts'
 import { documentOf, type SetPage } from './set-page.ts'
@@ -34,13 +35,13 @@ export function Rehearsal({ set, change }: RehearsalProps) {
   if (set.next !== null)
     return (
       <span class="quiet">
-        This page shows a part of {set.path}; konor rehearse -f FILE rehearses all of it.
+        This page shows only part of {set.path}. To rehearse the change, run konor rehearse -f FILE.
       </span>
     )
   return (
     <>
       <button type="button" onClick={begin} disabled={data?.state === 'running'}>
-        Rehearse it
+        Rehearse
       </button>
       {problem !== undefined && <ProblemNotice problem={problem} />}
       {data !== undefined && (
@@ -48,7 +49,7 @@ export function Rehearsal({ set, change }: RehearsalProps) {
           {data.runs} of {data.wanted} runs:{' '}
           {Object.entries(data.ends)
             .filter(([, count]) => count > 0)
-            .map(([end, count]) => `${count} ${end}`)
+            .map(([end, count]) => `${count} ${displayWord(end)}`)
             .join(', ')}
         </span>
       )}

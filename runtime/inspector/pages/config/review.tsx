@@ -35,8 +35,8 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   const denied = useHindranceAt(`configset${set.path}`)
   // To type the value that somebody else has set meanwhile undoes nothing.
   const meanwhile = editing.meanwhile.filter(({ key }) => changes.some(one => one.key === key))
-  const others = `others changed ${namesText(meanwhile.map(({ key }) => key))} meanwhile`
-  const unreadable = wrong && `the value of ${wrong[0]} cannot be read`
+  const others = `${namesText(meanwhile.map(({ key }) => key))} changed while you were editing`
+  const unreadable = wrong && `the value of ${wrong[0]} is invalid`
   const unless = denied ?? start.unless ?? unreadable ?? (meanwhile.length > 0 ? others : undefined)
   const open = changes
     .filter(({ key, after }) => !isSecret(key) && looksSecret(key, after))
@@ -53,20 +53,23 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim())
   return (
     <section class="review">
-      <h3>What this changes</h3>
+      <h3>Review changes</h3>
       <EntryChanges changes={changes} isSecret={isSecret} />
       <Meanwhile changes={meanwhile} isSecret={isSecret} accept={acceptMeanwhile} />
       {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
       <p>{reach.text}</p>
       {approvals > 0 && (
-        <p>Changes here need {plural(approvals, 'approval')}: request it, and others are asked to agree.</p>
+        <p>
+          Changes to this path need {plural(approvals, 'approval')}. Select Request to submit a change
+          request.
+        </p>
       )}
       <Why message={message} setMessage={setMessage} />
       <div class="actions">
         <Action
           verb="apply"
           object={`${plural(changes.length, 'change')} to ${set.path}`}
-          unless={unless ?? (approvals > 0 ? 'others have to agree: request it' : undefined)}
+          unless={unless ?? (approvals > 0 ? 'this path requires an approved change request' : undefined)}
           effect={reach.text}
           command={command.apply}
           act={async () => {
@@ -112,7 +115,7 @@ function SealChoice({ open, isSealing, setSealing }: SealChoiceProps) {
         checked={isSealing}
         onChange={event => setSealing(event.currentTarget.checked)}
       />{' '}
-      Seal {namesText(open)}: processes get the value, and central writes it down encrypted.
+      Seal {namesText(open)}. Central stores sealed values encrypted, and processes receive them decrypted.
     </label>
   )
 }
@@ -126,11 +129,11 @@ function Why({
 }) {
   return (
     <label class="why">
-      Why{' '}
+      Message{' '}
       <input
         value={message}
         maxLength={MESSAGE_LENGTH_MAX}
-        placeholder="optional; the history shows it"
+        placeholder="optional, shown in the history"
         onInput={event => setMessage(event.currentTarget.value)}
       />
     </label>
@@ -154,7 +157,7 @@ function RequestIt({ start: { set, from }, change, count, title, unless, command
       verb="request"
       object={`${plural(count, 'change')} to ${set.path}`}
       unless={unless}
-      effect="Others are asked to agree first; nothing changes until it is published."
+      effect="This submits a change request for review. Nothing changes until the request is approved and published."
       command={command}
       act={async () => {
         const { id } = await send<{ readonly id: string }>('POST', '/requests', {
@@ -178,10 +181,10 @@ function Meanwhile({ changes, isSecret, accept }: MeanwhileProps) {
   if (changes.length === 0) return null
   return (
     <div class="note warn" role="status">
-      <p>Since you began, others changed this, and your change would undo it:</p>
+      <p>These keys changed while you were editing. Your edit would overwrite the new values:</p>
       <EntryChanges changes={changes} isSecret={isSecret} />
       <button type="button" onClick={accept}>
-        Put mine in its place
+        Overwrite
       </button>
     </div>
   )

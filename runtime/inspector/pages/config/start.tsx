@@ -44,10 +44,10 @@ export function useStart(declared: SetPage): Start {
     choices: choices.length > 1 ? choices : [],
     isUnclear,
     unless: isUnclear
-      ? 'groups run different versions: choose the one that it starts from'
+      ? 'groups run different versions, so choose a base version'
       : isThere
         ? undefined
-        : (then.problem?.message ?? 'central is asked what the groups run'),
+        : (then.problem?.message ?? 'the running version is still loading'),
     choose: one => choose(one === undefined ? undefined : { version: one, declared: declared.version }),
   }
 }
@@ -64,13 +64,13 @@ export function StartChoice({ start, declared }: StartChoiceProps) {
   const textOf = ({ version: one, groups }: RunningView): string =>
     [
       `version ${one}`,
-      one === declared ? ', declared' : '',
+      one === declared ? ' (latest)' : '',
       groups.length > 0 ? `: ${namesText(groups)}` : '',
     ].join('')
   return (
     <p class="fields">
       <label>
-        A change starts from{' '}
+        Base version{' '}
         <select
           value={isUnclear ? '' : String(version)}
           onChange={({ currentTarget: { value } }) => choose(value === '' ? undefined : Number(value))}

@@ -26,7 +26,7 @@ export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
   return (
     <span>
       <select
-        aria-label={`type of ${name}`}
+        aria-label={`Type of ${name}`}
         value={text.type}
         onChange={event => edit({ ...text, type: event.currentTarget.value as ValueType })}
       >
@@ -37,15 +37,15 @@ export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
       {isSecret && (
         <button
           type="button"
-          aria-label={`${isShown ? 'cover' : 'show'} what is typed for ${name}`}
+          aria-label={`${isShown ? 'Hide' : 'Show'} the new value of ${name}`}
           onClick={() => setShown(!isShown)}
         >
-          {isShown ? 'cover' : 'show'}
+          {isShown ? 'Hide' : 'Show'}
         </button>
       )}
       <textarea
         ref={field}
-        aria-label={`value of ${name}`}
+        aria-label={`Value of ${name}`}
         aria-invalid={isWrong}
         class={isCovered ? 'covered' : undefined}
         autocomplete="off"

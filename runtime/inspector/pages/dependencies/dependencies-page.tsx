@@ -22,7 +22,11 @@ export function DependenciesPage({ path }: { readonly path?: string }) {
       {path === undefined ? (
         <Heading title="Dependencies" />
       ) : (
-        <Heading title={path} kind="dependencies" aside={<a href={deploymentHref(path)}>its deployment</a>} />
+        <Heading
+          title={path}
+          kind="dependencies"
+          aside={<a href={deploymentHref(path)}>View deployment</a>}
+        />
       )}
       <Loaded of={graph}>
         {view => (
@@ -31,8 +35,8 @@ export function DependenciesPage({ path }: { readonly path?: string }) {
             {view.nodes.length === 0 ? <NoReferences /> : <Graph view={view} path={path} />}
             {path === undefined && view.unconnected > 0 && (
               <p class="quiet">
-                Not shown: <a href="/deployments">{plural(view.unconnected, 'deployment')}</a> without a
-                reference to or from them.
+                Not shown: <a href="/deployments">{plural(view.unconnected, 'deployment')}</a> without
+                dependencies or dependents.
               </p>
             )}
           </>
@@ -46,7 +50,8 @@ function NoReferences() {
   return (
     <>
       <p>
-        No deployment that you may see refers to another. An order takes a value from another deployment so:
+        No deployments that you can see depend on each other. To use another deployment’s output as an input,
+        run:
       </p>
       <Copyable text="konor deploy postgres /shop/db --from network=/platform/network#id" />
     </>
@@ -55,22 +60,24 @@ function NoReferences() {
 
 function Touches({ touches: { deployments, groups, hasOthers } }: { readonly touches: Touched }) {
   return (
-    <Panel title="What a change of its outputs would touch">
+    <Panel title="Impact of an output change">
       {deployments.length > 0 && (
         <p>
-          {plural(deployments.length, 'deployment')} may be planned anew, in this order:{' '}
+          {plural(deployments.length, 'deployment')} may be planned again, in this order:{' '}
           <Links names={deployments} hrefOf={deploymentHref} countMax={NAMED_MAX / 4} />.
         </p>
       )}
       {groups.length > 0 && (
         <p>
-          The processes of {plural(groups.length, 'group')} may get new values:{' '}
+          Processes in {plural(groups.length, 'group')} may receive new values:{' '}
           <Links names={groups} hrefOf={name => `/groups/${encodeURIComponent(name)}`} countMax={NAMED_MAX} />
           .
         </p>
       )}
-      {hasOthers && <p class="note warn">It may touch more, which you have no role to see.</p>}
-      {deployments.length + groups.length === 0 && !hasOthers && <p>No other deployment, and no group.</p>}
+      {hasOthers && <p class="note warn">The change may also affect resources that you cannot see.</p>}
+      {deployments.length + groups.length === 0 && !hasOthers && (
+        <p>No other deployments or groups are affected.</p>
+      )}
     </Panel>
   )
 }
@@ -80,9 +87,9 @@ function Graph({ view, path }: { readonly view: DependenciesView; readonly path:
   return (
     <>
       <DependencyGraph view={view} asked={path} />
-      <Panel title="In the order of making">
+      <Panel title="Creation order">
         <LongTable
-          caption="Deployments in the order of making"
+          caption="Deployments in creation order"
           empty=""
           keyOf={node => node.path}
           rows={view.nodes}
@@ -103,10 +110,10 @@ function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>
     { title: 'State', cell: node => <DeploymentStatus of={node} /> },
     { title: 'Offer', cell: ({ uses }) => uses },
     {
-      title: 'Needs',
+      title: 'Depends on',
       cell: ({ path }) => <Links names={needs.get(path) ?? []} hrefOf={deploymentHref} countMax={3} />,
     },
-    { title: 'A change', cell: ({ path }) => <a href={dependenciesHref(path)}>what it would touch</a> },
+    { title: 'Impact', cell: ({ path }) => <a href={dependenciesHref(path)}>View change impact</a> },
   ]
 }
 

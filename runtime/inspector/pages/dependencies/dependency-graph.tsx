@@ -37,18 +37,16 @@ export function DependencyGraph({ view, asked }: DependencyGraphProps) {
   if (laid?.key === key) shown.current = laid.placed && picture.shapes(laid.placed, hrefOf)
   const svg = shown.current
   if (svg === undefined)
-    return (
-      <p class="quiet">{laid?.key === key ? 'It cannot be drawn.' : 'the picture is being laid out …'}</p>
-    )
+    return <p class="quiet">{laid?.key === key ? 'The graph could not be drawn.' : 'Drawing the graph…'}</p>
   const width = Number(svg.attributes?.['width'])
   const style = { width: '100%', height: 'auto', maxWidth: `${width}px`, minWidth: `${width * SCALE_MIN}px` }
   return (
     <>
       <p class="quiet">
-        Outputs go along the arrows; what stands left is made first, and taken away last.
-        {picture.isFolded && ' A pile is many deployments, and leads to a list that has them.'}
+        Arrows show the flow of outputs. Deployments on the left are created first and deleted last.
+        {picture.isFolded && ' A stacked box represents several deployments and links to their list.'}
       </p>
-      <div class="scrolling" tabIndex={0} role="group" aria-label="Picture of the dependencies">
+      <div class="scrolling" tabIndex={0} role="group" aria-label="Dependency graph">
         {h('svg', { ...svg.attributes, style }, svg.children?.map(elementOf))}
       </div>
     </>

@@ -7,25 +7,25 @@ import { Time } from '../../parts/time.tsx'
 export function Delivery({ of }: { readonly of: DeliveryView }) {
   const { source, url, branch, folder, commit, argocd, unwatched } = of
   return (
-    <Panel title="Delivery">
+    <Panel title="GitOps delivery">
       <p>
-        To <code>{folder}</code> on the branch <code>{branch}</code> of <code>{url}</code>, the source{' '}
-        {source}.
+        Manifests go to <code>{folder}</code> on branch <code>{branch}</code> of <code>{url}</code> (source{' '}
+        {source}).
       </p>
       <p>
-        {commit === undefined ? 'Nothing is committed yet' : 'Its commit is '}
+        {commit === undefined ? 'Nothing is committed yet' : 'Commit: '}
         {commit !== undefined && <code>{commit}</code>}. {unwatched}
       </p>
       {argocd !== undefined && (
         <p>
-          The Application <code>{argocd.application}</code> of Argo CD was <strong>{argocd.sync}</strong>
+          Argo CD reported the Application <code>{argocd.application}</code> as <strong>{argocd.sync}</strong>
           {argocd.revision !== undefined && (
             <>
               {' '}
               at <code>{argocd.revision.slice(0, 12)}</code>
             </>
           )}{' '}
-          and <strong>{argocd.health}</strong>; seen: <Time at={argocd.seenAt} />.{' '}
+          and <strong>{argocd.health}</strong>. Last seen: <Time at={argocd.seenAt} />.{' '}
           <Reason text={argocd.message} />
         </p>
       )}

@@ -8,16 +8,18 @@ import { countsText, Losses, Notes, Resources } from './engine-plan.tsx'
 const STEERING = {
   abort: {
     tail: 'rollout/abort',
-    effect: 'What is ordered is given up. An apply that has begun is stopped, and what it has made stays.',
+    effect:
+      'The operation is cancelled, and a running apply stops. Resources that it already created remain.',
   },
   retry: {
     tail: 'rollout/retry',
     effect:
-      'What is declared is planned anew and applied, which also puts drift right. A plan that destroys or replaces anything waits for a person.',
+      'The runner plans and applies the current manifest again, which also repairs drift. A plan that destroys or replaces resources waits for approval.',
   },
   undo: {
     tail: 'rollback',
-    effect: 'What ran before is ordered again. A plan that destroys or replaces anything waits for a person.',
+    effect:
+      'The runner deploys the previous configuration again. A plan that destroys or replaces resources waits for approval.',
   },
 } as const satisfies Record<Exclude<DeploymentAction, 'promote'>, unknown>
 
@@ -39,7 +41,7 @@ export function DeploymentActions({ deployment, plan }: DeploymentActionsProps) 
         ) : (
           <Action
             key={verb}
-            verb={verb}
+            verb={verb === 'undo' ? 'roll back' : verb}
             object={path}
             isGrave={verb === 'abort'}
             command={`konor rollout ${verb} ${path}`}
@@ -55,7 +57,7 @@ export function DeploymentActions({ deployment, plan }: DeploymentActionsProps) 
       )}
       <OnlyNow>
         <button type="button" onClick={() => go(`${url}?change=1`)}>
-          Change
+          Edit
         </button>
       </OnlyNow>
       <Action
@@ -63,7 +65,7 @@ export function DeploymentActions({ deployment, plan }: DeploymentActionsProps) 
         object={path}
         isGrave
         command={`konor delete deployment ${path}`}
-        effect="Its engine plans to destroy all that it made. That plan is shown here, and waits until a publisher promotes it."
+        effect="The runner creates a plan that destroys all resources of this deployment. The plan appears on this page and waits until a publisher promotes it."
         act={() => send('DELETE', url)}
       />
     </div>
@@ -80,7 +82,7 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
       verb="promote"
       object={path}
       isGrave={isGrave}
-      unless={isUnread ? 'its plan is not shown yet' : undefined}
+      unless={isUnread ? 'the plan is still loading' : undefined}
       command={`konor rollout promote ${path}`}
       effect={
         unknown === undefined ? (
@@ -89,14 +91,14 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
               <Losses plan={plan} />
               <Notes plan={plan} />
               <p>
-                {countsText(plan)} Exactly this plan is applied, once it has all the approvals that it needs.
+                {countsText(plan)} The runner applies exactly this plan once it has all required approvals.
               </p>
             </>
           )
         ) : (
           <>
             <LookedAt changes={unknown} />
-            <p>It is planned anew, and may be done a second time.</p>
+            <p>The runner creates a new plan, which may repeat these changes.</p>
           </>
         )
       }
@@ -108,7 +110,9 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
 function LookedAt({ changes }: { readonly changes: NonNullable<DeploymentView['unknown']> }) {
   return (
     <div class="note bad">
-      <p>Go on only when you have looked whether this happened, and have taken away what is half made:</p>
+      <p>
+        Before you continue, check whether these changes happened and remove any partly created resources:
+      </p>
       <Resources changes={changes} />
     </div>
   )

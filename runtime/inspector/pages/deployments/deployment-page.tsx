@@ -17,7 +17,7 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
-import { addressHref, deploymentHref, offerHref, pathHref } from '../../parts/words.ts'
+import { addressHref, capital, deploymentHref, offerHref, pathHref } from '../../parts/words.ts'
 import { OrderForm } from '../catalog/order-form.tsx'
 import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
@@ -41,7 +41,7 @@ export function DeploymentPage({ path }: { readonly path: string }) {
       <>
         <Heading title={path} kind="deployment" />
         <p role="status">
-          It is deleted. <a href={`/jobs/${data.job}`}>Its last job</a> has the log.
+          This deployment was deleted. <a href={`/jobs/${data.job}`}>Its last job</a> has the log.
         </p>
       </>
     )
@@ -66,9 +66,11 @@ export function DeploymentPage({ path }: { readonly path: string }) {
 function Shared({ of: { path, uses, outputs, shared } }: Of) {
   const sealed = Object.fromEntries((shared?.sealed ?? []).map(name => [name, 'sealed']))
   return (
-    <Panel title="Outputs" aside={<a href={dependenciesHref(path)}>what would a change touch?</a>}>
-      <p>It is a {uses} that is shared with one of your teams: your deployments may refer to these.</p>
-      <Values caption="Outputs" values={{ ...outputs, ...sealed }} empty="It has given out nothing." />
+    <Panel title="Outputs" aside={<a href={dependenciesHref(path)}>View change impact</a>}>
+      <p>
+        This {uses} deployment is shared with one of your teams. Your deployments can reference its outputs.
+      </p>
+      <Values caption="Outputs" values={{ ...outputs, ...sealed }} empty="No outputs." />
     </Panel>
   )
 }
@@ -77,12 +79,12 @@ function Change({ of }: Of) {
   const [before] = useState(of)
   const offer = useResource<OfferView>(offerHref(before.uses))
   return (
-    <Panel title="Change" aside={<a href={deploymentHref(of.path)}>leave it as it is</a>}>
+    <Panel title="Edit deployment" aside={<a href={deploymentHref(of.path)}>Cancel</a>}>
       {of.usedBy.length > 0 && (
         <p class="note warn">
-          Other deployments use its outputs:{' '}
+          Other deployments use this deployment’s outputs.{' '}
           <a href={dependenciesHref(of.path)} target="_blank" rel="noreferrer">
-            what would a change touch?
+            View change impact
           </a>
         </p>
       )}
@@ -117,7 +119,7 @@ function Details({ of }: Of) {
       <DeploymentActions deployment={of} plan={plan} />
       {diagnostics.length > 0 && <Diagnostics diagnostics={diagnostics} />}
       {unknown !== undefined && (
-        <Panel title="Nobody knows whether this happened">
+        <Panel title="Changes with an unknown result">
           <Resources changes={unknown} />
         </Panel>
       )}
@@ -129,20 +131,20 @@ function Details({ of }: Of) {
       {of.delivery !== undefined && <Delivery of={of.delivery} />}
       <div class="columns">
         <Outputs of={of} />
-        <Panel title="Chosen">
-          <Values caption="Chosen values" values={of.with} empty="Nothing: the defaults of the form hold." />
+        <Panel title="Inputs">
+          <Values caption="Inputs" values={of.with} empty="No inputs are set. The offer’s defaults apply." />
         </Panel>
       </div>
       <References of={of} />
       {plan !== undefined && !of.actions.includes('abort') && (
         <Panel
-          title={state === 'drifted' ? 'The plan that would put it right' : 'Last plan'}
+          title={state === 'drifted' ? 'Plan to repair the drift' : 'Last plan'}
           aside={<code>{plan.digest?.slice(0, 12)}</code>}
         >
           <EnginePlan plan={plan} />
         </Panel>
       )}
-      <JobLog job={job} path={path} aside={<a href={`/jobs/${job}`}>its job</a>} />
+      <JobLog job={job} path={path} aside={<a href={`/jobs/${job}`}>View job</a>} />
     </>
   )
 }
@@ -152,38 +154,38 @@ function Facts({ of }: Of) {
   return (
     <>
       <p>
-        <OfferVersion of={of} />, ordered by {by}, <Time at={updatedAt} />.
+        <OfferVersion of={of} />, deployed by {by} at <Time at={updatedAt} />.
       </p>
       {of.behind !== undefined && (
         <p>
-          Its version: <Reason text={of.behind.reason} />
+          Upgrade status: <Reason text={of.behind.reason} />
         </p>
       )}
       <p>
-        Its engine is {engine}
+        Engine: {engine}
         {on !== null && (
           <>
             {' '}
             on <a href={`/nodes/${encodeURIComponent(on)}`}>{on}</a>
           </>
         )}
-        ; last seen as ordered: <Time at={seenAt} />.
+        . Last in sync: <Time at={seenAt} />.
         {lookedAt !== seenAt && (
           <>
             {' '}
-            Last look for drift: <Time at={lookedAt} />.
+            Last drift check: <Time at={lookedAt} />.
           </>
         )}
         {nextLookAt !== undefined && (
           <>
             {' '}
-            {unlooked === undefined ? 'Next look for drift' : 'A look was due'}: <Time at={nextLookAt} />.
+            {unlooked === undefined ? 'Next drift check' : 'Drift check due'}: <Time at={nextLookAt} />.
           </>
         )}
       </p>
       {unlooked !== undefined && (
         <p class="note warn">
-          <Reason text={`Central ${unlooked}`} />
+          <Reason text={capital(unlooked)} />
         </p>
       )}
     </>
@@ -192,7 +194,7 @@ function Facts({ of }: Of) {
 
 function Diagnostics({ diagnostics }: { readonly diagnostics: readonly Diagnostic[] }) {
   return (
-    <Panel title="Why it failed">
+    <Panel title="Errors">
       <ul class="plain">
         {diagnostics.map(({ summary, detail, address, file, line }, at) => (
           <li key={at}>
@@ -213,10 +215,10 @@ function Outputs({ of: { path, outputs, for: groups, rollout } }: Of) {
   const isAny = Object.keys(outputs).length > 0
   const job = useResource<JobView>(rollout && `/jobs/${rollout}`).data
   return (
-    <Panel title="Outputs" aside={isAny && <a href={pathHref(path)}>its ConfigSet</a>}>
-      <Values caption="Outputs" values={outputs} empty="It has given out nothing." />
+    <Panel title="Outputs" aside={isAny && <a href={pathHref(path)}>View ConfigSet</a>}>
+      <Values caption="Outputs" values={outputs} empty="No outputs." />
       <p>
-        {groups.length === 0 ? 'Its outputs are for no group' : 'Its outputs are for '}
+        {groups.length === 0 ? 'No group receives the outputs' : 'The outputs roll out to '}
         {groups.map((group, at) => (
           <Fragment key={group}>
             {at > 0 && ', '}
@@ -226,7 +228,7 @@ function Outputs({ of: { path, outputs, for: groups, rollout } }: Of) {
         .{' '}
         {rollout !== undefined && (
           <>
-            <a href={`/jobs/${rollout}`}>Their rollout</a> {job !== undefined && <Status is={job.state} />}{' '}
+            <a href={`/jobs/${rollout}`}>View rollout</a> {job !== undefined && <Status is={job.state} />}{' '}
             <Reason text={job?.reason} />
           </>
         )}

@@ -4,6 +4,7 @@ import {
   type DeploymentView,
 } from '../../../control/deployment-views.ts'
 import { Status } from '../../parts/status.tsx'
+import { capital } from '../../parts/words.ts'
 
 type State = Pick<DeploymentView, 'state' | 'held' | 'unlooked'>
 
@@ -32,5 +33,5 @@ export function DeploymentStatus({ of: { state, held, unlooked } }: { readonly o
 
 /** Central's sentence on what has to happen next; empty where nothing has to. */
 export function sentenceOf({ waitsFor, held = '' }: DeploymentView): string {
-  return waitsFor === undefined ? held.slice(0, 1).toUpperCase() + held.slice(1) : `Waits for ${waitsFor}`
+  return waitsFor === undefined ? capital(held) : `Waiting for ${waitsFor}`
 }

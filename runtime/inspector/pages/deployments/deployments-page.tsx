@@ -24,7 +24,7 @@ const FILTERS = {
   behind: 'behind',
   shared: 'shared',
 } as const
-const TICKS = { behind: 'Behind the offer’s newest version', shared: 'Shared by other teams' } as const
+const TICKS = { behind: 'Outdated offer version', shared: 'Shared by other teams' } as const
 const PAGE_ROWS = 50
 /** With another filter the list begins anew. */
 const FROM_THE_START = { cursor: null } as const
@@ -37,7 +37,7 @@ export function OfferVersion({ of }: { readonly of: DeploymentView }) {
       {running !== version && ` → ${version}`}
       {version < latest && (
         <span class="tag behind" title={behind?.reason}>
-          behind {latest}
+          latest: {latest}
         </span>
       )}
     </span>
@@ -50,7 +50,7 @@ const columns: readonly Column<DeploymentView>[] = [
   { title: 'Offer', cell: one => <OfferVersion of={one} /> },
   { title: 'Groups', cell: one => namesText(one.for, 2) },
   {
-    title: 'Why',
+    title: 'Reason',
     cell: one => (
       <>
         <Reason text={sentenceOf(one)} />
@@ -75,17 +75,17 @@ export function DeploymentsPage() {
   const isFiltered = Object.keys(FILTERS).some(name => query.has(name))
   const none = isFiltered ? (
     <>
-      Nothing found. <a href="/deployments">Show all deployments</a>
+      No deployments match. <a href="/deployments">Show all deployments</a>
     </>
   ) : (
     <>
-      None yet: order one from the <a href="/catalog">catalog</a>, or with{' '}
+      No deployments yet. Create one from the <a href="/catalog">catalog</a>, or run{' '}
       <code>konor deploy OFFER PATH</code>.
     </>
   )
   return (
     <div class="deployments">
-      <Heading title="Deployments" aside={<a href="/catalog">order from the catalog</a>} />
+      <Heading title="Deployments" aside={<a href="/catalog">Deploy from the catalog</a>} />
       <Filters />
       <div aria-busy={last.current !== deployments}>
         <Loaded of={last.current}>
@@ -93,8 +93,8 @@ export function DeploymentsPage() {
             <>
               <Counts of={found} />
               <Table
-                caption="Deployments, those in trouble first"
-                empty={query.has('cursor') ? 'There are no more.' : none}
+                caption="Deployments, problems first"
+                empty={query.has('cursor') ? 'No more deployments.' : none}
                 keyOf={({ path }) => path}
                 rows={found.items}
                 columns={columns}
@@ -119,17 +119,17 @@ function Filters() {
   return (
     <p class="fields">
       <label>
-        Find{' '}
+        Filter{' '}
         <input
           type="search"
-          aria-label="Find in: Deployments"
+          aria-label="Filter: Deployments"
           value={words}
-          placeholder="parts of words"
+          placeholder="keywords"
           onInput={event => setWords(event.currentTarget.value)}
         />
       </label>
       <label>
-        Below{' '}
+        Path prefix{' '}
         <input
           type="search"
           value={below}
@@ -171,7 +171,7 @@ function Counts({ of }: { readonly of: DeploymentsView }) {
   return (
     <p class="fields counts" role="status" hidden={states.length === 0}>
       <a href={hrefOf('')} aria-current={chosen.length === 0}>
-        {totalOf(of).toLocaleString()} in all
+        {totalOf(of).toLocaleString()} total
       </a>
       {states.map(state => (
         <a key={state} href={hrefOf(state)} aria-current={chosen.includes(state)}>
@@ -186,7 +186,7 @@ function Turning({ next }: { readonly next: string | null }) {
   const route = useRoute()
   return (
     <p class="fields">
-      {route.query.has('cursor') && <a href={withQuery(route, FROM_THE_START)}>From the start</a>}
+      {route.query.has('cursor') && <a href={withQuery(route, FROM_THE_START)}>First page</a>}
       {next !== null && <a href={withQuery(route, { cursor: next })}>Next</a>}
     </p>
   )

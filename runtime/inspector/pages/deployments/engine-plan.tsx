@@ -18,8 +18,8 @@ export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
       <Resources changes={others} count={plan.counts.add + plan.counts.change} />
       {plan.text !== '' && (
         <details class="own-words">
-          <summary>In the engine's own words</summary>
-          <pre class="engine-text" tabIndex={0} role="group" aria-label="The engine's plan">
+          <summary>Engine output</summary>
+          <pre class="engine-text" tabIndex={0} role="group" aria-label="Engine plan">
             {plan.text}
           </pre>
         </details>
@@ -31,7 +31,7 @@ export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
 export function countsText({ counts }: EnginePlanView): string {
   const some = CHANGE_ACTIONS.filter(action => counts[action] > 0)
   return some.length === 0
-    ? 'Its engine finds nothing to do.'
+    ? 'No changes.'
     : `${some.map(action => `${counts[action]} to ${action}`).join(', ')}.`
 }
 
@@ -42,7 +42,8 @@ export function Losses({ plan: { changes, counts } }: { readonly plan: EnginePla
     <div class="note bad">
       <p>
         <strong>
-          This plan ends {plural(count, 'resource')}, with all that is in {count === 1 ? 'it' : 'them'}:
+          This plan destroys or replaces {plural(count, 'resource')}, including{' '}
+          {count === 1 ? 'its' : 'their'} data:
         </strong>
       </p>
       <Resources changes={changes.filter(isLoss)} count={count} />
@@ -54,7 +55,7 @@ export function Notes({ plan: { notes = [] } }: { readonly plan: EnginePlanView 
   if (notes.length === 0) return null
   return (
     <div class="note waits">
-      <ul class="resources" aria-label="Notes of the plan">
+      <ul class="resources" aria-label="Plan notes">
         {notes.map((note, index) => (
           <li key={index}>{noteText(note)}</li>
         ))}
@@ -79,7 +80,7 @@ export function Resources({ changes, count = changes.length }: ResourcesProps) {
           {why !== undefined && `: ${why}`}
         </li>
       ))}
-      {count > changes.length && <li>{plural(count - changes.length, 'more', 'more')}, not listed here</li>}
+      {count > changes.length && <li>and {plural(count - changes.length, 'more', 'more')}</li>}
     </ul>
   )
 }

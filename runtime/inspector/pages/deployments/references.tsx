@@ -36,10 +36,10 @@ export function References({ of: { path, needs, usedBy, share } }: { readonly of
     <Links {...{ names }} hrefOf={deploymentHref} countMax={NAMED_MAX} />
   )
   return (
-    <Panel title="Dependencies" aside={<a href={dependenciesHref(path)}>what would a change touch?</a>}>
-      <p>It needs {needs.length === 0 ? 'no deployment that you may see' : links(needs)}.</p>
-      <p>It is used by {usedBy.length === 0 ? 'no deployment that you may see' : links(usedBy)}.</p>
-      {share.length > 0 && <p>It is shared with {share.join(', ')}.</p>}
+    <Panel title="Dependencies" aside={<a href={dependenciesHref(path)}>View change impact</a>}>
+      <p>Depends on: {needs.length === 0 ? 'no deployments that you can see' : links(needs)}.</p>
+      <p>Used by: {usedBy.length === 0 ? 'no deployments that you can see' : links(usedBy)}.</p>
+      {share.length > 0 && <p>Shared with: {share.join(', ')}.</p>}
     </Panel>
   )
 }

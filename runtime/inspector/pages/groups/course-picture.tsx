@@ -60,8 +60,8 @@ export function CoursePicture({ course }: { readonly course: CourseView }) {
   const { waves, phases, checks, decisions, endedAt, isPartial, isUndone } = course
   const ticks = ticksOf(scale)
   const isPast = useMoment().seq !== undefined
-  const present = isPartial ? 'read' : isPast ? 'then' : 'now'
-  const undone = scale.fits('taken back', 100 - scale.end) ? 'taken back' : 'end'
+  const present = isPartial ? 'loaded' : isPast ? 'then' : 'now'
+  const undone = scale.fits('rolled back', 100 - scale.end) ? 'rolled back' : 'end'
   const people = decisions.map(decisionLine).filter(({ isPerson, tone }) => isPerson || tone !== 'busy')
   return (
     <div class="course">
@@ -170,7 +170,7 @@ function Phases({ scale }: { readonly scale: Scale }) {
       {stretchesOf(scale).map(({ at, state, waitsFor, until, from, to, tookMs, isOn }) => {
         const dueAt = isOn ? until : undefined
         const end = dueAt === undefined ? to : Math.max(to, scale.x(dueAt))
-        const what = waitsFor === 'person' ? `${isOn ? 'waits' : 'waited'} for a person` : (waitsFor ?? state)
+        const what = waitsFor === 'person' ? `${isOn ? 'waiting' : 'waited'} for a user` : (waitsFor ?? state)
         const planned = dueAt === undefined ? '' : ` of ${lasting(Date.parse(dueAt) - Date.parse(at))}`
         const took = `${lasting(tookMs)}${planned}`
         const texts = [
@@ -209,7 +209,7 @@ function Wave({ wave, title, scale }: WaveProps) {
         </span>
         <span>
           {offeredAt === undefined && <span class="planned">planned</span>}
-          {offeredAt !== undefined && nodes === 0 && <span class="quiet">no further node</span>}
+          {offeredAt !== undefined && nodes === 0 && <span class="quiet">no additional nodes</span>}
           {isBand && <Counts of={counts.at(-1)?.nodes ?? {}} />}
         </span>
       </p>
@@ -221,7 +221,7 @@ function Wave({ wave, title, scale }: WaveProps) {
       {ways.map(way => (
         <Way key={way.node} way={way} scale={scale} />
       ))}
-      {more > 0 && <p class="quiet more">and {more.toLocaleString()} more that were in trouble</p>}
+      {more > 0 && <p class="quiet more">and {plural(more, 'more node')} with problems</p>}
     </div>
   )
 }

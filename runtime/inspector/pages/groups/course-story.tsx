@@ -17,17 +17,17 @@ export interface Line {
 }
 
 const DEEDS: Readonly<Record<string, readonly [did: string, tone: Tone]>> = {
-  start: ['began it', 'busy'],
-  promote: ['let it go on', 'waits'],
-  pause: ['paused it', 'waits'],
-  resume: ['resumed it', 'waits'],
+  start: ['started the rollout', 'busy'],
+  promote: ['promoted the rollout', 'waits'],
+  pause: ['paused the rollout', 'waits'],
+  resume: ['resumed the rollout', 'waits'],
   freeze: ['froze the cluster', 'waits'],
   thaw: ['thawed the cluster', 'waits'],
-  commit: ['committed it', 'good'],
-  abort: ['aborted it', 'bad'],
-  cancel: ['asked to cancel its job', 'bad'],
-  rollback: ['undid it', 'bad'],
-  'roll-back': ['took it back', 'bad'],
+  commit: ['committed the revision', 'good'],
+  abort: ['aborted the rollout', 'bad'],
+  cancel: ['requested cancellation of the job', 'bad'],
+  rollback: ['rolled back the revision', 'bad'],
+  'roll-back': ['rolled back the revision', 'bad'],
 }
 
 export function decisionLine({ at, action, by, detail }: CourseDecision): Line {
@@ -35,20 +35,21 @@ export function decisionLine({ at, action, by, detail }: CourseDecision): Line {
   const who = isPerson ? by.replace(/^(key|person)\//, '') : by === undefined ? 'Central' : 'The policy'
   // The records of a rollout do not always name the person behind it; its job does.
   if (action === 'start' && by === undefined)
-    return { at, tone: 'busy', who: 'It', isPerson, did: 'began', detail }
-  if (action === 'offer') return { at, tone: 'busy', who, isPerson, did: `offered it to ${detail}` }
-  const [did, tone] = DEEDS[action] ?? [`asked for ${action}`, 'quiet']
+    return { at, tone: 'busy', who: 'The rollout', isPerson, did: 'started', detail }
+  if (action === 'offer')
+    return { at, tone: 'busy', who, isPerson, did: `released the revision to ${detail}` }
+  const [did, tone] = DEEDS[action] ?? [`requested ${action}`, 'quiet']
   return { at, tone, who, isPerson, did, detail: isPerson && detail !== undefined ? `“${detail}”` : detail }
 }
 
 const VERDICTS: Readonly<Record<string, readonly [did: string, tone: Tone]>> = {
   passed: ['passed', 'good'],
   failed: ['failed', 'bad'],
-  unknown: ['had nothing to judge', 'warn'],
+  unknown: ['had no data', 'warn'],
 }
 
 export function checkLine({ at, verdict, findings }: CourseCheck): Line {
-  const [did, tone] = VERDICTS[verdict] ?? ['could not tell', 'warn']
+  const [did, tone] = VERDICTS[verdict] ?? ['were inconclusive', 'warn']
   return { at, tone, who: 'The checks', isPerson: false, did, detail: findings.join('; ') || undefined }
 }
 
@@ -57,8 +58,10 @@ function linesOf({ decisions, checks, phases, endedAt }: CourseView): readonly L
     if (waitsFor === undefined) return []
     const end = phases[index + 1]?.at ?? endedAt
     const [does, done] =
-      waitsFor === 'bake' ? ['lets it bake', 'let it bake'] : ['waits for a person', 'waited for a person']
-    const did = end === undefined ? does : `${done}, ${lasting(Date.parse(end) - Date.parse(at))}`
+      waitsFor === 'bake'
+        ? ['is baking the wave', 'baked the wave']
+        : ['is waiting for a user', 'waited for a user']
+    const did = end === undefined ? does : `${done} (${lasting(Date.parse(end) - Date.parse(at))})`
     return [{ at, tone: waitsFor === 'person' ? 'waits' : 'quiet', who: 'The policy', isPerson: false, did }]
   })
   // Of checks that come to the same, one after the other, the newest is told.
@@ -69,7 +72,7 @@ function linesOf({ decisions, checks, phases, endedAt }: CourseView): readonly L
 }
 
 export function lasting(ms: number): string {
-  return ms < 1_000 ? 'under 1 s' : span(ms)
+  return ms < 1_000 ? '<1s' : span(ms)
 }
 
 /** Who decided what, and what the checks found: the picture in words. */
@@ -78,11 +81,11 @@ export function CourseStory({ course }: { readonly course: CourseView }) {
   const earlier = lines.length > SHOWN_MAX + 2 ? lines.slice(0, -SHOWN_MAX) : []
   return (
     <div class="story">
-      <h3>Who decided what</h3>
-      {course.leftOut !== undefined && <p class="quiet">The oldest {course.leftOut} entries are left out.</p>}
+      <h3>Events</h3>
+      {course.leftOut !== undefined && <p class="quiet">The oldest {course.leftOut} events are omitted.</p>}
       {earlier.length > 0 && (
         <details>
-          <summary>{plural(earlier.length, 'earlier step')}</summary>
+          <summary>{plural(earlier.length, 'earlier event')}</summary>
           <Lines lines={earlier} />
         </details>
       )}

@@ -10,8 +10,8 @@ import { useCourse } from './use-course.ts'
 const LEGEND: readonly (readonly [Standing, string])[] = [
   ['offered', ''],
   ['stored', ''],
-  ['has it', ' (the agent)'],
-  ['applied', ' (a program)'],
+  ['has it', ' (to the agent)'],
+  ['applied', ' (by processes)'],
   ['refused', ''],
 ]
 
@@ -30,17 +30,19 @@ export function Course({ group, revision, aside }: CourseProps) {
       <Loaded of={course}>
         {found => (
           <>
-            {found.unknown !== undefined && <p class="quiet">How it went is not known: {found.unknown}.</p>}
+            {found.unknown !== undefined && (
+              <p class="quiet">The timeline is not available: {found.unknown}.</p>
+            )}
             {found.isPartial && (
               <p class="quiet" role="status">
-                Central is reading the journal{found.upTo && `, and has come to ${clockTime(found.upTo)}`} …
+                Reading the journal{found.upTo && ` (at ${clockTime(found.upTo)})`}…
               </p>
             )}
             {found.waves.length === 0 && found.decisions.length > 0 && !found.isPartial && (
               <p class="quiet">
                 {found.endedAt
-                  ? 'No node was offered it while it was rolled out. Nodes that came later got what was committed.'
-                  : 'It has reached no node yet.'}
+                  ? 'The rollout reached no nodes. Nodes that joined later received the committed revision.'
+                  : 'The rollout has not reached any node yet.'}
               </p>
             )}
             {(found.waves.length > 0 || found.phases.length > 0) && (
@@ -53,7 +55,7 @@ export function Course({ group, revision, aside }: CourseProps) {
                       {whose}
                     </span>
                   ))}
-                  <span>Times are when central recorded it. Long stretches are drawn shorter.</span>
+                  <span>Times show when central recorded each event. Long intervals are compressed.</span>
                 </p>
               </>
             )}

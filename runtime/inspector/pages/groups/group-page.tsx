@@ -9,7 +9,7 @@ import { Value } from '../../parts/covered.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age } from '../../parts/time.tsx'
 import { addressHref, byName, keyHref, pathHref, valueText } from '../../parts/words.ts'
 import { NodeMap } from '../nodes/node-map.tsx'
 import { NodeButton, NodeWhy } from '../nodes/node-why.tsx'
@@ -32,23 +32,28 @@ export function GroupPage({ name }: { readonly name: string }) {
       <Loaded of={group}>
         {found => (
           <>
-            {found.reason !== undefined && <p class="note warn">{found.reason}</p>}
+            {found.rollout === undefined && found.reason !== undefined && (
+              <p class="note warn">{found.reason}</p>
+            )}
             {found.rollout === undefined && found.frozen !== undefined && (
               <p class="note warn">{found.frozen}</p>
             )}
             <RolloutNow group={found} />
+            {found.rollout !== undefined &&
+              found.reason !== undefined &&
+              found.reason !== found.rollout.reason && <p class="note warn">{found.reason}</p>}
             <ChosenCourse group={found} />
             <GroupNodes path={path} group={found} />
             <Truths group={found} />
             <p>
-              Layers{' '}
+              ConfigSets:{' '}
               {found.sets.map((set, index) => (
                 <>
                   {index > 0 && ', then '}
                   <a href={pathHref(set)}>{set}</a>
                 </>
               ))}
-              ; rolled out by <a href={`/policies/${found.policy}`}>{found.policy}</a>.
+              . Policy: <a href={`/policies/${found.policy}`}>{found.policy}</a>.
             </p>
             <Revisions path={path} group={found} />
             <Effective path={path} />
@@ -85,7 +90,7 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
       title="Nodes"
       aside={
         <a class="step-link" href={`/begin/machine?group=${group.name}`} data-now>
-          Add a machine
+          Add a node
         </a>
       }
     >
@@ -94,8 +99,8 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
         {({ items, next }) => (
           <>
             <LongTable
-              caption="Nodes in trouble or on their way"
-              empty={next === null ? 'No node is in trouble or on its way.' : 'None so far.'}
+              caption="Nodes in progress or with problems"
+              empty={next === null ? 'No nodes are in progress or have problems.' : 'None found so far.'}
               keyOf={({ node }) => node}
               rows={items
                 .filter(one => isAwaited(one, revision))
@@ -109,10 +114,10 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
                   cell: ({ node }) => <NodeButton node={node}>{node}</NodeButton>,
                 },
                 { title: 'State', cell: one => <StandingTag is={standingOf(one, revision)} /> },
-                { title: 'Agent has', cell: ({ active }) => active ?? 'nothing', isNumber: true },
-                { title: 'Programs', cell: ({ processes }) => programNames(processes) },
-                { title: 'Why', cell: whyOf },
-                { title: 'Since', cell: ({ since }) => <Time at={since} /> },
+                { title: 'Revision', cell: ({ active }) => active ?? 'none', isNumber: true },
+                { title: 'Processes', cell: ({ processes }) => programNames(processes) },
+                { title: 'Reason', cell: whyOf },
+                { title: 'Since', cell: ({ since }) => <Age at={since} /> },
               ]}
             />
           </>
@@ -134,10 +139,10 @@ function Effective({ path }: { readonly path: string }) {
   const effective = useResource<EffectiveView>(`${path}/effective`)
   return (
     <Panel
-      title="Values that processes read"
+      title="Effective values"
       aside={
         <a href={`/audit/ran?group=${path.slice('/groups/'.length)}`} data-now>
-          What ran when?
+          Point-in-time lookup
         </a>
       }
     >
@@ -145,7 +150,7 @@ function Effective({ path }: { readonly path: string }) {
         {({ entries, from }) => (
           <LongTable
             caption="Effective values"
-            empty="None."
+            empty="No values."
             keyOf={([key]) => key}
             rows={Object.entries(entries).toSorted(([a], [b]) => byName(a, b))}
             wordsOf={([key, value]) =>
@@ -156,12 +161,12 @@ function Effective({ path }: { readonly path: string }) {
             columns={[
               { title: 'Key', cell: ([key]) => <code>{key}</code> },
               { title: 'Value', cell: ([key, value]) => <Value name={key} value={value} /> },
-              { title: 'From', cell: ([key]) => <a href={pathHref(from[key] ?? '/')}>{from[key]}</a> },
+              { title: 'ConfigSet', cell: ([key]) => <a href={pathHref(from[key] ?? '/')}>{from[key]}</a> },
               {
                 title: 'History',
                 cell: ([key]) => (
-                  <a href={keyHref(from[key] ?? '/', key)} aria-label={`who changed ${key}`}>
-                    who changed
+                  <a href={keyHref(from[key] ?? '/', key)} aria-label={`History of ${key}`}>
+                    History
                   </a>
                 ),
               },

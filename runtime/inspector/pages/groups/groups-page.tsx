@@ -4,7 +4,7 @@ import { useAll } from '../../app/list.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age } from '../../parts/time.tsx'
 import { isOpen, isRolling } from './is-open.ts'
 import { stateWord } from './rollout-card.tsx'
 
@@ -27,7 +27,7 @@ export function GroupsPage() {
         {({ items, next }) => (
           <LongTable
             caption="Groups"
-            empty="No group is declared yet."
+            empty="No groups yet."
             keyOf={({ name }) => name}
             wordsOf={wordsOf}
             statesOf={statesOf}
@@ -49,19 +49,19 @@ export function GroupsPage() {
               },
               {
                 title: 'Committed',
-                cell: ({ committed }) => committed?.revision ?? 'nothing',
+                cell: ({ committed }) => committed?.revision ?? 'none',
                 isNumber: true,
               },
               {
                 title: 'Applied',
                 cell: ({ counts }) => {
                   const { done, of, words } = spreadOf({ counts })
-                  return words === 'applied' ? `${done} of ${of}` : `${done} of ${of} have it`
+                  return words === 'applied' ? `${done}/${of}` : `${done}/${of} delivered`
                 },
                 isNumber: true,
               },
               { title: 'Policy', cell: ({ policy }) => <a href={`/policies/${policy}`}>{policy}</a> },
-              { title: 'Since', cell: ({ committed }) => <Time at={committed?.at} /> },
+              { title: 'Updated', cell: ({ committed }) => <Age at={committed?.at} /> },
             ]}
           />
         )}

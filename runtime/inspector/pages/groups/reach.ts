@@ -15,14 +15,17 @@ export interface Reach {
 export function useReach(isReached: (group: GroupView) => boolean): Reach {
   const { data, problem } = useAll<GroupView>('/groups')
   if (data === undefined || data.next !== null) {
-    const text = problem === undefined ? 'not known yet.' : `not known: ${problem.message}`
-    return { groups: [], text: `Whom it reaches is ${text}` }
+    const text =
+      problem === undefined
+        ? 'Finding the affected groups…'
+        : `Cannot list the affected groups: ${problem.message}`
+    return { groups: [], text }
   }
   const groups = data.items.filter(isReached)
-  if (groups.length === 0) return { groups, text: 'No group layers it: nothing is rolled out.' }
+  if (groups.length === 0) return { groups, text: 'This change affects no group, so no rollout starts.' }
   const nodes = groups.reduce((sum, { counts }) => sum + counts.nodes, 0)
-  const named = groups.slice(0, NAMED_MAX).map(({ name, policy }) => `${name} by ${policy}`)
+  const named = groups.slice(0, NAMED_MAX).map(({ name, policy }) => `${name} (policy ${policy})`)
   const others = groups.length - named.length
   const names = [...named, ...(others > 0 ? [plural(others, 'more group')] : [])].join(', ')
-  return { groups, text: `It is rolled out to ${names}: ${plural(nodes, 'node')}.` }
+  return { groups, text: `This change rolls out to ${plural(nodes, 'node')} in ${names}.` }
 }

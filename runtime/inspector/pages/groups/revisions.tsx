@@ -7,14 +7,19 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age } from '../../parts/time.tsx'
 import { Undo } from './undo.tsx'
 
 /** What the group had, when and why not any more, and any two of them beside one another; the address remembers which. */
 export function Revisions({ path, group }: { readonly path: string; readonly group: GroupView }) {
   const revisions = useList<RevisionView>(`${path}/revisions`)
   const route = useRoute()
-  const whyOf = useReasons(group.name)
+  const jobs = useJobs(group.name)
+  const whyOf = ({ job = '', outcome = 'committed' }: RevisionView): string =>
+    outcome === 'committed' ? '' : (jobs.get(job)?.groups.find(one => one.group === group.name)?.reason ?? '')
+  // An automatic rollback belongs to the job whose change it reverts.
+  const changeOf = ({ job = '', kind = '', restores }: RevisionView): string =>
+    restores === undefined ? (jobs.get(job)?.summary ?? kind) : `rolled back to revision ${restores}`
   return (
     <Panel title="Revisions">
       <Loaded of={revisions}>
@@ -23,10 +28,10 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
             <Comparison path={path} group={group} among={items} />
             <LongTable
               caption="Revisions"
-              empty="None yet."
+              empty="No revisions yet."
               keyOf={({ revision }) => String(revision)}
               rows={items}
-              wordsOf={one => [one.revision, one.outcome, one.kind, one.by, whyOf(one)].join(' ')}
+              wordsOf={one => [one.revision, one.outcome, changeOf(one), one.by, whyOf(one)].join(' ')}
               isAll={next === null}
               prefix="revision-"
               columns={[
@@ -35,21 +40,21 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
                   cell: ({ revision }) => (
                     <a
                       href={withQuery(route, { rollout: String(revision) })}
-                      aria-label={`rollout of revision ${revision}`}
+                      aria-label={`Rollout of revision ${revision}`}
                     >
                       {revision}
                     </a>
                   ),
                   isNumber: true,
                 },
-                { title: 'Outcome', cell: ({ outcome = 'pending' }) => <Status is={outcome} /> },
-                { title: 'Why', cell: whyOf },
                 {
-                  title: 'Kind',
-                  cell: ({ kind, job = '' }) => (job === '' ? kind : <a href={`/jobs/${job}`}>{kind}</a>),
+                  title: 'Change',
+                  cell: one => (one.job ? <a href={`/jobs/${one.job}`}>{changeOf(one)}</a> : changeOf(one)),
                 },
+                { title: 'Outcome', cell: ({ outcome = 'pending' }) => <Status is={outcome} /> },
+                { title: 'Reason', cell: whyOf },
                 { title: 'By', cell: ({ by }) => by },
-                { title: 'When', cell: ({ at }) => <Time at={at} /> },
+                { title: 'When', cell: ({ at }) => <Age at={at} /> },
               ]}
             />
           </>
@@ -59,14 +64,10 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
   )
 }
 
-/** Why a revision did not stay, as the job says that brought it. */
-function useReasons(group: string): (revision: RevisionView) => string {
+/** The group's recent jobs, by id. They have the summary of each revision and the reason for a rollback. */
+function useJobs(group: string): ReadonlyMap<string, JobView> {
   const { data } = useList<JobView>(`/jobs?group=${encodeURIComponent(group)}`)
-  return ({ job, outcome }) => {
-    if (outcome === undefined || outcome === 'committed') return ''
-    const found = data?.items.find(({ id }) => id === job)
-    return found?.groups.find(one => one.group === group)?.reason ?? ''
-  }
+  return new Map(data?.items.map(job => [job.id, job]))
 }
 
 interface ComparisonProps {
@@ -92,8 +93,8 @@ function Comparison({ path, group, among }: ComparisonProps) {
   return (
     <>
       <p class="fields">
-        <RevisionChoice label="From" name="from" chosen={from} among={among} />
-        <RevisionChoice label="to" name="to" chosen={to} among={among} />
+        <RevisionChoice label="Compare" name="from" chosen={from} among={among} />
+        <RevisionChoice label="with" name="to" chosen={to} among={among} />
         {isGood && isOther && <Undo group={group} to={from} />}
       </p>
       {isTwo && (

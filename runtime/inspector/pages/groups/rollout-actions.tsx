@@ -3,7 +3,7 @@ import { canKeepRunning } from '../../../kinds/group/held.ts'
 import { send, type Write } from '../../data/api.ts'
 import { useHindranceAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
-import { promotionOf, Steer } from '../../parts/steer.tsx'
+import { abortText, promotionOf, Steer } from '../../parts/steer.tsx'
 import { plural } from '../../parts/words.ts'
 import { Undo } from './undo.tsx'
 
@@ -22,7 +22,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
       })
   const isUnderWay = candidate !== undefined
   const denied = useHindranceAt(`group/${name}`)
-  const none = denied ?? (isUnderWay ? undefined : 'nothing is being rolled out')
+  const none = denied ?? (isUnderWay ? undefined : 'no rollout is in progress')
   const common = (verb: string) => ({ verb, object: name, command: `konor rollout ${verb} ${name}` })
   return (
     <div class="actions">
@@ -32,7 +32,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
           <Action
             {...common('resume')}
             unless={denied}
-            effect={`Further nodes get revision ${revision}; ${plural(has, 'node')} may have it now.`}
+            effect={`The rollout of revision ${revision} continues. It has reached up to ${plural(has, 'node')}.`}
             act={steer('resume')}
           />
         </span>
@@ -40,7 +40,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
         <Action
           {...common('pause')}
           unless={none}
-          effect={`No further node gets revision ${revision}. ${plural(has, 'node')} may have it and keep it.`}
+          effect={`No more nodes receive revision ${revision}. It has reached up to ${plural(has, 'node')}, and it stays there.`}
           act={steer('pause')}
         />
       )}
@@ -48,7 +48,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
         <Action
           {...common('promote')}
           unless={none}
-          effect={`Revision ${revision} goes on where its policy waits for a person.`}
+          effect={`The rollout of revision ${revision} advances to its next step.`}
           act={steer('promote', promotionOf(rollout))}
         />
       </span>
@@ -56,7 +56,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
         {...common('abort')}
         isGrave
         unless={none}
-        effect={`Revision ${revision} is given up, and ${plural(has, 'node')} may have to go back to revision ${committed?.revision ?? 'none'}.`}
+        effect={abortText(revision, committed?.revision, plural(has, 'node'))}
         act={steer('abort')}
       />
       <Undo group={group} />
@@ -75,7 +75,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
 function Retried({ group: { held, policy } }: { readonly group: GroupView }) {
   return (
     <>
-      <p>What was taken back or refused is rolled out again, under the policy {policy}.</p>
+      <p>Central rolls out the rejected or rolled-back change again with policy {policy}.</p>
       <ul>
         {held.map(({ path, head }) => (
           <li key={path}>

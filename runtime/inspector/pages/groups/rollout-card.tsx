@@ -1,25 +1,24 @@
-import type { GroupView } from '../../../control/views.ts'
+import { type Standing, standingOf } from '../../../control/standing.ts'
+import type { GroupNodeView, GroupView } from '../../../control/views.ts'
 import { countedNodes, spreadOf } from '../../../kinds/group/spread.ts'
+import { useList } from '../../app/list.ts'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/steer.tsx'
 import { useNow } from '../../parts/time.tsx'
-import { clockTime, plural, span } from '../../parts/words.ts'
+import { clockTime, namesText, plural, span } from '../../parts/words.ts'
+
+interface RolloutCardProps {
+  readonly group: GroupView
+  /** For the group's own page, which has a heading and the buttons. */
+  readonly isBare?: boolean
+}
 
 /** A rollout at a glance: how far it is, what it waits for, and until when. */
-export function RolloutCard({
-  group,
-  isLinked = false,
-  isBare = false,
-}: {
-  readonly group: GroupView
-  readonly isLinked?: boolean
-  /** Without its head and its bar: it stands below a heading that says more. */
-  readonly isBare?: boolean
-}) {
+export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
   const { name, rollout, candidate, counts } = group
   if (rollout === undefined) return null
   const { wave, policy, waitsFor, until, reason, revision } = rollout
-  const { done, words } = spreadOf(group)
+  const { done, of, words } = spreadOf(group)
   const applied = (words === 'applied' ? wave?.applied : wave?.has) ?? done
   const counted = countedNodes(counts)
   const reached = wave?.nodes ?? counted
@@ -27,40 +26,59 @@ export function RolloutCard({
   return (
     <article class="card">
       {!isBare && (
-        <>
-          <header>
-            {isLinked ? (
-              <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>
-            ) : (
-              <strong>Revision {revision}</strong>
-            )}
-            <Status is={stateWord(group)} />
-          </header>
-          <Progress applied={applied} reached={reached} all={counted} failed={failed} />
-        </>
+        <header>
+          <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>
+          <span class="quiet">revision {revision}</span>
+          <Status is={stateWord(group)} />
+        </header>
       )}
-      <p>
+      <Progress applied={applied} reached={reached} all={counted} failed={failed} />
+      <p class="wave-progress">
         {wave !== undefined && (
-          <>
-            Wave {wave.index}
-            {wave.index <= wave.of && ` of ${wave.of}`}, {wave.target}.{' '}
-          </>
-        )}
-        {applied.toLocaleString()} of {plural(reached, 'node')} {applied === 1 ? 'has' : 'have'}
-        {words === 'applied' ? ' applied' : ''} revision {revision}
-        {words === 'applied' ? '' : ' (no program reads it: agents say so)'}
-        {candidate === undefined ? '' : `, under the policy ${policy}`}.
-        {failed > 0 && <strong class="bad"> {failed.toLocaleString()}&nbsp;failed.</strong>}
+          <span title={`This wave targets ${wave.target}`}>
+            wave {wave.index}
+            {wave.index <= wave.of && `/${wave.of}`}
+          </span>
+        )}{' '}
+        <span>delivered {fraction(wave?.has ?? rollout.counts['has'] ?? done, reached)}</span>{' '}
+        {words === 'applied' ? (
+          <span>applied {fraction(applied, wave?.nodes ?? of)}</span>
+        ) : (
+          <span class="quiet">no process reads this group</span>
+        )}{' '}
+        {failed > 0 && <strong class="bad">failed {failed.toLocaleString()}</strong>}{' '}
+        {applied < reached && <WaitingFor group={name} revision={revision} />}{' '}
+        {candidate !== undefined && <span class="quiet">policy {policy}</span>}
       </p>
       {(reason ?? waitsFor) !== undefined && (
         <p class="why">
           <Reason text={reason ?? waitsFor} />
-          {isLinked && <ContinueRollout group={group} />}
+          {!isBare && <ContinueRollout group={group} />}
         </p>
       )}
       {until !== undefined && <Until at={until} />}
     </article>
   )
+}
+
+function fraction(count: number, of: number): string {
+  return `${count.toLocaleString()}/${of.toLocaleString()}`
+}
+
+/** Nodes that are fetched, and how many of them are named. */
+const [AWAITED_MAX, NAMED_MAX] = [50, 3]
+const IN_PROGRESS: ReadonlySet<Standing> = new Set(['offered', 'stored', 'has it'])
+
+/** The nodes that the rollout has reached and that have not applied the revision yet. */
+function WaitingFor({ group, revision }: { readonly group: string; readonly revision: number }) {
+  const path = `/groups/${encodeURIComponent(group)}/nodes?awaited=true`
+  const { items = [], next = null } =
+    useList<GroupNodeView>(path, { isMoving: () => true }, AWAITED_MAX).data ?? {}
+  const names = items.filter(one => IN_PROGRESS.has(standingOf(one, revision))).map(({ node }) => node)
+  if (names.length === 0) return null
+  const text =
+    next === null ? namesText(names, NAMED_MAX) : `${names.slice(0, NAMED_MAX).join(', ')} and others`
+  return <span>waiting for {text}</span>
 }
 
 /** A rollout that waits for a person is not called rolling. */
@@ -78,7 +96,7 @@ interface ProgressProps {
 /** All nodes as a bar: those that have applied it, were reached, or failed. */
 function Progress({ applied, reached, all, failed }: ProgressProps) {
   const width = (count: number): number => (all === 0 ? 0 : (100 * count) / all)
-  const label = `${applied} of ${all} nodes have applied it, ${reached} may have it, ${failed} failed`
+  const label = `${applied} of ${plural(all, 'node')} done, ${reached} reached, ${failed} failed`
   return (
     <svg class="progress" viewBox="0 0 100 4" preserveAspectRatio="none" role="img" aria-label={label}>
       <rect class="all" width="100" height="4" />
@@ -94,7 +112,7 @@ function Until({ at }: { readonly at: string }) {
   return (
     <p class="quiet">
       Until {clockTime(at)}
-      {ms > 0 ? `, in ${span(ms)}` : ''}
+      {ms > 0 ? ` (${span(ms)} left)` : ''}
     </p>
   )
 }

@@ -1,33 +1,56 @@
-import type { GroupView } from '../../../control/views.ts'
+import type { GroupView, JobView } from '../../../control/views.ts'
+import { useResource } from '../../data/resource.ts'
 import { Shape } from '../../parts/status.tsx'
+import { Age } from '../../parts/time.tsx'
 import { RevisionChanges } from './revision-changes.tsx'
 import { RolloutActions } from './rollout-actions.tsx'
 import { RolloutCard } from './rollout-card.tsx'
 
-/** Changed keys that stand beside the buttons. */
-const KEYS_MAX = 3
+/** Changed keys that the top of the page shows. The job's page shows all. */
+const KEYS_MAX = 8
 
-/** The top of a group's page: what its rollout does now, and the buttons. When it needs a person, it asks. */
+/** The top of a group's page: the diff that is rolling out, its author, its progress, and the buttons. */
 export function RolloutNow({ group }: { readonly group: GroupView }) {
-  const { name, state, rollout, candidate, frozen } = group
+  const { name, rollout } = group
   const isAsking = rollout?.needsPerson === true
-  const question =
-    state === 'paused' ? 'is paused' : frozen === undefined ? 'waits for you' : 'waits for the thaw'
   // The buttons keep their place in the tree: a question that is open outlives a change of the rollout.
   return (
     <div class={`rollout-now ${isAsking ? 'asks' : rollout === undefined ? 'rests' : 'moves'}`}>
       <div>
-        {isAsking && (
-          <h2>
-            <Shape tone="waits" /> Revision {rollout.revision} {question}
-          </h2>
-        )}
-        <RolloutCard group={group} isBare={isAsking} />
-        {candidate !== undefined && (
-          <RevisionChanges group={name} revision={candidate.revision} keysMax={KEYS_MAX} />
+        {rollout !== undefined && (
+          <>
+            <h2>
+              <Shape tone={isAsking ? 'waits' : 'busy'} /> Revision {rollout.revision} {statusText(group)}
+            </h2>
+            <RevisionChanges group={name} revision={rollout.revision} keysMax={KEYS_MAX} />
+            <Author job={rollout.job} />
+            <RolloutCard group={group} isBare />
+          </>
         )}
       </div>
       <RolloutActions group={group} />
     </div>
+  )
+}
+
+function statusText({ state, rollout, frozen }: GroupView): string {
+  if (state === 'paused') return 'is paused'
+  if (rollout?.needsPerson !== true) return 'is rolling out'
+  return frozen === undefined ? 'is waiting for promotion' : 'is frozen'
+}
+
+function Author({ job }: { readonly job: string }) {
+  const { data } = useResource<JobView>(job === '' ? undefined : `/jobs/${encodeURIComponent(job)}`)
+  if (data === undefined) return null
+  return (
+    <p class="quiet reason">
+      By {data.by}, <Age at={data.createdAt} />
+      {data.message !== undefined && (
+        <>
+          : <q>{data.message}</q>
+        </>
+      )}{' '}
+      · <a href={`/jobs/${job}`}>View job</a>
+    </p>
   )
 }

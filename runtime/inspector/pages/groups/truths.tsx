@@ -14,35 +14,35 @@ export function Truths({ group }: { readonly group: GroupView }) {
     <div class="truths">
       <section>
         <h2>Committed</h2>
-        {committed === null ? <p class="quiet">Nothing yet.</p> : <Revision one={committed} />}
+        {committed === null ? <p class="quiet">No revision yet.</p> : <Revision one={committed} />}
       </section>
       <section>
         <h2>Running</h2>
         {counts.programs > 0 && committed !== null && (
           <p>
-            A program has applied revision {committed.revision} on <strong>{counts.applied}</strong> of{' '}
-            {plural(counts.programs, 'node')} with programs.
+            Revision {committed.revision} is applied on <strong>{counts.applied}</strong> of{' '}
+            {plural(counts.programs, 'node')} with processes.
           </p>
         )}
         <p class={counts.programs > 0 ? 'quiet' : ''}>
-          <strong>{counts.has}</strong> of {plural(counted, 'agent')} {counts.has === 1 ? 'has' : 'have'} it
-          {counts.programs === 0 && counted > 0 && '; no program reads it on any node'}.
+          Delivered to <strong>{counts.has}</strong> of {plural(counted, 'node')}.
+          {counts.programs === 0 && counted > 0 && ' No process reads this group.'}
         </p>
         {counts.live < counted && (
           <p>
             <a href={`/nodes?find=${encodeURIComponent(`offline ${group.name}`)}`}>
               {plural(counted - counts.live, 'node')}
             </a>{' '}
-            away.
+            offline.
           </p>
         )}
-        {absent > 0 && <p class="quiet">{plural(absent, 'node')} absent, and not waited for.</p>}
+        {absent > 0 && <p class="quiet">{plural(absent, 'node')} absent. Rollouts skip absent nodes.</p>}
       </section>
       <section>
-        <h2>Declared, not running</h2>
-        {candidate !== undefined && <p>Revision {candidate.revision} is being rolled out.</p>}
+        <h2>Pending or held</h2>
+        {candidate !== undefined && <p>Revision {candidate.revision} is rolling out.</p>}
         <Held held={held} />
-        {candidate === undefined && held.length === 0 && <p class="quiet">Nothing.</p>}
+        {candidate === undefined && held.length === 0 && <p class="quiet">None.</p>}
       </section>
     </div>
   )
@@ -55,7 +55,7 @@ function Revision({ one: { revision, at, by, job } }: { readonly one: RevisionVi
         <strong>Revision {revision}</strong> {by !== undefined && <>by {by}</>}
       </p>
       <p class="quiet">
-        <Time at={at} /> {job !== undefined && job !== '' && <a href={`/jobs/${job}`}>job</a>}
+        <Time at={at} /> {job !== undefined && job !== '' && <a href={`/jobs/${job}`}>View job</a>}
       </p>
     </>
   )
@@ -67,8 +67,9 @@ export function Held({ held }: Pick<GroupView, 'held'>) {
     <>
       {held.map(({ path, pinned, head, job }) => (
         <p key={path}>
-          <a href={pathHref(path)}>{path}</a> stays at version {pinned ?? 'none'}, while version {head} is
-          declared: {job === undefined ? 'it was taken back' : 'its job is under way'}.
+          Version {head} of <a href={pathHref(path)}>{path}</a>{' '}
+          {job === undefined ? 'was rolled back' : 'is pending'}.{' '}
+          {pinned === null ? 'Nodes run without this ConfigSet.' : `Nodes run version ${pinned}.`}
         </p>
       ))}
     </>

@@ -23,9 +23,9 @@ export function Undo({ group, to }: UndoProps) {
   const { revision, isSent = false, unless } = useUndoTarget(group, to)
   return (
     <Action
-      verb="undo"
+      verb="roll back"
       object={to === undefined ? name : `${name} to revision ${to}`}
-      label={to === undefined ? undefined : `Undo to revision ${to}`}
+      label={to === undefined ? undefined : `Roll back to revision ${to}`}
       command={`konor rollout undo ${name}${to === undefined ? '' : ` --to ${to}`}`}
       isGrave
       unless={denied ?? unless}
@@ -60,12 +60,13 @@ function useUndoTarget({ name, candidate, committed, previous }: GroupView, chos
   if (chosen !== undefined) return { revision: chosen, isSent: true }
   // A rollout under way is given up, and what is committed stays.
   if (candidate !== undefined) return { revision: committed?.revision }
-  if (previous === undefined) return { revision: committed?.revision, unless: 'there is nothing before it' }
+  if (previous === undefined)
+    return { revision: committed?.revision, unless: 'the group has no earlier revision' }
   if (isPast) return { revision: committed?.revision }
   // An older central refuses the question.
   if (data === undefined && problem?.isAway === false) return { revision: previous.revision }
   if (typeof data?.to === 'number') return { revision: data.to, isSent: true }
-  return { unless: problem?.message ?? 'central is asked what was there before' }
+  return { unless: problem?.message ?? 'the previous revision is still loading' }
 }
 
 interface UndoPreviewProps {
@@ -82,8 +83,8 @@ function UndoPreview({ group: { name, counts, candidate }, from, to }: UndoPrevi
     <>
       <p>
         {candidate === undefined
-          ? `The content of revision ${to} goes to ${plural(counts.live, 'node')} at once, without waves, as a new revision:`
-          : `The rollout is given up, and the nodes that have it go back to the content of revision ${to}:`}
+          ? `Central creates a new revision with the content of revision ${to} and delivers it to ${plural(counts.live, 'node')} at once, without waves:`
+          : `The rollout stops, and the updated nodes roll back to the content of revision ${to}:`}
       </p>
       {to !== undefined && (
         <Loaded of={diff}>

@@ -19,7 +19,7 @@ interface JobLogProps {
 export function JobLog({ job, path, aside }: JobLogProps) {
   return (
     <Panel title="Log" aside={aside}>
-      <OnlyNow what="Logs are kept">
+      <OnlyNow what="Logs">
         <Parts job={job} only={path} />
       </OnlyNow>
     </Panel>
@@ -35,8 +35,7 @@ function Parts({ job, only }: { readonly job: string; readonly only: string | un
     <Loaded of={log}>
       {({ parts, isEnded }) => {
         const shown = parts.filter(({ path, lines }) => path === (only ?? path) && lines.length > 0)
-        if (shown.length === 0)
-          return <p class="quiet">No engine has said anything{isEnded ? '' : ' yet'}.</p>
+        if (shown.length === 0) return <p class="quiet">No engine output{isEnded ? '' : ' yet'}.</p>
         return shown.map(({ id, path, step, on, lines }) => (
           <Part key={id} title={`${step} ${only === undefined ? `of ${path} ` : ''}on ${on}`} lines={lines} />
         ))

@@ -14,14 +14,18 @@ import { JsonView } from '../../parts/json-view.tsx'
 import { LongTable, Table } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueDeployment, ContinueRollout, Steer } from '../../parts/steer.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, deploymentHref, namesText } from '../../parts/words.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
 import { NodeWhy } from '../nodes/node-why.tsx'
+import { changeText, JobChange, targetsOf } from './job-change.tsx'
 import { JobCourse } from './job-course.tsx'
 import { JobLog } from './job-log.tsx'
 import { PlanGraph } from './plan-graph.tsx'
+
+/** The end of a job id is random, so it is enough to recognize one. */
+const ID_CHARACTERS = 6
 
 export function JobsPage() {
   const jobs = useAll<JobView>('/jobs')
@@ -31,16 +35,16 @@ export function JobsPage() {
       <Loaded of={jobs}>
         {({ items, next }) => (
           <LongTable
-            caption="Jobs, the newest first"
-            empty="None yet: every change is one."
+            caption="Jobs, newest first"
+            empty="No jobs yet. Every change creates a job."
             keyOf={({ id }) => id}
             wordsOf={wordsOf}
             statesOf={statesOf}
             isAll={next === null}
             rows={items}
             columns={[
-              { title: 'Job', cell: ({ id }) => <a href={`/jobs/${id}`}>{id}</a> },
-              { title: 'Kind', cell: ({ kind }) => kind },
+              { title: 'Change', cell: job => <JobChange job={job} /> },
+              { title: 'By', cell: ({ by }) => by },
               {
                 title: 'State',
                 cell: job => (
@@ -50,9 +54,16 @@ export function JobsPage() {
                   </span>
                 ),
               },
-              { title: 'For', cell: job => namesText(targetsOf(job)) },
-              { title: 'By', cell: ({ by }) => by },
-              { title: 'When', cell: ({ createdAt }) => <Time at={createdAt} /> },
+              { title: 'Targets', cell: job => namesText(targetsOf(job)) },
+              { title: 'When', cell: ({ createdAt }) => <Age at={createdAt} /> },
+              {
+                title: 'ID',
+                cell: ({ id }) => (
+                  <code class="quiet" title={id}>
+                    …{id.slice(-ID_CHARACTERS)}
+                  </code>
+                ),
+              },
             ]}
           />
         )}
@@ -73,17 +84,13 @@ function PendingGroup({ name }: { readonly name: string }) {
   return data === undefined ? null : <ContinueRollout group={data} />
 }
 
-/** The groups and the deployments that a job is about. */
-export function targetsOf({ groups, deployments = [] }: JobView): readonly string[] {
-  return [...groups.map(({ group }) => group), ...deployments.map(({ path }) => path)]
-}
-
 function statesOf({ state, needsPerson }: JobView): readonly string[] {
   return needsPerson ? [state, 'waits for a person'] : [state]
 }
 
 function wordsOf(job: JobView): string {
-  return [job.id, job.kind, job.state, ...targetsOf(job), job.reason ?? '', job.by].join(' ')
+  const { id, kind, state, summary, message, reason, by } = job
+  return [id, kind, state, summary, message, ...targetsOf(job), reason, by].join(' ')
 }
 
 const ENDED = new Set(['succeeded', 'failed', 'cancelled'])
@@ -100,10 +107,14 @@ export function JobPage({ id }: { readonly id: string }) {
         {found => (
           <>
             <p>
-              {found.kind} by {found.by}, <Time at={found.createdAt} />
+              <strong class="reason">{changeText(found)}</strong>{' '}
+              {found.message !== undefined && <q>{found.message}</q>}
+            </p>
+            <p>
+              Started by {found.by} at <Time at={found.createdAt} />
               {found.finishedAt !== undefined && (
                 <>
-                  ; ended <Time at={found.finishedAt} />
+                  . Ended at <Time at={found.finishedAt} />
                 </>
               )}
             </p>
@@ -120,8 +131,8 @@ export function JobPage({ id }: { readonly id: string }) {
             {(found.groups.length > 0 || found.deployments === undefined) && (
               <Panel title="Groups">
                 <Table
-                  caption="What became of it in each group"
-                  empty="It concerns no group."
+                  caption="Outcome by group"
+                  empty="This job affects no groups."
                   keyOf={({ group }) => group}
                   rows={found.groups}
                   columns={[
@@ -135,7 +146,7 @@ export function JobPage({ id }: { readonly id: string }) {
                       isNumber: true,
                     },
                     { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
-                    { title: 'Why', cell: ({ reason }) => reason },
+                    { title: 'Reason', cell: ({ reason }) => reason },
                   ]}
                 />
               </Panel>
@@ -159,15 +170,15 @@ function Deployments({ outcomes }: { readonly outcomes: readonly DeploymentOutco
   return (
     <Panel title="Deployments">
       <Table
-        caption="What became of each deployment"
-        empty="They are at paths that you may not see."
+        caption="Outcome by deployment"
+        empty="You do not have access to this job’s deployments."
         keyOf={({ path }) => path}
         rows={outcomes}
         columns={[
           { title: 'Deployment', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
           { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
           {
-            title: 'Why',
+            title: 'Reason',
             cell: ({ path, outcome, reason }) => (
               <>
                 <Reason text={reason} />
@@ -177,7 +188,7 @@ function Deployments({ outcomes }: { readonly outcomes: readonly DeploymentOutco
           },
           {
             title: 'Outputs',
-            cell: ({ rollout }) => rollout !== undefined && <a href={`/jobs/${rollout}`}>their rollout</a>,
+            cell: ({ rollout }) => rollout !== undefined && <a href={`/jobs/${rollout}`}>View rollout</a>,
           },
         ]}
       />
@@ -202,7 +213,7 @@ function Rollouts({ job: { id, groups } }: { readonly job: JobView }) {
 
 function Rollout({ job, name }: { readonly job: string; readonly name: string }) {
   const { data } = useResource<GroupView>(`/groups/${encodeURIComponent(name)}`, { isMoving: () => true })
-  return data?.rollout?.job === job ? <RolloutCard group={data} isLinked /> : null
+  return data?.rollout?.job === job ? <RolloutCard group={data} /> : null
 }
 
 /** Offered while this job is the reason why the group holds a path. */
@@ -230,9 +241,8 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
   const isEnded = ENDED.has(state)
   const names = namesText(groups.map(({ group }) => group))
   const effects = [
-    names !== '' && `${names} go back to what they have committed.`,
-    deployments &&
-      'What it has ordered is given up: an apply that has begun is stopped, and what that has made stays.',
+    names !== '' && `These groups roll back to their committed revision: ${names}.`,
+    deployments && 'The job’s deployment operations stop. Resources that they already created remain.',
   ].filter(Boolean)
   return (
     <div class="actions">
@@ -245,9 +255,9 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
         verb="cancel"
         object="this job"
         isGrave
-        unless={isEnded ? `it has ${state} already` : undefined}
+        unless={isEnded ? 'the job has already ended' : undefined}
         command={`konor job cancel ${id} --abort`}
-        effect={effects.join(' ') || 'Nothing of it is done.'}
+        effect={effects.join(' ') || 'The job stops without further changes.'}
         act={() => send('POST', `${path}/cancel`, { body: { mode: 'abort-and-observe' } })}
       />
       <Action
@@ -255,7 +265,7 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
         object="this job"
         unless={state === 'failed' ? undefined : 'only a failed job can be retried'}
         command={`konor job retry ${id}`}
-        effect={`What it wanted is tried again for ${namesText(targetsOf(job))}.`}
+        effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
         act={async () => {
           // This job stays failed: what comes of it is told on the page of the new one.
           const retried = await send<JobView>('POST', `${path}/retry`)
@@ -271,16 +281,16 @@ function Steps({ steps }: { readonly steps: readonly StepView[] }) {
   return (
     <Panel title="Steps">
       <Table
-        caption="Steps of the plan"
-        empty="Nothing had to be done."
+        caption="Plan steps"
+        empty="This job has no steps."
         keyOf={({ id }) => id}
         rows={steps}
         columns={[
           { title: 'Step', cell: ({ kind, target }) => `${kind} ${target}` },
           { title: 'State', cell: ({ state }) => <Status is={state} /> },
           { title: 'Attempts', cell: ({ attempts }) => attempts, isNumber: true },
-          { title: 'Next try', cell: ({ nextAt }) => nextAt !== undefined && <Time at={nextAt} /> },
-          { title: 'Why', cell: ({ error }) => error?.message },
+          { title: 'Next attempt', cell: ({ nextAt }) => nextAt !== undefined && <Age at={nextAt} /> },
+          { title: 'Error', cell: ({ error }) => error?.message },
         ]}
       />
     </Panel>
@@ -313,7 +323,7 @@ function JobChanges({ job: { groups } }: { readonly job: JobView }) {
   const moved = groups.filter(({ revision, outcome }) => revision !== null && outcome !== 'unchanged')
   if (moved.length === 0) return null
   return (
-    <Panel title="What it changes">
+    <Panel title="Changes">
       {moved.map((one, at) => (
         <GroupChanges key={one.group} of={one} isFirst={at === 0} />
       ))}

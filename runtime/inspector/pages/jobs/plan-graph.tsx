@@ -27,7 +27,7 @@ export function PlanGraph({ plan: { heads, groups }, steps }: PlanGraphProps) {
   const hidden = heads.length + steps.length - sets.length - shown.length
   const label = `Plan: ${plural(heads.length, 'ConfigSet')}, ${plural(steps.length, 'step')}`
   return (
-    <div class="scrolling" tabIndex={0} role="group" aria-label="Plan as a graph">
+    <div class="scrolling" tabIndex={0} role="group" aria-label="Plan graph">
       <svg
         class="statechart"
         {...{ width, height }}
@@ -58,7 +58,7 @@ export function PlanGraph({ plan: { heads, groups }, steps }: PlanGraphProps) {
           />
         ))}
       </svg>
-      {hidden > 0 && <p class="quiet">{hidden} more are in the plan below.</p>}
+      {hidden > 0 && <p class="quiet">The graph omits {plural(hidden, 'item')}. The full plan is below.</p>}
     </div>
   )
 }

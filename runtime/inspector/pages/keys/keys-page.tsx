@@ -11,15 +11,15 @@ import { DOTS, Field, Form, SecretText, useToldOnce, wordsIn } from '../../parts
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age } from '../../parts/time.tsx'
 import { namesText } from '../../parts/words.ts'
 
 const LIFETIMES = [
-  ['24h', 'a day'],
+  ['24h', '1 day'],
   ['30d', '30 days'],
   ['90d', '90 days'],
-  ['365d', 'a year'],
-  ['', 'until it is revoked'],
+  ['365d', '1 year'],
+  ['', 'never'],
 ] as const
 
 const EMPTY = { name: '', teams: '', may: 'change', expires: '90d' }
@@ -31,11 +31,11 @@ export function KeysPage() {
     <>
       <Heading title="API keys" />
       <p class="lead-in">
-        Give each person and each pipeline a key of their own: the audit then names who did what.
+        Create a separate key for each user and pipeline, so that the audit log shows who made each change.
       </p>
       <NewKey denied={denied} />
       <Panel title="All keys">
-        <OnlyNow what="Keys are known only">
+        <OnlyNow what="API keys">
           <Keys denied={denied} />
         </OnlyNow>
       </Panel>
@@ -64,36 +64,38 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
     setMade(await send<NewApiKey>('POST', '/keys', { body }))
     setTyped(EMPTY)
   }
-  const unsaved = made && `the key ${made.id} is still shown: keep it somewhere, then press Done`
+  const unsaved = made && `save the key ${made.id}, then select Done`
   return (
     <div class="making">
       <Form
-        label="Make the key"
+        label="Create key"
         denied={denied}
         isDone={made !== undefined}
-        lacks={unsaved ?? (name === '' ? 'it needs a name' : undefined)}
+        lacks={unsaved ?? (name === '' ? 'enter a name' : undefined)}
         act={make}
       >
         <div class="form-row">
-          <Field label="Name" hint="Of the person or service, as in build-bot." {...field('name')} />
+          <Field label="Name" hint="The user or service, for example build-bot." {...field('name')} />
           <Field
             label="Teams"
             hint={
-              teams.length === 0 ? 'Optional. No team is declared yet.' : `Optional: ${namesText(teams)}.`
+              teams.length === 0
+                ? 'Optional. No teams exist yet.'
+                : `Optional. Existing teams: ${namesText(teams)}.`
             }
             {...field('teams')}
           />
         </div>
         <div class="form-row">
           <Field
-            label="May"
+            label="Access"
             choices={[
-              ['change', 'read and change'],
-              ['read', 'only read'],
+              ['change', 'read-write'],
+              ['read', 'read-only'],
             ]}
             {...field('may')}
           />
-          <Field label="Good for" choices={LIFETIMES} {...field('expires')} />
+          <Field label="Expires after" choices={LIFETIMES} {...field('expires')} />
         </div>
       </Form>
       {made !== undefined && <Made made={made} done={() => setMade(undefined)} />}
@@ -105,13 +107,13 @@ function Made({ made, done }: { readonly made: NewApiKey; readonly done: () => v
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => heading.current?.focus(), [])
   return (
-    <section class="review" aria-label="The new key">
+    <section class="review" aria-label="New API key">
       <h2 ref={heading} tabIndex={-1}>
-        The key of {made.id}
+        API key {made.id}
       </h2>
       <SecretText name="the key" text={made.key} covered={DOTS} />
       <p>
-        Copy it now: it is not shown again. It signs in to this page, and <code>konor</code> takes it from{' '}
+        Copy the key now. It is shown only once. Use it to sign in here, or pass it to <code>konor</code> in{' '}
         <code>KONOR_API_KEY</code>.
       </p>
       <button type="button" onClick={done}>
@@ -128,7 +130,7 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
       {({ items, next }) => (
         <LongTable
           caption="API keys"
-          empty="None."
+          empty="No API keys."
           keyOf={({ id }) => id}
           wordsOf={({ id, state, teams, person = '' }) => [id, state, person, ...teams].join(' ')}
           isAll={next === null}
@@ -142,10 +144,10 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
               title: 'State',
               cell: ({ state }) => <Status is={state} tone={state === 'active' ? 'good' : 'quiet'} />,
             },
-            { title: 'May', cell: ({ readOnly }) => (readOnly ? 'only read' : 'read and change') },
+            { title: 'Access', cell: ({ readOnly }) => (readOnly ? 'read-only' : 'read-write') },
             { title: 'Teams', cell: ({ teams }) => namesText(teams) || 'none' },
-            { title: 'Made by', cell: ({ by }) => by },
-            { title: 'Expires', cell: ({ expiresAt }) => <Time at={expiresAt} /> },
+            { title: 'Created by', cell: ({ by }) => by },
+            { title: 'Expires', cell: ({ expiresAt }) => <Age at={expiresAt} /> },
             { title: 'Action', cell: one => one.state === 'active' && <Revoke one={one} denied={denied} /> },
           ]}
         />
@@ -167,8 +169,8 @@ function Revoke({ one, denied }: { readonly one: ApiKeyView; readonly denied: st
       verb="revoke"
       object={`the key ${one.id}`}
       isGrave
-      unless={isFirst ? 'the first key of the cluster can only be replaced, with konor key rotate' : denied}
-      effect={`It opens nothing from now on, and browsers that signed in with it are signed out${isOwn ? ', this one too' : ''}. This cannot be undone.`}
+      unless={isFirst ? 'the root key cannot be revoked. Replace it with konor key rotate' : denied}
+      effect={`The key stops working immediately, and its browser sessions end${isOwn ? ', including this one' : ''}. You cannot undo this.`}
       command={`konor key revoke ${one.id}`}
       act={() => send('DELETE', `/keys/${encodeURIComponent(one.id)}`)}
     />

@@ -4,9 +4,9 @@ import { Table } from '../../parts/table.tsx'
 import { clockTime } from '../../parts/words.ts'
 
 const SERIES = [
-  { title: 'Lag of the event loop, ms', of: ({ loopLagMs }: HealthBucketView) => loopLagMs?.max },
-  { title: 'Round trip to peers, ms', of: ({ roundTripMs }: HealthBucketView) => roundTripMs?.mean },
-  { title: 'Load of the machine', of: ({ load1 }: HealthBucketView) => load1?.mean },
+  { title: 'Event loop lag (ms)', of: ({ loopLagMs }: HealthBucketView) => loopLagMs?.max },
+  { title: 'Peer round-trip time (ms)', of: ({ roundTripMs }: HealthBucketView) => roundTripMs?.mean },
+  { title: 'Load average (1m)', of: ({ load1 }: HealthBucketView) => load1?.mean },
 ] as const
 
 /** How a node did; the same as a table for those who do not see curves. */
@@ -24,14 +24,14 @@ export function HealthCharts({ buckets }: { readonly buckets: readonly HealthBuc
         ))}
       </div>
       <details>
-        <summary>The same in numbers</summary>
+        <summary>Show as a table</summary>
         <Table
           caption="Health over time"
-          empty="Nothing was heard yet."
+          empty="No health data yet."
           keyOf={({ at }) => at}
           rows={buckets.slice(-30)}
           columns={[
-            { title: 'At', cell: ({ at }) => clockTime(at) },
+            { title: 'Time', cell: ({ at }) => clockTime(at) },
             ...SERIES.map(({ title, of }) => ({
               title,
               cell: (bucket: HealthBucketView) => of(bucket)?.toFixed(1) ?? '',

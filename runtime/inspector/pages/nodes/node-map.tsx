@@ -38,7 +38,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
           <div class="node-map">
             <p class="fields">
               <label>
-                Grouped by{' '}
+                Group by{' '}
                 <select
                   value={by ?? chosen}
                   onChange={event =>
@@ -50,7 +50,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
                   ))}
                 </select>
               </label>
-              {revision !== undefined && <span class="quiet">with revision {revision}</span>}
+              {revision !== undefined && <span class="quiet">Status of revision {revision}</span>}
               {parts.length > 1 && <Counts of={counts} />}
             </p>
             <div class="map-parts">
@@ -62,7 +62,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
                 />
               ))}
             </div>
-            {leftOut !== undefined && <p class="quiet">{plural(leftOut, 'more node')} not drawn.</p>}
+            {leftOut !== undefined && <p class="quiet">{plural(leftOut, 'more node')} not shown.</p>}
           </div>
         )
       }

@@ -8,7 +8,7 @@ import { Action, OnlyNow } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, plural } from '../../parts/words.ts'
 import { HealthCharts } from './health-charts.tsx'
 import { isOnItsWay } from './on-its-way.ts'
@@ -36,19 +36,19 @@ export function NodePage({ name }: { readonly name: string }) {
                 ))}
             </p>
             {found.bound !== undefined && (
-              <p>A token bound {labelsText(found.bound)}: groups select by that alone.</p>
+              <p>Token labels: {labelsText(found.bound)}. Group selectors match only these labels.</p>
             )}
             {found.refusedName !== undefined && (
               <p>
-                Its agent runs with --name {found.refusedName}, which is refused: a node keeps the name that
-                it joined with. To rename it, remove it and let it join again.
+                The agent runs with --name {found.refusedName}, but a node keeps the name that it joined with.
+                To rename the node, remove it and join it again.
               </p>
             )}
             <NodeActions node={found} path={path} />
             <Panel title="Groups">
               <Table
                 caption="Groups of this node"
-                empty="It belongs to none."
+                empty="This node is not in any group."
                 keyOf={({ group }) => group}
                 rows={found.groups}
                 columns={[
@@ -56,9 +56,9 @@ export function NodePage({ name }: { readonly name: string }) {
                     title: 'Group',
                     cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
                   },
-                  { title: 'By', cell: ({ via = 'token' }) => via },
-                  { title: 'Agent has', cell: ({ active }) => active ?? 'nothing', isNumber: true },
-                  { title: 'Stored', cell: ({ staged }) => staged ?? 'nothing', isNumber: true },
+                  { title: 'Joined by', cell: ({ via = 'token' }) => via },
+                  { title: 'Active revision', cell: ({ active }) => active ?? 'none', isNumber: true },
+                  { title: 'Staged revision', cell: ({ staged }) => staged ?? 'none', isNumber: true },
                   {
                     title: 'State',
                     cell: ({ stale }) => (stale ? <Status is="stale" /> : 'up to date'),
@@ -80,22 +80,22 @@ export function NodePage({ name }: { readonly name: string }) {
 /** Which programs read configuration here, on which revision, and what they said last. */
 function Programs({ node: { processes } }: { readonly node: NodeView }) {
   return (
-    <Panel title="Programs">
+    <Panel title="Processes">
       <Table
-        caption="Programs that read configuration on this node"
-        empty="None is known: the agent has the values, and nobody has applied them."
+        caption="Processes that read configuration on this node"
+        empty="No processes have connected to this node’s agent."
         keyOf={({ group, process, instance }) => `${group} ${process} ${instance}`}
         rows={processes}
         columns={[
-          { title: 'Program', cell: ({ process }) => process },
+          { title: 'Process', cell: ({ process }) => process },
           { title: 'State', cell: ({ state }) => <Status is={state} /> },
           {
             title: 'Group',
             cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
           },
-          { title: 'Applied', cell: ({ revision }) => revision ?? 'nothing said', isNumber: true },
-          { title: 'Since', cell: ({ since }) => <Time at={since} /> },
-          { title: 'Said last', cell: ({ said = '' }) => <span class="said">{said}</span> },
+          { title: 'Applied revision', cell: ({ revision }) => revision ?? 'none', isNumber: true },
+          { title: 'Since', cell: ({ since }) => <Age at={since} /> },
+          { title: 'Last message', cell: ({ said = '' }) => <span class="said">{said}</span> },
         ]}
       />
     </Panel>
@@ -119,7 +119,7 @@ function NodeActions({
           object={name}
           unless={unless}
           command={`konor node undrain ${name}`}
-          effect={`It counts in its ${of} again and gets new revisions.`}
+          effect={`The node receives new revisions again and counts in the rollouts of its ${of}.`}
           act={() => send('POST', `${path}/undrain`)}
         />
       ) : (
@@ -128,7 +128,7 @@ function NodeActions({
           object={name}
           unless={unless}
           command={`konor node drain ${name}`}
-          effect={`It goes on with what it runs, and gets nothing new in its ${of}.`}
+          effect={`The node keeps its current configuration and receives no new revisions from its ${of}.`}
           act={() => send('POST', `${path}/drain`)}
         />
       )}
@@ -138,7 +138,7 @@ function NodeActions({
         unless={unless}
         isGrave
         command={`konor node remove ${name}`}
-        effect={`It leaves its ${of} for good; its agent deletes what it holds and needs a new token to come back.`}
+        effect={`The node leaves its ${of} permanently, and its agent deletes the stored configuration. To join again, it needs a new token.`}
         act={() => send('DELETE', path)}
       />
     </div>

@@ -100,13 +100,14 @@ function Why({ name, group, revision }: WhyProps) {
               </p>
               {found.liveness !== 'alive' && (
                 <p class="note warn">
-                  It is {found.liveness} since <Time at={found.since} />. Below is what it said before.
+                  The node is {found.liveness} since <Time at={found.since} />. The details below are from its
+                  last report.
                 </p>
               )}
               {told.map(one => (
                 <InGroup key={one} node={found} group={one} revision={revision} />
               ))}
-              {groups.length === 0 && <p class="quiet">It belongs to no group.</p>}
+              {groups.length === 0 && <p class="quiet">This node is not in any group.</p>}
               {groups.length > told.length && (
                 <a href={path}>{plural(groups.length - told.length, 'more group')}</a>
               )}
@@ -138,34 +139,38 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
     <>
       {refusal !== undefined && (
         <p class="note bad">
-          It refused revision {revision} of {group} at {clockTime(refusal.at)}.
+          This node rejected revision {revision} of {group} at {clockTime(refusal.at)}.
         </p>
       )}
       <h3>
-        In <a href={path}>{group}</a> now
+        Status in <a href={path}>{group}</a>
       </h3>
-      <p>The agent has {active === null ? 'no revision' : `revision ${active}`}.</p>
-      {programs.length === 0 && <p class="quiet">It names no program that reads the group.</p>}
+      <p>The agent serves {active === null ? 'no revision' : `revision ${active}`}.</p>
+      {programs.length === 0 && <p class="quiet">No process on this node reads the group.</p>}
       {programs.map(({ process, instance, state, revision: runs, said }) => (
         <div key={`${process} ${instance}`}>
           <p class="standings">
             <strong>{process}</strong> <Status is={state} tone={state === 'running' ? 'good' : undefined} />{' '}
-            <span class="quiet">{runs === null ? 'has applied nothing' : `applied revision ${runs}`}</span>
+            <span class="quiet">{runs === null ? 'no revision applied' : `applied revision ${runs}`}</span>
           </p>
           {said !== undefined && <pre class="last-lines">{said}</pre>}
         </div>
       ))}
       {revision !== undefined && (
         <>
-          <h3>What revision {revision} changes</h3>
+          <h3>Changes in revision {revision}</h3>
           <RevisionChanges group={group} revision={revision} />
-          <h3>Its way with revision {revision}</h3>
+          <h3>Timeline of revision {revision}</h3>
           <Loaded of={course}>
             {({ way, unknown, isPartial }) => {
               if (way !== undefined) return <Steps way={way} told={told} />
-              if (isPartial) return <p class="quiet">Central is reading the journal …</p>
+              if (isPartial) return <p class="quiet">Reading the journal…</p>
               return (
-                <p class="quiet">{unknown ? `Not known: ${unknown}.` : 'The rollout has not reached it.'}</p>
+                <p class="quiet">
+                  {unknown
+                    ? `The timeline is not available: ${unknown}.`
+                    : 'The rollout has not reached this node.'}
+                </p>
               )
             }}
           </Loaded>
@@ -198,9 +203,7 @@ function Steps({ way: { steps }, told }: { readonly way: NodeWay; readonly told:
           </li>
         ))}
       </ol>
-      {isStoredUnknown && (
-        <p class="quiet">When it stored it is not known: no report of that was recorded.</p>
-      )}
+      {isStoredUnknown && <p class="quiet">Central did not record when the agent staged this revision.</p>}
     </>
   )
 }

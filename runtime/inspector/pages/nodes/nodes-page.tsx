@@ -5,7 +5,7 @@ import { useAll } from '../../app/list.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age } from '../../parts/time.tsx'
 import { namesText } from '../../parts/words.ts'
 import { isOnItsWay } from './on-its-way.ts'
 import { NodeMap } from './node-map.tsx'
@@ -20,7 +20,7 @@ export function NodesPage() {
         title="Nodes"
         aside={
           <a class="step-link" href="/begin/machine" data-now>
-            Add a machine
+            Add a node
           </a>
         }
       />
@@ -35,7 +35,7 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
   return (
     <LongTable
       caption="Nodes"
-      empty="No node has joined yet."
+      empty="No nodes have joined yet."
       keyOf={({ name }) => name}
       wordsOf={wordsOf}
       statesOf={statesOf}
@@ -46,10 +46,10 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
         { title: 'Node', cell: ({ name }) => <a href={`/nodes/${encodeURIComponent(name)}`}>{name}</a> },
         { title: 'Liveness', cell: ({ liveness }) => <Status is={liveness} /> },
         { title: 'Lifecycle', cell: ({ lifecycle }) => <Status is={lifecycle} /> },
-        { title: 'Trouble', cell: ({ processes }) => <span class="bad">{troubleOf(processes)}</span> },
+        { title: 'Problem', cell: ({ processes }) => <span class="bad">{troubleOf(processes)}</span> },
         { title: 'Groups', cell: ({ groups }) => namesText(groups.map(({ group }) => group)) },
         { title: 'Version', cell: versionText },
-        { title: 'Since', cell: ({ since }) => <Time at={since} /> },
+        { title: 'Since', cell: ({ since }) => <Age at={since} /> },
       ]}
     />
   )

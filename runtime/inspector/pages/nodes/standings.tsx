@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { StandingCounts } from '../../../control/course-views.ts'
 import { type Standing, STANDINGS } from '../../../control/standing.ts'
+import { displayWord } from '../../parts/display-words.ts'
 import '../../styles/rollout.css'
 
 type Form = 'diamond' | 'triangle' | 'frame' | 'half' | 'square' | 'circle' | 'dot'
@@ -22,20 +23,40 @@ const look = (words: string, form: Form, paint: string, means: string): Look => 
 })
 
 export const LOOKS: Readonly<Record<Standing, Look>> = {
-  refused: look('refused', 'diamond', 'ill', 'a program or the agent said no'),
-  gone: look('program gone', 'diamond', 'ill', 'a program that should run there does not'),
-  offline: look('offline', 'triangle', 'ill', 'central does not hear from it'),
-  stale: look('program stale', 'triangle', 'doubt', 'a program there hears of no change'),
-  suspect: look('suspect', 'triangle', 'doubt', 'central has not heard from it lately'),
-  offered: look('offered', 'frame', 'offered', 'its turn has come; it has not stored it yet'),
-  stored: look('stored', 'half', 'stored', 'on its disk, not served yet'),
-  'has it': look('has it', 'square', 'has', 'the agent serves it; no program has said that it applied it'),
-  applied: look('applied', 'circle', 'done', 'a program said that it applied it'),
-  alive: look('alive', 'frame', 'done', 'it is in no group'),
-  'not offered yet': look('not offered yet', 'dot', 'idle', 'it keeps what it has until its turn'),
-  draining: look('draining', 'frame', 'idle', 'it keeps what it has, and is not counted'),
-  absent: look('absent', 'triangle', 'idle', 'away for long, and not waited for'),
-  left: look('left', 'triangle', 'idle', 'its agent said farewell'),
+  refused: look(displayWord('refused'), 'diamond', 'ill', 'a process or the agent rejected the revision'),
+  gone: look(`process ${displayWord('gone')}`, 'diamond', 'ill', 'an expected process is not running'),
+  offline: look('offline', 'triangle', 'ill', 'the node is unreachable'),
+  stale: look('process stale', 'triangle', 'doubt', 'a process is not receiving changes'),
+  suspect: look('suspect', 'triangle', 'doubt', 'the node has not responded recently'),
+  offered: look(
+    displayWord('offered'),
+    'frame',
+    'offered',
+    'the rollout has reached the node, and the agent has not staged the revision yet',
+  ),
+  stored: look(displayWord('stored'), 'half', 'stored', 'the revision is on disk and not active yet'),
+  'has it': look(
+    displayWord('has it'),
+    'square',
+    'has',
+    'the agent serves the revision, and no process has acknowledged it',
+  ),
+  applied: look('applied', 'circle', 'done', 'the processes on the node acknowledged the revision'),
+  alive: look('alive', 'frame', 'done', 'the node is not in any group'),
+  'not offered yet': look(
+    displayWord('not offered yet'),
+    'dot',
+    'idle',
+    'the rollout has not reached the node yet',
+  ),
+  draining: look('draining', 'frame', 'idle', 'the node keeps its revision, and rollouts skip it'),
+  absent: look(
+    'absent',
+    'triangle',
+    'idle',
+    'the node left or has been offline too long, and rollouts skip it',
+  ),
+  left: look('left', 'triangle', 'idle', 'the agent shut down gracefully'),
 }
 
 /** The outline of each form in a cell of 10 by 10, from the cell's corner. */

@@ -13,7 +13,7 @@ export function Freeze() {
       unless={useHindranceAt('cluster/main')}
       isGrave
       command="konor freeze"
-      effect="No rollout reaches a further node until somebody thaws it. Going back stays possible."
+      effect="All rollouts pause until you thaw the cluster. Rollbacks still work."
       act={() => send('POST', '/freeze')}
     />
   )
@@ -26,7 +26,7 @@ export function Thaw() {
       object={object}
       unless={useHindranceAt('cluster/main')}
       command="konor thaw"
-      effect="Rollouts go on, and those that wait begin."
+      effect="Frozen rollouts continue, and queued rollouts start."
       act={() => send('POST', '/thaw')}
     />
   )

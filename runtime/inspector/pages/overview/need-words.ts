@@ -14,16 +14,16 @@ interface NeedWords {
 const WAITS = encodeURIComponent('waits for a person')
 
 export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
-  'critical-alert': { one: 'has a critical alert', many: 'critical alerts are raised' },
+  'critical-alert': { one: 'has a critical alert', many: 'critical alerts are active' },
   'group-degraded': { one: 'is degraded', many: 'groups are degraded', list: '/groups?state=degraded' },
   'rollout-refused': {
-    one: 'has nodes that refuse a change',
-    many: 'groups have nodes that refuse a change',
+    one: 'has nodes that rejected a change',
+    many: 'groups have nodes that rejected a change',
     list: '/groups?state=rolling',
   },
   'deployment-unknown': {
-    one: 'may be half made',
-    many: 'deployments may be half made',
+    one: 'is in an unknown state',
+    many: 'deployments are in an unknown state',
     list: '/deployments?state=unknown',
   },
   'deployment-failed': { one: 'failed', many: 'deployments failed', list: '/deployments?state=failed' },
@@ -34,34 +34,38 @@ export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
   },
   frozen: { one: 'is frozen', many: '' },
   'rollout-waits': {
-    one: 'waits for a person',
-    many: 'rollouts wait for a person',
+    one: 'is waiting to be promoted or resumed',
+    many: 'rollouts are waiting to be promoted or resumed',
     list: `/groups?state=${WAITS}`,
   },
   'deployment-waits': {
-    one: 'waits for a person',
-    many: 'deployments wait for a person',
+    one: 'is paused',
+    many: 'deployments are paused',
     list: '/deployments?state=paused',
   },
-  'upgrade-waits': { one: 'waits for its owner', many: 'upgrades wait for their owner', list: '/catalog' },
+  'upgrade-waits': {
+    one: 'is waiting for the offer’s owner',
+    many: 'offer upgrades are waiting for their owners',
+    list: '/catalog',
+  },
   'request-to-review': {
-    one: 'waits for your review',
-    many: 'requests wait for your review',
+    one: 'needs your review',
+    many: 'requests need your review',
     list: '/requests',
   },
   'request-to-publish': {
-    one: 'is approved, and you may publish it',
-    many: 'requests are approved, and you may publish them',
+    one: 'is approved and ready to publish',
+    many: 'requests are approved and ready to publish',
     list: '/requests?state=approved',
   },
   'went-back': {
-    one: 'did not take a change',
-    many: 'groups did not take a change',
+    one: 'rolled back a change',
+    many: 'groups rolled back a change',
     list: '/groups?state=held',
   },
   'group-drifted': {
-    one: 'has nodes on another revision',
-    many: 'groups have nodes on another revision',
+    one: 'has diverged nodes',
+    many: 'groups have diverged nodes',
     list: '/nodes?state=stale',
   },
   'deployment-drifted': {
@@ -69,16 +73,16 @@ export const NEED_WORDS: Readonly<Record<NeedKind, NeedWords>> = {
     many: 'deployments have drifted',
     list: '/deployments?state=drifted',
   },
-  'source-behind': { one: 'is behind', many: 'sources are behind', list: '/sources' },
-  alert: { one: 'has an alert', many: 'alerts are raised' },
+  'source-behind': { one: 'is out of sync', many: 'sources are out of sync', list: '/sources' },
+  alert: { one: 'has an alert', many: 'alerts are active' },
   'group-held': {
-    one: 'does not run what is declared',
-    many: 'groups do not run what is declared',
+    one: 'does not run its latest configuration',
+    many: 'groups do not run their latest configuration',
     list: '/groups?state=held',
   },
   'deployment-held': {
-    one: 'does not run what is declared',
-    many: 'deployments do not run what is declared',
+    one: 'does not match its manifest',
+    many: 'deployments do not match their manifests',
     list: '/deployments?find=held',
   },
 }

@@ -8,21 +8,21 @@ import {
 import { Reason, Shape } from '../../parts/status.tsx'
 import { Changed, Steer } from '../../parts/steer.tsx'
 import { Time } from '../../parts/time.tsx'
-import { pathHref } from '../../parts/words.ts'
 import { Thaw } from './freeze.tsx'
 import { NEED_WORDS, subjectOf } from './need-words.ts'
+import { Held } from '../groups/truths.tsx'
 
 /** Keys of a change that an item shows; the question before its button has more. */
 const KEYS_MAX = 3
 
 /** What needs the reader: each with its reason, its link and its button. */
 export function NeedList({ needs: { items, unseen } }: { readonly needs: NeedsView }) {
-  const title = items.length === 1 ? '1 thing needs you' : `${items.length} things need you`
+  const title = items.length === 1 ? '1 item needs attention' : `${items.length} items need attention`
   return (
-    <section class="needs" aria-label="What needs you">
+    <section class="needs" aria-label="Needs attention">
       <h2 aria-live="polite">
         {items.length === 0 && <Shape tone="good" />}
-        {items.length === 0 ? 'Nothing waits for you' : title}
+        {items.length === 0 ? 'Nothing needs attention' : title}
       </h2>
       {items.length > 0 && (
         <ul>
@@ -96,7 +96,15 @@ function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: Ne
           </div>
         ))}
         {others > 0 && (
-          <p>{list === undefined ? <code>konor get alerts</code> : <a href={list}>The list</a>} has all.</p>
+          <p>
+            {list === undefined ? (
+              <>
+                To list all of them, run <code>konor get alerts</code>.
+              </>
+            ) : (
+              <a href={list}>View all</a>
+            )}
+          </p>
         )}
       </details>
     </div>
@@ -129,12 +137,7 @@ function Why({ kind, of: { reason, waits, nodes = [], held = [] } }: CaseProps) 
           <Reason text={waits} />
         </p>
       )}
-      {held.slice(0, KEYS_MAX).map(({ path, pinned, head }) => (
-        <p key={path}>
-          <a href={pathHref(path)}>{path}</a> stays at version {pinned ?? 'none'}, while version {head} is
-          declared: it was taken back.
-        </p>
-      ))}
+      <Held held={held.slice(0, KEYS_MAX)} />
     </>
   )
 }
@@ -150,7 +153,7 @@ function Origin({ of: { revision, by, message, job, at } }: { readonly of: CaseV
     by !== undefined && `by ${by}`,
     message !== undefined && `“${message}”`,
     at !== undefined && <Time at={at} />,
-    job !== undefined && <a href={`/jobs/${job}`}>job</a>,
+    job !== undefined && <a href={`/jobs/${job}`}>View job</a>,
   ].filter(Boolean)
   return parts.length === 0 ? null : <p class="origin">{parts.map((part, at) => [at > 0 && ' · ', part])}</p>
 }

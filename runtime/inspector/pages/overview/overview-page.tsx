@@ -6,11 +6,11 @@ import { useResource } from '../../data/resource.ts'
 import { OnlyNow } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status, toneOf } from '../../parts/status.tsx'
-import { Time } from '../../parts/time.tsx'
-import { deploymentHref, namesText, plural } from '../../parts/words.ts'
+import { Age } from '../../parts/time.tsx'
+import { deploymentHref, plural } from '../../parts/words.ts'
 import { DeploymentStatus, sentenceOf } from '../deployments/deployment-status.tsx'
 import { RolloutCard } from '../groups/rollout-card.tsx'
-import { targetsOf } from '../jobs/jobs-pages.tsx'
+import { JobChange } from '../jobs/job-change.tsx'
 import { Freeze } from './freeze.tsx'
 import { NeedList } from './needs.tsx'
 
@@ -55,11 +55,11 @@ function hasNothing({ groups, nodes, deployments }: OverviewView): boolean {
 
 function Begin() {
   return (
-    <Panel title="No group and no machine yet" weight="main">
-      <p>Three steps lead to a first rollout: some values, a group that gets them, and a machine in it.</p>
+    <Panel title="No groups or nodes yet" weight="main">
+      <p>To run your first rollout, create a ConfigSet, create a group that uses it, and add a node.</p>
       <p>
         <a class="button main" href="/begin">
-          Begin here
+          Get started
         </a>
       </p>
     </Panel>
@@ -71,10 +71,10 @@ function Moving({ groups, deployments }: OverviewView) {
   const moreDeployments = deployments.counts.changing + deployments.counts.deleting - deployments.items.length
   if (groups.items.length + deployments.items.length === 0) return null
   return (
-    <Panel title="Under way">
+    <Panel title="In progress">
       <div class="cards">
         {groups.items.map(group => (
-          <RolloutCard key={group.name} group={group} isLinked />
+          <RolloutCard key={group.name} group={group} />
         ))}
         {deployments.items.map(one => (
           <article class="card" key={one.path}>
@@ -125,10 +125,10 @@ function Fleet({ counts, away }: OverviewView['nodes']) {
   const there = Object.entries(counts).filter(([, count]) => count > 0)
   const more = counts.offline + counts.suspect - away.length
   return (
-    <Panel title="Fleet" weight="minor" aside={<a href="/nodes">all nodes</a>}>
+    <Panel title="Fleet" weight="minor" aside={<a href="/nodes">All nodes</a>}>
       {there.length === 0 ? (
         <p>
-          No node has joined yet. <a href="/begin/machine">Add a machine</a>
+          No nodes have joined yet. <a href="/begin/machine">Add a node</a>
         </p>
       ) : (
         <>
@@ -150,7 +150,7 @@ function Fleet({ counts, away }: OverviewView['nodes']) {
         {away.map(({ name, liveness, since }) => (
           <li key={name}>
             <a href={`/nodes/${encodeURIComponent(name)}`}>{name}</a> <Status is={liveness} />{' '}
-            <Time at={since} />
+            <Age at={since} />
           </li>
         ))}
         {more > 0 && <li class="quiet">and {more.toLocaleString()} more</li>}
@@ -165,18 +165,17 @@ function LatestJobs() {
   const jobs = useList<JobView>('/jobs', {}, JOBS_MAX)
   if (jobs.data?.items.length === 0) return null
   return (
-    <Panel title="Latest jobs" weight="minor" aside={<a href="/jobs">all jobs</a>}>
+    <Panel title="Recent jobs" weight="minor" aside={<a href="/jobs">All jobs</a>}>
       <Loaded of={jobs}>
         {({ items }) => (
           <ul class="lines">
             {items.map(job => (
               <li key={job.id}>
                 <span>
-                  <a href={`/jobs/${job.id}`}>{`${job.kind} ${namesText(targetsOf(job), 2)}`.trim()}</a>{' '}
-                  <span class="quiet">by {job.by}</span> {job.message !== undefined && `“${job.message}”`}
+                  <JobChange job={job} /> <span class="quiet">by {job.by}</span>
                 </span>
                 <Status is={job.needsPerson ? 'waits for a person' : job.state} detail={job.reason} />
-                <Time at={job.createdAt} />
+                <Age at={job.createdAt} />
               </li>
             ))}
           </ul>

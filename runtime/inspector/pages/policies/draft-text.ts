@@ -52,7 +52,9 @@ export function readDraft(
   } catch (thrown) {
     const isSeveral = thrown instanceof yaml.YAMLError && thrown.code === 'MULTIPLE_DOCS'
     const [first = ''] = (thrown as Error).message.split(':\n')
-    return { mistakes: [isSeveral ? 'A draft is one policy: take out the other documents.' : first] }
+    return {
+      mistakes: [isSeveral ? 'A draft must contain exactly one policy. Remove the other documents.' : first],
+    }
   }
   const { kind, metadata, spec } = isFields(document) ? document : ({} as Fields)
   if (kind !== 'Policy' || !isFields(spec) || !isFields(metadata) || typeof metadata['name'] !== 'string')

@@ -31,8 +31,8 @@ const REST_MS = 300
 export function Draft(props: DraftProps) {
   const [yaml, setYaml] = useState<typeof Yaml | 'failed'>()
   useEffect(() => void import('yaml').then(setYaml, () => setYaml('failed')), [])
-  if (yaml === 'failed') return <p role="alert">The editor could not be loaded. Load the page again.</p>
-  return yaml === undefined ? <p class="quiet">asking central …</p> : <Editor {...props} yaml={yaml} />
+  if (yaml === 'failed') return <p role="alert">The editor could not be loaded. Reload the page.</p>
+  return yaml === undefined ? <p class="quiet">Loading…</p> : <Editor {...props} yaml={yaml} />
 }
 
 function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Yaml }) {
@@ -59,7 +59,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
       <Panel title="Draft" aside={reset}>
         <div class="draft">
           <textarea
-            aria-label="The policy as YAML"
+            aria-label="Policy YAML"
             rows={Math.min(18, text.split('\n').length + 1)}
             spellcheck={false}
             value={text}
@@ -68,7 +68,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
           <div aria-live="polite">
             {mistakes.length > 0 && (
               <div class="note">
-                The drawing is of an earlier text.
+                The draft has errors. The diagram shows the last valid version.
                 <ul>
                   {mistakes.map(mistake => (
                     <li key={mistake}>{mistake}</li>
@@ -81,7 +81,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
       </Panel>
       <Promises manifest={text} told={told} onTell={setTold} />
       <Trial key={text} manifest={text} name={drawn.name} groups={groups} />
-      <Panel title="Take it with you">
+      <Panel title="Export">
         <p>
           <a
             href={`data:application/yaml;charset=utf-8,${encodeURIComponent(text.toWellFormed())}`}
@@ -89,12 +89,12 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
           >
             Download {file}
           </a>
-          . Nothing changes in the cluster until it is applied:
+          . The cluster does not change until you apply the file:
         </p>
         <Copyable text={`konor apply -f ${file}`} />
         {!policy.builtIn && (
           <p class="quiet">
-            The draft began without the labels and scenarios of the file that declared {policy.name}.
+            The draft omits the labels and scenarios from the original manifest of {policy.name}.
           </p>
         )}
       </Panel>
@@ -118,5 +118,5 @@ function useDrawable(read: Drafted | { readonly mistakes: readonly string[] }, p
   if (chart !== undefined)
     last.current = { name: read.name, chart, options: { ...base.data?.with, ...read.options } }
   const isUnknown = base.problem?.status === 404 || base.data?.builtIn === false
-  return { drawn: last.current, mistakes: isUnknown ? [`uses: no built-in policy is called ${uses}`] : [] }
+  return { drawn: last.current, mistakes: isUnknown ? [`uses: built-in policy ${uses} not found`] : [] }
 }

@@ -33,7 +33,7 @@ export function PoliciesPage() {
         {({ items, next }) => (
           <LongTable
             caption="Policies"
-            empty="None."
+            empty="No policies."
             keyOf={({ name }) => name}
             wordsOf={({ name, uses }) => `${name} ${uses}`}
             isAll={next === null}
@@ -43,8 +43,8 @@ export function PoliciesPage() {
                 title: 'Policy',
                 cell: ({ name }) => <a href={`/policies/${encodeURIComponent(name)}`}>{name}</a>,
               },
-              { title: 'Decides by', cell: ({ uses }) => uses },
-              { title: 'Declared', cell: ({ builtIn }) => (builtIn ? 'built in' : 'in this cluster') },
+              { title: 'Based on', cell: ({ uses }) => uses },
+              { title: 'Origin', cell: ({ builtIn }) => (builtIn ? 'built-in' : 'this cluster') },
             ]}
           />
         )}
@@ -67,7 +67,7 @@ export function PolicyPage({ name }: { readonly name: string }) {
   )
   return (
     <>
-      <Heading title={name} kind={isDraft ? 'draft of a policy' : 'policy'} aside={other} />
+      <Heading title={name} kind={isDraft ? 'policy draft' : 'policy'} aside={other} />
       <Loaded of={policy}>
         {found =>
           isDraft ? (
@@ -106,9 +106,9 @@ function Declared({ policy, groups }: DeclaredProps) {
   if (hasBase && base.data === undefined) return <Loaded of={base}>{() => null}</Loaded>
   return (
     <>
-      {policy.bounded !== undefined && <p class="note">This policy is not proved: {policy.bounded}.</p>}
+      {policy.bounded !== undefined && <p class="note">The policy check is incomplete: {policy.bounded}.</p>}
       {policy.unverified !== undefined && (
-        <p class="note">This policy is used without proof: {policy.unverified}</p>
+        <p class="note">This policy is marked as unverified: {policy.unverified}</p>
       )}
       <Statechart
         chart={(policy.machine ?? {}) as unknown as StateConfig}
@@ -124,7 +124,7 @@ function Declared({ policy, groups }: DeclaredProps) {
                 <dt key={name}>{name}</dt>,
                 <dd key={`${name} is`}>
                   <code>{valueText(value)}</code>
-                  {!Object.hasOwn(policy.with, name) && <span class="quiet"> by default</span>}
+                  {!Object.hasOwn(policy.with, name) && <span class="quiet"> (default)</span>}
                 </dd>,
               ])}
             </dl>
@@ -143,14 +143,15 @@ function Users({ name, groups }: { readonly name: string; readonly groups: reado
   ]
   return (
     <Panel title="Used by">
-      {users.length === 0 && <p class="quiet">No group that you can see names it.</p>}
+      {users.length === 0 && <p class="quiet">No group that you can see uses this policy.</p>}
       <ul class="findings">
         {users.slice(0, GROUPS_SHOWN_MAX).map(group => (
           <li key={group.name}>
             <a href={`/groups/${encodeURIComponent(group.name)}`}>{group.name}</a>{' '}
             {isUnder(name, group) && (
               <>
-                rolls out revision {group.rollout?.revision}, now in <strong>{group.rollout?.phase}</strong>
+                is rolling out revision {group.rollout?.revision} (state{' '}
+                <strong>{group.rollout?.phase}</strong>)
                 <p class="quiet">
                   <Reason text={group.rollout?.waitsFor} />
                   <ContinueRollout group={group} />

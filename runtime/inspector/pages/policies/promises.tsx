@@ -67,14 +67,16 @@ export function Promises({ manifest, told, onTell }: PromisesProps) {
   }, [found])
   const button = (
     <button type="button" onClick={check} aria-disabled={isUnderWay}>
-      {isUnderWay ? 'checking …' : 'Check'}
+      {isUnderWay ? 'Checking…' : 'Check'}
     </button>
   )
   return (
-    <Panel title="Promises" aside={button}>
+    <Panel title="Guarantees" aside={button}>
       {problem !== undefined && <ProblemNotice problem={problem} />}
       {found === undefined ? (
-        <p class="quiet">A check plays every order in which a few nodes, deadlines and people can act.</p>
+        <p class="quiet">
+          The policy check explores every ordering of node events, timeouts and user actions in a small group.
+        </p>
       ) : (
         <p role="status">{summaryOf(found)}</p>
       )}
@@ -87,7 +89,7 @@ export function Promises({ manifest, told, onTell }: PromisesProps) {
             ) : (
               finding.story && (
                 <button type="button" onClick={() => onTell({ finding, at: 0 })}>
-                  Show it step by step
+                  Show the steps
                 </button>
               )
             )}
@@ -128,11 +130,11 @@ function summaryOf({ verdict, promises, policies: [policy] }: PoliciesVerdict): 
   const broken = promises.filter(promise => promise.verdict === 'refuted').length
   const failed = policy?.scenarios?.filter(({ passed }) => !passed).length ?? 0
   const proof = {
-    proved: `It keeps all of them, in all ${plural(policy?.moments ?? 0, 'moment')} that it can come to.`,
-    refuted: `It breaks ${plural(broken, 'promise')}. The shortest way there is played on the drawing.`,
-    bounded: `It is not proved: ${policy?.bounded}.`,
+    proved: `The policy meets every guarantee in all ${plural(policy?.moments ?? 0, 'reachable state')}.`,
+    refuted: `The policy violates ${plural(broken, 'guarantee')}. The diagram plays the shortest counterexample.`,
+    bounded: `The policy check is incomplete: ${policy?.bounded}.`,
   }[verdict]
-  return failed === 0 ? proof : `${proof} ${plural(failed, 'scenario')} did not come true.`
+  return failed === 0 ? proof : `${proof} ${plural(failed, 'scenario')} failed.`
 }
 
 const TONES = {
@@ -152,8 +154,8 @@ function Story({ told: { finding, at }, onTell }: { readonly told: Told } & Pick
   return (
     <>
       <Stepper noun="step" count={story.length} at={at} onStep={onStep} />
-      <StepList label="what happens" lines={story} at={at} onStep={onStep} />
-      <ul class="scene-nodes" aria-label="nodes at this step">
+      <StepList label="Steps" lines={story} at={at} onStep={onStep} />
+      <ul class="scene-nodes" aria-label="Nodes at this step">
         {scene.nodes.map(({ node, is }) => (
           <li key={node}>
             {node} <Status is={is} tone={TONES[is]} />

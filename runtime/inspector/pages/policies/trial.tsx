@@ -44,9 +44,10 @@ export function Trial({ manifest, name, groups }: TrialProps) {
     setId(undefined)
   }
   return (
-    <Panel title="Try it">
+    <Panel title="Rehearsal">
       <p class="quiet">
-        A made-up change goes through a simulated copy of a group, with faults. No real node moves.
+        Roll out a test change to a simulated copy of a group, with random faults. Real nodes are not
+        affected.
       </p>
       <p class="fields">
         <label>
@@ -97,10 +98,10 @@ function Outcome({
             ),
         )}
       </ul>
-      {report?.commitMs && <p>Half of the commits came within {span(report.commitMs.p50)}.</p>}
+      {report?.commitMs && <p>Median time to commit: {span(report.commitMs.p50)}.</p>}
       {report?.worst?.reason && (
         <p>
-          The worst run: {report.worst.reason}
+          Worst run: {report.worst.reason}
           {report.worst.because && ` (${report.worst.because})`}
         </p>
       )}

@@ -12,7 +12,7 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age, Time } from '../../parts/time.tsx'
 import { Rehearsal } from '../config/rehearsal.tsx'
 import type { SetPage } from '../config/set-page.ts'
 import { useReach } from '../groups/reach.ts'
@@ -28,8 +28,8 @@ export function RequestsPage() {
             <ToReview />
             <Panel title="All requests">
               <RequestTable
-                caption="Requests, the newest first"
-                empty="None yet. A path whose namespace asks for approvals is changed by one."
+                caption="Requests, newest first"
+                empty="No change requests yet. A Namespace that requires approvals accepts changes only through a request."
                 requests={items}
                 statesOf={({ state }) => [state]}
                 isAll={next === null}
@@ -48,9 +48,9 @@ function ToReview() {
   const mine = (waiting.data?.items ?? []).filter(({ unless }) => unless?.approve === undefined)
   if (mine.length === 0) return null
   return (
-    <Panel title="To review" aside={<a href="/requests">all requests</a>}>
+    <Panel title="To review" aside={<a href="/requests">All requests</a>}>
       <RequestTable
-        caption="Requests that wait for you"
+        caption="Requests that need your review"
         empty=""
         requests={mine}
         isAll={waiting.data?.next === null}
@@ -83,7 +83,7 @@ function RequestTable({ requests, ...table }: RequestTableProps) {
         { title: 'State', cell: ({ state }) => <Status is={state} /> },
         { title: 'Approvals', cell: ({ approvals, needed }) => `${approvals.length} of ${needed}` },
         { title: 'By', cell: ({ author }) => author },
-        { title: 'When', cell: ({ changedAt }) => <Time at={changedAt} /> },
+        { title: 'Updated', cell: ({ changedAt }) => <Age at={changedAt} /> },
       ]}
     />
   )
@@ -104,7 +104,7 @@ export function RequestPage({ id }: { readonly id: string }) {
           </Heading>
           <p>
             By {found.authors.join(', ')}, <Time at={found.createdAt} />.{' '}
-            {found.job !== undefined && <a href={`/jobs/${found.job}`}>The job that published it</a>}
+            {found.job !== undefined && <a href={`/jobs/${found.job}`}>View job</a>}
           </p>
           {found.reason !== undefined && <p class="note warn">{found.reason}</p>}
           {found.problems.map(({ pointer = '', message }) => (
@@ -133,7 +133,7 @@ function Effect({ request }: { readonly request: RequestView }) {
   const version = only?.from === undefined ? '' : `&version=${only.from}`
   const set = useResource<SetPage>(only && `/config${only.path}/?limit=1000${version}`)
   return (
-    <Panel title="What it changes">
+    <Panel title="Changes">
       <Loaded of={diff}>
         {({ sets, documents = [], hidden = [] }) => (
           <>
@@ -151,8 +151,8 @@ function Effect({ request }: { readonly request: RequestView }) {
             ))}
             {hidden.length > 0 && (
               <p class="quiet">
-                What changes for the processes of {hidden.join(', ')} is not shown: other paths there are kept
-                from you.
+                The effective changes for {hidden.join(', ')} are hidden, because you cannot read all of their
+                ConfigSets.
               </p>
             )}
           </>
@@ -160,7 +160,7 @@ function Effect({ request }: { readonly request: RequestView }) {
       </Loaded>
       {request.documents !== undefined && (
         <details open>
-          <summary>Its manifests</summary>
+          <summary>Manifests</summary>
           <Manifests text={request.documents} />
         </details>
       )}
@@ -175,7 +175,7 @@ function Manifests({ text }: { readonly text: string }) {
   const whole = <pre>{text}</pre>
   if (covered === text) return whole
   return (
-    <Covered name="secrets in its manifests" cover={<pre>{covered}</pre>}>
+    <Covered name="secrets in the manifests" cover={<pre>{covered}</pre>}>
       {whole}
     </Covered>
   )
@@ -215,15 +215,15 @@ function Steps({ request }: { readonly request: RequestView }) {
   const quoted = reason === '' ? '' : ` --reason '${reason.replaceAll("'", `'\\''`)}'`
   const common = { object: 'this request' }
   return (
-    <Panel title="What now">
+    <Panel title="Actions">
       <label>
-        Why{' '}
+        Reason{' '}
         <input
           value={reason}
           maxLength={1_000}
           size={40}
           onInput={event => setReason(event.currentTarget.value)}
-          placeholder="for the others, and the audit"
+          placeholder="shown to reviewers and in the audit log"
         />
       </label>
       <div class="actions">
@@ -232,9 +232,10 @@ function Steps({ request }: { readonly request: RequestView }) {
             {...common}
             verb="submit"
             unless={
-              unless.submit ?? (plan.digest === null && state === 'draft' ? 'it has problems' : undefined)
+              unless.submit ??
+              (plan.digest === null && state === 'draft' ? 'the request has errors' : undefined)
             }
-            effect="Those who publish there are asked to look at it."
+            effect="The request goes to the Namespace’s publishers for review."
             command={`konor request submit ${id}`}
             act={step('submit', said)}
           />
@@ -242,15 +243,15 @@ function Steps({ request }: { readonly request: RequestView }) {
         <Action
           {...common}
           verb="approve"
-          unless={unless.approve ?? (isReviewed ? undefined : `it is ${state}`)}
-          effect={`You agree to this plan. ${reach}`}
+          unless={unless.approve ?? (isReviewed ? undefined : `the request’s state is ${state}`)}
+          effect={`You approve this exact plan. ${reach}`}
           command={`konor request approve ${id}${quoted}`}
           act={step('approve', { ...said, digest: plan.digest })}
         />
         <Action
           {...common}
           verb="publish"
-          unless={unless.publish ?? (state === 'approved' ? undefined : `it is ${state}`)}
+          unless={unless.publish ?? (state === 'approved' ? undefined : `the request’s state is ${state}`)}
           effect={reach}
           command={`konor request publish ${id}`}
           act={step('publish', {})}
@@ -276,8 +277,8 @@ function Endings({ id, state, unless, quoted, end }: EndingsProps) {
       <Action
         object="this request"
         verb="reject"
-        unless={unless.reject ?? (isReviewed ? undefined : `it is ${state}`)}
-        effect="It goes back to its author; approvals are dropped."
+        unless={unless.reject ?? (isReviewed ? undefined : `the request’s state is ${state}`)}
+        effect="The request returns to its author and loses its approvals."
         command={`konor request reject ${id}${quoted}`}
         act={() => end('reject')}
       />
@@ -286,7 +287,7 @@ function Endings({ id, state, unless, quoted, end }: EndingsProps) {
         verb="withdraw"
         isGrave
         unless={unless.withdraw}
-        effect="It ends, and nothing of it is done."
+        effect="The request closes, and none of its changes are applied."
         command={`konor request withdraw ${id}${quoted}`}
         act={() => end('withdraw')}
       />

@@ -32,7 +32,7 @@ export function SignInPage() {
       {provider !== undefined && (
         <p>
           <button type="button" class="main" onClick={leave}>
-            Sign in at {provider.name}
+            Sign in with {provider.name}
           </button>
         </p>
       )}
@@ -47,7 +47,7 @@ export function SignInPage() {
         </button>
       </form>
       <p class="quiet">
-        Or run <code>konor ui</code> where you have a key: it prints a link that signs you in.
+        Or run <code>konor ui</code> on a machine that has an API key. It prints a sign-in link.
       </p>
     </main>
   )

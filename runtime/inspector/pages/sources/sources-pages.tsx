@@ -7,7 +7,7 @@ import { Action, OnlyNow } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { type Column, LongTable, Table } from '../../parts/table.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, commitText, namesText, offerHref, plural } from '../../parts/words.ts'
 
 /** A look that finds nothing new is in no journal, and makes no event. */
@@ -34,7 +34,7 @@ function Commit({ is }: { readonly is: string | undefined }) {
 
 function troubleOf({ failure, problems, kept }: SourceStatus): string {
   const files = new Set(problems.map(({ file }) => file)).size
-  const parts = [files > 0 && plural(files, 'bad file'), kept.length > 0 && `${kept.length} gone and kept`]
+  const parts = [files > 0 && plural(files, 'invalid file'), kept.length > 0 && `${kept.length} not pruned`]
   return failure ?? parts.filter(Boolean).join(', ')
 }
 
@@ -42,16 +42,16 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'Source', cell: ({ name }) => <a href={sourceHref(name)}>{name}</a> },
   { title: 'State', cell: ({ status }) => <State of={status} /> },
   { title: 'Commit', cell: ({ status }) => <Commit is={status.commit} /> },
-  { title: 'Last look', cell: ({ status }) => <Time at={status.lookedAt} /> },
+  { title: 'Last poll', cell: ({ status }) => <Age at={status.lookedAt} /> },
   { title: 'Documents', cell: ({ status }) => status.documents.length, isNumber: true },
-  { title: 'Why', cell: ({ status }) => <span class="reason">{troubleOf(status)}</span> },
+  { title: 'Problem', cell: ({ status }) => <span class="reason">{troubleOf(status)}</span> },
 ]
 
 export function SourcesPage() {
   return (
     <>
       <Heading title="Sources" />
-      <OnlyNow what="Sources are seen">
+      <OnlyNow what="Sources">
         <SourcesList />
       </OnlyNow>
     </>
@@ -65,7 +65,7 @@ function SourcesList() {
       {({ items, next }) => (
         <LongTable
           caption="Sources"
-          empty="None yet. A Source is a Git repository or a folder that offers, rules, schemas, teams and policies are read from: declare one with konor apply -f FILE."
+          empty="No sources yet. A Source syncs offers, rules, schemas, teams and policies from a Git repository or folder. Create one with konor apply -f FILE."
           keyOf={({ name }) => name}
           wordsOf={({ name, status }) => `${name} ${status.state}`}
           isAll={next === null}
@@ -81,7 +81,7 @@ export function SourcePage({ name }: { readonly name: string }) {
   return (
     <>
       <Heading title={name} kind="source" />
-      <OnlyNow what="Sources are seen">
+      <OnlyNow what="Sources">
         <SourceDetails name={name} />
       </OnlyNow>
     </>
@@ -107,14 +107,14 @@ function SourceDetails({ name }: { readonly name: string }) {
             {path !== undefined && `, folder ${path}`}
           </p>
           {status.state === 'target' && (
-            <p>Runners commit the manifests of deployments to it. Central does not read it.</p>
+            <p>Runners commit deployment manifests to this repository. Central does not sync from it.</p>
           )}
           <p hidden={status.state === 'target'}>
-            Commit: <Commit is={status.commit} />. Last look: <Time at={status.lookedAt} />. Last found
-            something new: <Time at={status.changedAt} />.
+            Commit: <Commit is={status.commit} />. Last poll: <Time at={status.lookedAt} />. Last change:{' '}
+            <Time at={status.changedAt} />.
           </p>
           {status.failure !== undefined && (
-            <p class="note bad reason">The last look failed, and all stays as it was: {status.failure}</p>
+            <p class="note bad reason">The last poll failed, so no resources changed: {status.failure}</p>
           )}
           {status.state !== 'target' && (
             <div class="actions">
@@ -123,7 +123,10 @@ function SourceDetails({ name }: { readonly name: string }) {
                 object={name}
                 command={`konor source sync ${name}`}
                 effect={
-                  <p>Central looks now, and declares what it finds. What a bad file declared before stays.</p>
+                  <p>
+                    Central reads the source now and applies its manifests. Resources from an invalid file
+                    stay unchanged.
+                  </p>
                 }
                 act={sync}
               />
@@ -146,7 +149,7 @@ function Findings({ of: { problems, kept, documents } }: { readonly of: SourceSt
   return (
     <>
       {problems.length > 0 && (
-        <Panel title="Bad files">
+        <Panel title="Invalid files">
           <ul class="plain">
             {problems.map(({ file, line, message }, at) => (
               <li key={at} class="note bad reason">
@@ -160,15 +163,15 @@ function Findings({ of: { problems, kept, documents } }: { readonly of: SourceSt
         </Panel>
       )}
       {kept.length > 0 && (
-        <Panel title="Gone from the source, and kept">
+        <Panel title="Removed from the source, but not pruned">
           <Table
-            caption="Gone from the source, and kept"
+            caption="Removed from the source, but not pruned"
             empty=""
             rows={kept}
             keyOf={({ address }) => address}
             columns={[
               { title: 'Document', cell: ({ address }) => <DocumentLink address={address} /> },
-              { title: 'Why', cell: ({ reason }) => reason },
+              { title: 'Reason', cell: ({ reason }) => reason },
             ]}
           />
         </Panel>
@@ -176,7 +179,7 @@ function Findings({ of: { problems, kept, documents } }: { readonly of: SourceSt
       <Panel title="Documents">
         <LongTable
           caption="Documents"
-          empty="None has been read from it."
+          empty="No documents have been synced from this source."
           rows={documents}
           keyOf={({ address }) => address}
           wordsOf={({ address, file }) => `${address} ${file}`}

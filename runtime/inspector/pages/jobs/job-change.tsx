@@ -1,0 +1,21 @@
+import type { JobView } from '../../../control/views.ts'
+import { namesText } from '../../parts/words.ts'
+
+/** The groups and deployments of a job. */
+export function targetsOf({ groups, deployments = [] }: JobView): readonly string[] {
+  return [...groups.map(({ group }) => group), ...deployments.map(({ path }) => path)]
+}
+
+/** A job has no summary when the caller may see none of the resources that it changed. */
+export function changeText(job: JobView): string {
+  return job.summary ?? `${job.kind} ${namesText(targetsOf(job), 2)}`.trim()
+}
+
+/** What a job changed, as a link to the job, followed by its message. */
+export function JobChange({ job }: { readonly job: JobView }) {
+  return (
+    <span class="reason">
+      <a href={`/jobs/${job.id}`}>{changeText(job)}</a> {job.message !== undefined && <q>{job.message}</q>}
+    </span>
+  )
+}

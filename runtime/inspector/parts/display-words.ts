@@ -1,0 +1,22 @@
+/** The glossary's terms for API values that keep an older name. URLs and requests still use the API value. */
+const DISPLAY_WORDS: ReadonlyMap<string, string> = new Map([
+  ['at-gate', 'awaiting-approval'],
+  ['going-back', 'rolling-back'],
+  ['gone', 'not running'],
+  ['has it', 'delivered'],
+  ['left-out', 'skipped'],
+  ['looking', 'recovery'],
+  ['not offered yet', 'pending'],
+  ['offered', 'staging'],
+  ['refused', 'rejected'],
+  ['returning', 'rolling-back'],
+  ['stored', 'staged'],
+  ['undone', 'rolled-back'],
+  ['unlooked', 'drift-check-failing'],
+  ['waits for a person', 'needs action'],
+  ['went-back', 'rolled-back'],
+])
+
+export function displayWord(value: string): string {
+  return DISPLAY_WORDS.get(value) ?? value
+}
