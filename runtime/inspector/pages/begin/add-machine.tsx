@@ -86,7 +86,7 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
           <Field label="Name" hint="Defaults to the hostname." {...field('name')} />
           <Field
             label="Labels"
-            hint={isByLabels ? 'For example, role=web.' : 'Optional. For example, zone=eu-1.'}
+            hint={isByLabels ? 'Example: role=web' : 'Optional. Example: zone=eu-1'}
             {...field('labels')}
           />
         </div>

@@ -52,12 +52,7 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
       effect={`This creates the group ${name} with policy ${policy}. The group starts without nodes.`}
       done={() => keep(undefined)}
     >
-      <Field
-        label="Name"
-        hint="For example, shop-prod."
-        value={draft.name}
-        set={text => change({ name: text })}
-      />
+      <Field label="Name" hint="Example: shop-prod" value={draft.name} set={text => change({ name: text })} />
       <Field
         label="ConfigSets"
         hint="If several ConfigSets have the same key, the last one wins."

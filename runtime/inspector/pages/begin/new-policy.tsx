@@ -64,12 +64,7 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
       effect={`This creates the policy ${name}. It has no effect until a group uses it.`}
       done={() => keep(undefined)}
     >
-      <Field
-        label="Name"
-        hint="For example, careful."
-        value={draft.name}
-        set={text => change({ name: text })}
-      />
+      <Field label="Name" hint="Example: careful" value={draft.name} set={text => change({ name: text })} />
       <fieldset>
         <legend>Based on</legend>
         {builtIn.map(one => (

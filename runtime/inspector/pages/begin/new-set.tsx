@@ -52,12 +52,7 @@ export function NewSet() {
       effect={`This creates ${path} with ${plural(entries.length, 'key')}.`}
       done={() => keep(undefined)}
     >
-      <Field
-        label="Path"
-        hint="For example, /shop/web."
-        value={draft.path}
-        set={text => change({ path: text })}
-      />
+      <Field label="Path" hint="Example: /shop/web" value={draft.path} set={text => change({ path: text })} />
       <fieldset>
         <legend>Values</legend>
         {draft.rows.map((row, at) => (

@@ -74,15 +74,7 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
           object={`${uses} at ${path}`}
           unless={incomplete ?? (isOther ? taken : undefined)}
           command={command}
-          effect={
-            <p>
-              The runner creates a new plan and applies it. A plan that destroys or replaces resources waits
-              for approval.{' '}
-              {groups.length === 0
-                ? 'No group receives the outputs.'
-                : `The outputs roll out to ${namesText(groups)}.`}
-            </p>
-          }
+          effect={<DeployEffect groups={groups} />}
           act={place}
         />
       </div>
@@ -98,6 +90,18 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
       )}
       {isReadable && <AsYaml order={order} />}
     </section>
+  )
+}
+
+function DeployEffect({ groups }: { readonly groups: readonly string[] }) {
+  return (
+    <p>
+      The runner creates a new plan and applies it. A plan that destroys or replaces resources waits for
+      approval.{' '}
+      {groups.length === 0
+        ? 'No group receives the outputs.'
+        : `The outputs roll out to ${namesText(groups)}.`}
+    </p>
   )
 }
 

@@ -59,10 +59,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
       {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
       <p>{reach.text}</p>
       {approvals > 0 && (
-        <p>
-          Changes to this path need {plural(approvals, 'approval')}. Select Request to submit a change
-          request.
-        </p>
+        <p>This path needs {plural(approvals, 'approval')}. Select Request to start a review.</p>
       )}
       <Why message={message} setMessage={setMessage} />
       <div class="actions">
