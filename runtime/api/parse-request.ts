@@ -10,6 +10,7 @@ import { SYNTAX_DEPTH_MAX } from '../manifest/manifest-bounds.ts'
 import { MANIFEST_BODY_BYTES_MAX, SOURCES_MEDIA_TYPE } from '../control/rest-terms.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import { YAML_TYPE } from './representations.ts'
+import { aliasAdder } from './add-aliases.ts'
 
 const CONFIG = '/api/v1/config/'
 const HISTORY = '/api/v1/history/'
@@ -182,8 +183,13 @@ export function validateRequests(app: FastifyInstance, components: Readonly<Reco
   app.setValidatorCompiler(({ schema, httpPart }) =>
     compileWhenAsked(httpPart === 'body' ? ofBody : ofUrl, schema as object),
   )
-  // The schemas document the answers; they never shape them, so that nothing is dropped on the way out.
-  app.setSerializerCompiler(() => data => JSON.stringify(data))
+  // Response schemas never filter a response, so that no field is dropped on the way out.
+  const addAliases = aliasAdder(components)
+  app.setSerializerCompiler(
+    ({ schema }) =>
+      data =>
+        JSON.stringify(addAliases(schema as Schema, data)),
+  )
 }
 
 /** Compiling what every route takes is most of what a start costs, and few routes are ever asked. */

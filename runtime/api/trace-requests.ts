@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { traceIdOf } from '../../actors/vocabulary/trace-id.ts'
 import { rootState } from '../control/rest-terms.ts'
-import type { Tracer } from '../tracing/tracer.ts'
+import { reportedBy, type Tracer } from '../tracing/tracer.ts'
 import type { ApiContext } from './api-context.ts'
 
 /** Gives each write of a caller who was let in a span. Reads have none: a command that waits sends hundreds. */
@@ -34,7 +34,7 @@ export function traceRequests(app: FastifyInstance, { clock, metrics }: ApiConte
           'http.response.status_code': status,
           'konor.by': request.principal?.principal,
           'konor.clock': 'central',
-          'konor.said_by': 'central',
+          ...reportedBy('central'),
         },
         error: status !== undefined && status >= 500 ? String(status) : undefined,
       })

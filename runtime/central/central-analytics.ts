@@ -45,7 +45,10 @@ export async function centralAnalytics(
     webhooks,
     store,
     onAttempt: outcome => metrics.count('konor_alert_deliveries_total', { outcome }),
-    onLost: () => metrics.count('konor_analytics_stretches_lost_total', {}),
+    onLost() {
+      metrics.count('konor_analytics_buckets_lost_total', {})
+      metrics.count('konor_analytics_stretches_lost_total', {})
+    },
     onStarted(fleet, analytics) {
       let seen: FleetCounts = { heard: 0, refused: {}, overflown: 0 }
       const stop = metrics.onScrape(() => {

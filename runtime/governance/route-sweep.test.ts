@@ -283,6 +283,7 @@ test('a new group with the name of a deleted group gives no access to the histor
     `${group}?`,
     `${group}?at=${past}`,
     `${group}/revisions/3/course?`,
+    `${group}/revisions/3/timeline?`,
   ])
     t.deepEqual(
       leaksIn((await call(cluster, keys.shop, 'GET', `/api/v1/${url}`)).text, '', [PRIVATE]),

@@ -28,6 +28,8 @@ export interface PlainKind<Spec> {
   readonly status?: { readonly schema: Schema; of(reads: StateReads, name: string): object }
   /** Columns between its name and its version. */
   readonly columns: readonly Column<Spec>[]
+  /** Converts a spec that passed its schema to the form that is checked and stored. */
+  normalize?(spec: Spec): Spec
   /** What is wrong with a spec that its schema cannot say; pointers begin at the document. */
   check?(spec: Spec, checks: Checks, name: string): readonly Problem[]
   /** Where it names other things. Each has to be declared, cannot be deleted before it, and is authorized. */
@@ -86,7 +88,10 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     plural,
     namedBy,
     spec,
-    read: written => ({ kind: 'Plain', of: singular, ...written, references }),
+    read(written) {
+      const normalized = shape.normalize?.(written.spec as Spec) as PlainDocument['spec'] | undefined
+      return { kind: 'Plain', of: singular, ...written, spec: normalized ?? written.spec, references }
+    },
     check(document: PlainDocument, checks) {
       const problems = checkSpec(document.spec, checks, shape.blobMember)
       return problems.length > 0
@@ -127,7 +132,9 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     ],
     parts: [
       dataOf('Spec', (view: DocumentView) =>
-        Object.fromEntries(Object.entries(view).filter(([name]) => name in properties)),
+        Object.fromEntries(
+          Object.entries(view).filter(([name]) => name in properties && !properties[name]?.['deprecated']),
+        ),
       ),
     ],
   })

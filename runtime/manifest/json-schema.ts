@@ -22,6 +22,29 @@ export function closed(
   return { ...object(required, optional), additionalProperties: false }
 }
 
+/** A symbol, so that validators and the OpenAPI document never see it. */
+const RENAMED_TO = Symbol('renamed to')
+
+/** The new name of a field whose schema came from `renamed`. */
+export function aliasOf(schema: Schema): string | undefined {
+  return (schema as { readonly [RENAMED_TO]?: string })[RENAMED_TO]
+}
+
+/** The members for a field that was renamed. The API returns the value under both names. */
+export function renamed<Old extends string, New extends string>(
+  oldName: Old,
+  newName: New,
+  schema: Schema,
+): Readonly<Record<Old | New, Schema>> {
+  const deprecated = {
+    ...schema,
+    description: `Use \`${newName}\`.`,
+    deprecated: true,
+    [RENAMED_TO]: newName,
+  }
+  return { [newName]: schema, [oldName]: deprecated } as Record<Old | New, Schema>
+}
+
 export function array(items: Schema): Schema {
   return { type: 'array', items }
 }

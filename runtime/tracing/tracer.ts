@@ -65,3 +65,8 @@ export class Tracer {
     return [...(this.#open.get(traceId) ?? [])]
   }
 }
+
+/** The attribute that names who observed a span's result, under its current and its old name. */
+export function reportedBy(observer: 'central' | 'agent' | 'process'): Readonly<Record<string, string>> {
+  return { 'konor.reported_by': observer, 'konor.said_by': observer }
+}

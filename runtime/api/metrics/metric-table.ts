@@ -3,6 +3,15 @@ interface MetricSpec {
   readonly labels: readonly string[]
 }
 
+/** A metric under its old name. It is still exported, and the reference leaves it out. */
+function renamedTo(name: string): {
+  readonly help: string
+  readonly labels: []
+  readonly isDeprecated: true
+} {
+  return { help: `Deprecated. Use ${name}.`, labels: [], isDeprecated: true }
+}
+
 function table<const T extends Record<`konor_${string}`, MetricSpec>>(metrics: T): T {
   return metrics
 }
@@ -21,6 +30,10 @@ export const COUNTERS = table({
     help: 'Deliveries of alerts that were given up, by kind of alert.',
     labels: ['kind'],
   },
+  konor_analytics_buckets_lost_total: {
+    help: 'Ten-second buckets of node health that could not be stored.',
+    labels: [],
+  },
   konor_analytics_damaged_total: {
     help: 'Times that the history of health could not be read and was begun anew.',
     labels: [],
@@ -34,10 +47,7 @@ export const COUNTERS = table({
     help: 'Heartbeats whose statistics were refused, by reason.',
     labels: ['reason'],
   },
-  konor_analytics_stretches_lost_total: {
-    help: 'Stretches of ten seconds that could not be stored.',
-    labels: [],
-  },
+  konor_analytics_stretches_lost_total: renamedTo('konor_analytics_buckets_lost_total'),
   konor_audit_refusals_total: {
     help: 'Requests that were refused and audited, by error code.',
     labels: ['code'],
@@ -99,7 +109,8 @@ export const GAUGES = table({
   konor_disk_free_bytes: { help: 'Free on the disk of the data directory.', labels: ['of'] },
   konor_disk_size_bytes: { help: 'Size of that disk.', labels: ['of'] },
   konor_deployments: { help: 'Deployments, by state; `drifted` among them.', labels: ['state'] },
-  konor_deployments_unlooked: { help: 'Deployments whose last look for drift has failed.', labels: [] },
+  konor_deployments_drift_check_failing: { help: 'Deployments whose last drift check failed.', labels: [] },
+  konor_deployments_unlooked: renamedTo('konor_deployments_drift_check_failing'),
   konor_event_loop_lag_seconds: {
     help: 'Delay of the event loop since the scrape before, 99th percentile.',
     labels: [],

@@ -157,7 +157,8 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
         }),
       },
       async request => {
-        const { state, kind, ...page } = request.query
+        const { state, kind: given, ...page } = request.query
+        const kind = given === 'drift-check-failing' ? 'unlooked-deployments' : given
         const reader = readerOf({ control }, request)
         const filter = { ...(state === undefined ? {} : { state }), ...(kind === undefined ? {} : { kind }) }
         return sealPage(

@@ -1,7 +1,17 @@
 import type { FastifyInstance } from 'fastify'
 import type { NodeMapQuery } from '../../control/course-views.ts'
 import { STANDINGS } from '../../control/standing.ts'
-import { array, boolean, integer, mapOf, object, oneOf, text, time } from '../../manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  integer,
+  mapOf,
+  object,
+  oneOf,
+  text,
+  time,
+  renamed,
+} from '../../manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { atQuery, historyAtQuery, readerOf, readsAt, untilGone } from '../consistency.ts'
 import { demandListed } from '../guard-reads.ts'
@@ -49,12 +59,18 @@ const course = object(
     way,
   },
 )
+const { standings, statuses } = renamed(
+  'standings',
+  'statuses',
+  array(object({ is: standing, nodes: array(text()) })),
+)
+
 const nodeMap = object(
   {
     by: text(),
     choices: array(text()),
     counts: mapOf(integer),
-    parts: array(object({ title: text(), standings: array(object({ is: standing, nodes: array(text()) })) })),
+    parts: array(object({ title: text(), standings }, { statuses })),
   },
   { revision: integer, leftOut: integer },
 )
@@ -74,20 +90,24 @@ export function courseRoutes(app: FastifyInstance, context: ApiContext): void {
     params: { ...nameParam, revision: integer },
     answers: { 200: course },
   })
-  app.get<CourseRequest>(
-    '/api/v1/groups/:name/revisions/:revision/course',
-    { schema: courseSchema },
-    async (request, reply) => {
-      const { name, revision } = request.params
-      const { node, at } = request.query
-      const reader = readerOf(context, request)
-      demandListed(reader, 'group', name)
-      return redactCourse(
-        reader,
-        await context.control.course(name, revision, { node, atSeq: at }, untilGone(context, reply)),
-      )
-    },
-  )
+  for (const [last, schema] of Object.entries({
+    timeline: courseSchema,
+    course: { ...courseSchema, deprecated: true },
+  }))
+    app.get<CourseRequest>(
+      `/api/v1/groups/:name/revisions/:revision/${last}`,
+      { schema },
+      async (request, reply) => {
+        const { name, revision } = request.params
+        const { node, at } = request.query
+        const reader = readerOf(context, request)
+        demandListed(reader, 'group', name)
+        return redactCourse(
+          reader,
+          await context.control.course(name, revision, { node, atSeq: at }, untilGone(context, reply)),
+        )
+      },
+    )
 
   const mapSchema = routeSchema({
     access: 'filtered',

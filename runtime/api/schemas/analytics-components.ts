@@ -9,6 +9,7 @@ import {
   type Schema,
   text,
   time,
+  renamed,
 } from '../../manifest/json-schema.ts'
 
 const number: Schema = { type: 'number', minimum: 0 }
@@ -26,9 +27,9 @@ const required = {
 }
 
 const measured = {
-  heardAt: time,
-  heardByGossipAt: time,
-  heardByLinkAt: time,
+  ...renamed('heardAt', 'lastSeenAt', time),
+  ...renamed('heardByGossipAt', 'lastSeenByGossipAt', time),
+  ...renamed('heardByLinkAt', 'lastSeenByLinkAt', time),
   roundTripMs: { ...number, description: 'median to its peers, as the node measured it' },
   centralRoundTripMs: number,
   loss: ratio,

@@ -17,6 +17,7 @@ import {
   type Schema,
   text,
   time,
+  renamed,
 } from '../../manifest/json-schema.ts'
 import { analyticsComponents } from './analytics-components.ts'
 
@@ -278,6 +279,8 @@ const actor = {
   changedSeq: integer,
 }
 
+const { heardAt, lastSeenAt } = renamed('heardAt', 'lastSeenAt', time)
+
 const actorDetail = object({
   ...actor,
   value: anyValue,
@@ -308,17 +311,20 @@ const common: Readonly<Record<string, Schema>> = {
   ActorDetail: actorDetail,
   ApiKey: apiKey,
   Audit: audit,
-  App: object({
-    node: text(),
-    liveness,
-    name: text(),
-    state: oneOf(...APP_STATES),
-    wanted: nullable(text('the commit that the repository has')),
-    applied: nullable(text('the commit that runs')),
-    reason: text('why it is not as the repository says; otherwise empty'),
-    services: array(object({ name: text(), health: text() })),
-    heardAt: time,
-  }),
+  App: object(
+    {
+      node: text(),
+      liveness,
+      name: text(),
+      state: oneOf(...APP_STATES),
+      wanted: nullable(text('the commit that the repository has')),
+      applied: nullable(text('the commit that runs')),
+      reason: text('why it is not as the repository says; otherwise empty'),
+      services: array(object({ name: text(), health: text() })),
+      heardAt,
+    },
+    { lastSeenAt },
+  ),
   Central: object(
     {
       name: text(),

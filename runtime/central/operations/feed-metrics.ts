@@ -54,7 +54,9 @@ function setLevels(metrics: Metrics, { position, view }: Leader): void {
   const stacks = view.list('stack')
   const states = tally(stacks.map(record => conditionOf(view, record).state))
   for (const state of DEPLOYMENT_STATES) metrics.set('konor_deployments', { state }, states.get(state) ?? 0)
-  metrics.set('konor_deployments_unlooked', {}, stacks.filter(one => failedLook(view, contextOf(one))).length)
+  const failing = stacks.filter(one => failedLook(view, contextOf(one))).length
+  metrics.set('konor_deployments_drift_check_failing', {}, failing)
+  metrics.set('konor_deployments_unlooked', {}, failing)
   metrics.resetGauge('konor_nodes')
   for (const [liveness, count] of tally(
     view

@@ -66,7 +66,7 @@ function matcherOf(
     const marks = [state, isHeld ? 'held' : '', isOlder ? 'behind' : '']
     const labelled = Object.entries(labels).map(pair => pair.join('='))
     // What a search finds must not tell more of a shared deployment than its view does.
-    const unlooked = failedLook(view, contextOf(record)) ? 'unlooked' : ''
+    const unlooked = failedLook(view, contextOf(record)) ? 'drift-check-failing unlooked' : ''
     const own = shared === true ? [] : [...(spec.for ?? []), ...labelled, unlooked]
     const text = [path, spec.uses, ...own, ...marks].join(' ').toLowerCase()
     return words.every(word => text.includes(word))

@@ -3,14 +3,14 @@ import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { phaseFor } from '../../../actors/vocabulary/counts.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
-import type { SpanEvent, SpanSink } from '../../tracing/tracer.ts'
+import { reportedBy, type SpanEvent, type SpanSink } from '../../tracing/tracer.ts'
 
 /** Of one rollout, so many nodes have a span in each of these: the first to answer, the last, refusing, silent. */
 export const NODE_SPANS_MAX = 50
 const PROCESS_SPANS_MAX = 4
 const EVENTS_MAX = 16
 
-export const SEEN_BY_CENTRAL = { 'konor.clock': 'central', 'konor.said_by': 'central' } as const
+export const SEEN_BY_CENTRAL = { 'konor.clock': 'central', ...reportedBy('central') } as const
 
 /** Ids follow from what they name, so that the next leader goes on with the same ones. */
 export function idOf(kind: 'trace' | 'span', ...names: readonly (string | number)[]): string {
@@ -160,7 +160,7 @@ export class RolloutSpans {
         'konor.outcome': outcome,
         'konor.processes': said.processes,
         ...SEEN_BY_CENTRAL,
-        ...(givenUpMs === undefined ? { 'konor.said_by': 'agent' } : {}),
+        ...(givenUpMs === undefined ? reportedBy('agent') : {}),
       },
       events,
       error: outcome === 'rejected' ? outcome : undefined,
@@ -184,7 +184,7 @@ export class RolloutSpans {
           'konor.instance': instance,
           'konor.outcome': answer,
           ...SEEN_BY_CENTRAL,
-          'konor.said_by': 'process',
+          ...reportedBy('process'),
         },
         error: state === 'refused' ? answer : undefined,
       })

@@ -41,7 +41,10 @@ test('a change is one tree from its request to the process, with the times of it
     [40],
     'once, when it was first said',
   )
-  t.like(acknowledged, { startMs: acknowledged?.endMs, attributes: { 'konor.said_by': 'process' } })
+  t.like(acknowledged, {
+    startMs: acknowledged?.endMs,
+    attributes: { 'konor.reported_by': 'process', 'konor.said_by': 'process' },
+  })
   t.like(named('node has'), [{ attributes: { 'konor.node': 'b' } }], 'nobody has applied it there')
   t.true(spans.every(({ traceId }) => traceId === TRACE))
   t.notRegex(JSON.stringify(spans), /hunter2/)

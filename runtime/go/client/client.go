@@ -36,8 +36,12 @@ type Config struct {
 	CA []byte
 	// Timeout bounds one try at one central; 30 s unless given. A diff of a Deployment may take 5 minutes.
 	Timeout time.Duration
-	// Patience is how long a request goes on trying while no central answers or leads. It counts once a
-	// central has answered this client: a wrong address is an error at once.
+	// RetryBudget is how long a request retries while no central responds or leads. It applies only after a
+	// central has responded to this client, so a wrong address fails immediately.
+	RetryBudget time.Duration
+	// Patience is used when RetryBudget is zero.
+	//
+	// Deprecated: Use RetryBudget.
 	Patience time.Duration
 }
 

@@ -143,6 +143,13 @@ func TestPatienceCountsOnceACentralHasAnswered(t *testing.T) {
 	expect(t, []bool{get(), get(), get()}, false, true, true)
 }
 
+func TestRetryBudgetOutlastsLostCentrals(t *testing.T) {
+	central := play(t, answer("{}"), cutOff, cutOff, cutOff, cutOff, cutOff, answer("{}"))
+	c := connect(t, Config{URL: central.URL, RetryBudget: time.Hour})
+	get := func() bool { return c.Get(t.Context(), "/x", nil, nil) == nil }
+	expect(t, []bool{get(), get()}, true, true)
+}
+
 func TestACentralThatHangsIsPassedOver(t *testing.T) {
 	hanging := play(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	c := connect(t, Config{URL: hanging.URL + "," + play(t, answer("{}")).URL, Timeout: time.Second})

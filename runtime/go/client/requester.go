@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -44,7 +45,7 @@ func (r requester) Do(given *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	ctx := given.Context()
-	patientUntil := time.Now().Add(r.config.Patience)
+	patientUntil := time.Now().Add(cmp.Or(r.config.RetryBudget, r.config.Patience))
 	for attempt := 1; ; attempt++ {
 		response, err := r.tryEach(asked)
 		if err == nil {

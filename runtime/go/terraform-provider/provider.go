@@ -82,7 +82,7 @@ func connect(given record) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.Patience = patience
+	config.RetryBudget = patience
 	connected, err := client.New(config)
 	return &cluster{connected, timeout}, err
 }

@@ -16,6 +16,7 @@ import {
   type Schema,
   text,
   time,
+  renamed,
 } from '../../manifest/json-schema.ts'
 
 const texts = array(text())
@@ -146,12 +147,15 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
       delivery,
       rollout: text('the job that rolls its newest outputs out'),
       seenAt: { ...time, description: 'when its engine last said that all is as ordered' },
-      lookedAt: { ...time, description: 'when a look last said how it stands, as ordered or not' },
-      nextLookAt: {
+      ...renamed('lookedAt', 'driftCheckedAt', {
         ...time,
-        description: 'when the next look for drift is due; left out where none is planned',
-      },
-      unlooked: text('looks for drift fail: since when, and why'),
+        description: 'when the last drift check finished',
+      }),
+      ...renamed('nextLookAt', 'nextDriftCheckAt', {
+        ...time,
+        description: 'when the next drift check is due. Omitted if none is scheduled',
+      }),
+      ...renamed('unlooked', 'driftCheckError', text('since when drift checks have failed, and why')),
     },
   ),
   Deployments: object({

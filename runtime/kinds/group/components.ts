@@ -12,6 +12,7 @@ import {
   type Schema,
   text,
   time,
+  renamed,
 } from '../../manifest/json-schema.ts'
 import { owningNamespace } from '../plain-kind.ts'
 
@@ -110,13 +111,13 @@ const group = object(
     candidate: ref('Revision'),
     previous: ref('Revision'),
     rollout: ref('Rollout'),
-    wentBack: {
+    ...renamed('wentBack', 'rolledBack', {
       ...object(
         { job: text(), outcome: text('rolled-back, aborted or failed') },
         { revision: integer, reason: text() },
       ),
-      description: 'the newest change for the group, when it did not stay',
-    },
+      description: 'the latest change of the group, if it was rolled back or failed',
+    }),
     frozen: text('since when a freeze holds up what rolls out or waits here, as a sentence'),
   },
 )
@@ -130,7 +131,11 @@ export const processFields = {
   since: time,
 }
 export const optionalProcessFields = {
-  said: text('why it refused, or what it wrote before it ended'),
+  ...renamed(
+    'said',
+    'message',
+    text('why the process rejected the revision, or its last output before it exited'),
+  ),
   baking: { ...boolean, description: 'true while it has not yet run the candidate for a whole bake' },
   restarts: { ...integer, description: 'how often it restarted on the candidate' },
 }

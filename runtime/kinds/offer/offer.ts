@@ -3,7 +3,7 @@ import { DURATION_PATTERN, parseDuration } from '../../../actors/vocabulary/dura
 import { CLUSTER_ENGINES, ENGINES, TERRAFORM_BINARIES } from '../../../actors/vocabulary/engine-plan.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
-import { array, closed, mapOf, oneOf, text } from '../../manifest/json-schema.ts'
+import { array, closed, mapOf, oneOf, text, renamed } from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { plainKind } from '../plain-kind.ts'
@@ -76,7 +76,7 @@ const choice = closed(
 )
 
 /** What the platform team offers: a form of what people may choose, and the engines that make it. */
-export const offer = plainKind<OfferSpec>({
+export const offer = plainKind<OfferSpec & Intervals>({
   kind: 'Offer',
   plural: 'offers',
   namedBy: 'name',
@@ -92,7 +92,11 @@ export const offer = plainKind<OfferSpec>({
         description: 'teams whose catalog has it; default: everyone',
       },
       form: { type: 'object', description: 'a JSON Schema 2020-12 of what people may choose' },
-      lookEvery: text('how often its deployments are looked at for drift, such as 6h, or never; default: 1d'),
+      ...renamed(
+        'lookEvery',
+        'driftCheckInterval',
+        text('how often its deployments are checked for drift, such as 6h, or never. Default: 1d'),
+      ),
       upgrade: closed({
         policy: {
           ...nameSchema,
@@ -107,8 +111,14 @@ export const offer = plainKind<OfferSpec>({
       },
     },
   ),
-  check: ({ engines, form = {}, lookEvery }, checks) => [
-    ...unfitPeriod(lookEvery),
+  // The interval is stored under its old name, so renaming it in a manifest creates no new version.
+  normalize(spec) {
+    const { driftCheckInterval, ...rest } = spec
+    const isMovable = driftCheckInterval !== undefined && intervalProblems(spec).length === 0
+    return isMovable ? { ...rest, lookEvery: driftCheckInterval } : spec
+  },
+  check: ({ engines, form = {}, ...intervals }, checks) => [
+    ...intervalProblems(intervals),
     ...engines.flatMap((one, index): Problem[] =>
       ENGINES.filter(name => name in one).length === 1
         ? []
@@ -152,15 +162,25 @@ function optionProblems(one: EngineChoice, at: string): readonly Problem[] {
   return problems
 }
 
-function unfitPeriod(every: string | undefined): readonly Problem[] {
-  if (every === undefined || every === 'never' || (parseDuration(every) ?? 0) >= LOOK_EVERY_MIN_S * 1_000)
+interface Intervals {
+  readonly driftCheckInterval?: string
+  readonly lookEvery?: string
+}
+
+function intervalProblems({ driftCheckInterval, lookEvery }: Intervals): readonly Problem[] {
+  const interval = driftCheckInterval ?? lookEvery
+  if (lookEvery !== undefined && lookEvery !== interval) {
+    const message = 'is the old name of driftCheckInterval, and has a different value: remove it'
+    return [{ pointer: '/spec/lookEvery', message }]
+  }
+  if (
+    interval === undefined ||
+    interval === 'never' ||
+    (parseDuration(interval) ?? 0) >= LOOK_EVERY_MIN_S * 1_000
+  )
     return []
-  return [
-    {
-      pointer: '/spec/lookEvery',
-      message: `expected never, or a time of at least ${LOOK_EVERY_MIN_S}s, such as 6h`,
-    },
-  ]
+  const pointer = `/spec/${driftCheckInterval === undefined ? 'lookEvery' : 'driftCheckInterval'}`
+  return [{ pointer, message: `expected never, or a duration of at least ${LOOK_EVERY_MIN_S}s, such as 6h` }]
 }
 
 /** What people choose is written down in plain, so a form must not ask for a secret. */

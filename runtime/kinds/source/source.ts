@@ -11,6 +11,7 @@ import {
   ref,
   text,
   time,
+  renamed,
 } from '../../manifest/json-schema.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import type { Column } from '../column.ts'
@@ -94,7 +95,7 @@ const status = object(
   {
     commit: text('the one that was read last; a plain folder has none'),
     changedAt: { ...time, description: 'when a look last found something new' },
-    lookedAt: { ...time, description: 'when this central last looked' },
+    ...renamed('lookedAt', 'polledAt', { ...time, description: 'when this central last polled the source' }),
     failure: text('why the last look failed'),
   },
 )

@@ -5,7 +5,7 @@ import { type Resource, useResource } from '../../data/resource.ts'
 /** How the rollout of a revision went; with `node`, the way of that node too. */
 export function useCourse(group: string, revision: number | undefined, node?: string): Resource<CourseView> {
   const asked = node === undefined ? '' : `?node=${encodeURIComponent(node)}`
-  const path = `/groups/${encodeURIComponent(group)}/revisions/${revision}/course${asked}`
+  const path = `/groups/${encodeURIComponent(group)}/revisions/${revision}/timeline${asked}`
   return useResource<CourseView>(revision === undefined ? undefined : path, {
     read: readWhole,
     isMoving: ({ endedAt, unknown, phases }) =>
