@@ -22,7 +22,7 @@ const SIGNS_OF_WAITING = [
   // Real time.
   /nodeClock|\bsetTimeout/,
   // Servers, the disk, and the kit for tests with either.
-  /createTcp|start-test-api|serve-groups|temporaryDirectory|\/kit\//,
+  /createTcp|start-test-api|(central|two-teams)\.test\.kit|serve-groups|temporaryDirectory|\/kit\//,
   // Node's modules, but for those that only compute.
   /from 'node:(?!path|util|url|crypto|buffer|events)/,
   /\bprocess\.(?!env\['KONOR_TEST'\])/,
