@@ -55,7 +55,7 @@ export function tabulateChart(config: StateConfig): string {
     ]),
   )
   return [
-    row(['in', 'on', 'if', 'goes to', 'does']),
+    row(['state', 'event', 'guard', 'target', 'actions']),
     row(['---', '---', '---', '---', '---']),
     ...rows,
     '',
