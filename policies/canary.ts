@@ -33,24 +33,31 @@ export const canary: PolicyDefinition = {
   name: 'canary',
   version: 4,
   agreedAs: { version: 2, defaults: { onTimeout: 'rollback' }, without: ['maxRestarts'] },
-  summary: 'goes to a few nodes, checks what they measure, and hands over to another policy when all is well',
+  summary:
+    'rolls out to a few canary nodes, checks their metrics, and continues with another policy if they pass',
   options: {
     type: 'object',
     additionalProperties: false,
     properties: {
       cohort: {
         ...reach,
-        description: `who gets it first: ${REACH_FORMS}`,
+        description: `the canary nodes: ${REACH_FORMS}`,
       },
-      control: { ...reach, description: 'as many that keep what they have, to compare with' },
+      control: {
+        ...reach,
+        description: 'the control nodes, which stay on the committed revision for comparison',
+      },
       bake: { ...duration, description: 'how long each process must stay up on the candidate' },
       maxRestarts,
       ...checkOptions,
-      failureBudget: { ...budget, description: 'nodes, or a share of those that have it, that may fail' },
-      progressTimeout: { ...timeout, description: 'how long they may take to apply it' },
+      failureBudget: { ...budget, description: 'the number or percentage of canary nodes that may fail' },
+      progressTimeout: {
+        ...timeout,
+        description: 'how long the canary nodes may take to apply the candidate',
+      },
       onTimeout,
-      then: { ...then, description: 'the policy that decides the rest' },
-      salt: { type: 'string', maxLength: 128, description: 'another text chooses other nodes to begin with' },
+      then: { ...then, description: 'the policy for the rest of the rollout' },
+      salt: { type: 'string', maxLength: 128, description: 'changes which nodes are selected first' },
       ...processTimeouts,
     },
   },
@@ -80,13 +87,13 @@ export const canary: PolicyDefinition = {
         always: { target: 'applying' },
       },
       applying: {
-        description: 'the canaries are taking it',
+        description: 'the canary nodes are applying the candidate',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'baking' }],
         on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
         after: { progressTimeout },
       },
       baking: {
-        description: 'the canaries are watched',
+        description: 'the canary nodes are baking',
         initial: 'watching',
         always: [tooManyFailed, checkFailed],
         on: {
@@ -104,7 +111,7 @@ export const canary: PolicyDefinition = {
       },
       rebaking: rebaking('judging', 'passed'),
       judging: {
-        description: 'the canaries are judged',
+        description: 'evaluating the checks of the canary nodes',
         entry: 'check',
         always: [
           tooManyFailed,
@@ -120,7 +127,7 @@ export const canary: PolicyDefinition = {
         on: { FACTS: { actions: 'observe' }, CHECKED: { actions: 'observe' }, PAUSE, ABORT },
       },
       undecided: {
-        description: 'nobody can tell from the checks: `konor rollout promote` or `abort` decides',
+        description: 'the checks are inconclusive: run `konor rollout promote` or `konor rollout abort`',
         always: [tooManyFailed, goesBackInconclusive],
         on: { FACTS: { actions: 'observe' }, PROMOTE: 'passed', PAUSE, ABORT },
       },

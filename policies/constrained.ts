@@ -9,7 +9,7 @@ import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 export const constrained: PolicyDefinition = {
   name: 'constrained',
   version: 1,
-  summary: 'waits until the calendar lets a rollout begin, and hands over to another policy',
+  summary: 'waits for an allowed time window, and then continues with another policy',
   options: {
     type: 'object',
     additionalProperties: false,
@@ -17,16 +17,20 @@ export const constrained: PolicyDefinition = {
       windows: {
         ...windows,
         description:
-          'when rollouts may begin: `{ days: mon-fri, from: "09:00", to: "16:30", zone }`; none: always',
+          'when a rollout may start, as `{ days: mon-fri, from: "09:00", to: "16:30", zone }`. Default: any time',
       },
       freezes: {
         ...freezes,
         description:
-          'when none may begin: `{ from: "2026-12-23", to: "2027-01-02", zone }`, the last day included',
+          'when no rollout may start, as `{ from: "2026-12-23", to: "2027-01-02", zone }`. The last day is included',
       },
-      maxNodes: { type: 'integer', minimum: 1, description: 'a plan that reaches more nodes is refused' },
-      every: { ...duration, description: 'least time between two rollouts of a group' },
-      then: { ...then, description: 'the policy that decides the rest' },
+      maxNodes: {
+        type: 'integer',
+        minimum: 1,
+        description: 'central rejects a plan that reaches more nodes',
+      },
+      every: { ...duration, description: 'the minimum time between two rollouts of a group' },
+      then: { ...then, description: 'the policy for the rest of the rollout' },
     },
   },
   check: calendarProblems,
@@ -35,7 +39,7 @@ export const constrained: PolicyDefinition = {
     initial: 'asking',
     states: {
       asking: {
-        description: 'the calendar is looked at',
+        description: 'checking the calendar',
         entry: 'ask-calendar',
         always: [
           { guard: 'calendar-open', target: 'open' },
@@ -50,7 +54,7 @@ export const constrained: PolicyDefinition = {
         },
       },
       closed: {
-        description: 'the calendar does not let it begin; `konor rollout promote` does',
+        description: 'waiting for the calendar, or for `konor rollout promote`',
         on: { FACTS: { actions: 'observe' }, PROMOTE: 'open', PAUSE, ABORT },
         after: { calendar: 'asking' },
       },

@@ -70,7 +70,7 @@ const gradual3 = withStates(withTimeout(gradual, 3, timeoutWithoutHangs), 3, {
   baked: null,
   passed: { always: [{ guard: lastWave, target: 'recovering' }, { target: 'scheduling' }] },
   due: { always: [...undecided, { target: 'recovering' }] },
-  recovering: { description: 'a node of this wave has to come back before the next one begins' },
+  recovering: { description: 'waiting for a node of this wave to reconnect' },
 })
 
 const canary2 = withTimeout(canary3, 2, earlierProgressTimeout)
@@ -95,13 +95,13 @@ const gradual2: PolicyDefinition = {
         always: { target: 'applying' },
       },
       applying: {
-        description: 'the nodes of this wave are taking it',
+        description: 'this wave is applying the candidate',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'baking' }],
         on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
         after: { progressTimeout: timeoutWithoutHangs },
       },
       baking: {
-        description: 'this wave lives with it for a while',
+        description: 'this wave is baking',
         always: tooManyFailed,
         on: {
           FACTS: { actions: 'observe' },
@@ -112,7 +112,7 @@ const gradual2: PolicyDefinition = {
         after: { bake: 'recovering' },
       },
       recovering: {
-        description: 'a node of this wave has to come back before the next one begins',
+        description: 'waiting for a node of this wave to reconnect',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'promoting' }],
         on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
         after: { progressTimeout: timeoutWithoutHangs },
@@ -125,7 +125,7 @@ const gradual2: PolicyDefinition = {
         ],
       },
       waiting: {
-        description: 'the next wave begins with `konor rollout promote`',
+        description: 'to start the next wave, run `konor rollout promote`',
         always: tooManyFailed,
         on: { FACTS: { actions: 'observe' }, PROMOTE: 'offering', PAUSE, ABORT },
       },

@@ -21,12 +21,12 @@ export const eventual: PolicyDefinition = {
           { type: 'string', pattern: '^(100|[1-9][0-9]?)%$' },
           { type: 'integer', minimum: 1 },
         ],
-        description: 'share of the live nodes that must have applied it: majority, a percentage, or a number',
+        description: 'how many live nodes must apply the candidate: `majority`, a percentage or a number',
       },
       floor: {
         anyOf: [{ const: 'third' }, { type: 'integer', minimum: 0 }],
         description:
-          'least number of nodes that must have applied it: a third of the subscribed, or a number',
+          'the minimum number of nodes that must apply the candidate. Default: a third of the subscribed nodes',
       },
       progressTimeout: { ...timeout, description: 'how long to wait for the quorum' },
       onTimeout,

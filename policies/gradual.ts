@@ -43,7 +43,7 @@ const PROMOTE = [{ guard: lastWave, target: 'recovering' }, { target: 'offering'
 /** The last wave leaves no node without the candidate, so there would be nobody to compare with. */
 function comparisons(checks: CborValue): readonly OptionProblem[] {
   const message =
-    'waves keep no control to compare with: use `max` or `min`, or a `canary` with this policy as its `then`'
+    'waves have no control nodes to compare with: use `max` or `min`, or a `canary` policy with this policy as its `then`'
   return (checks as readonly CborValue[]).flatMap((check, index) =>
     typeof check === 'object' && check !== null && 'worseThanControl' in check
       ? [{ at: ['checks', index, 'worseThanControl'], message }]
@@ -59,7 +59,7 @@ export const gradual: PolicyDefinition = {
   name: 'gradual',
   version: 4,
   agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(LATER_DEFAULTS) },
-  summary: 'goes out in waves, and commits when the last wave has stayed up for its bake',
+  summary: 'rolls out in waves, and commits when the last wave has stayed up for its bake time',
   options: {
     type: 'object',
     additionalProperties: false,
@@ -69,29 +69,30 @@ export const gradual: PolicyDefinition = {
         minItems: 1,
         maxItems: 50,
         items: reach,
-        description: `how far each wave goes: ${REACH_FORMS}`,
+        description: `the cumulative size of each wave: ${REACH_FORMS}`,
       },
-      bake: { ...duration, description: 'how long each process must stay up before the next wave begins' },
+      bake: { ...duration, description: 'how long each process must stay up before the next wave starts' },
       maxRestarts,
       ...checkOptions,
-      failureBudget: { ...budget, description: 'nodes, or a share of those that have it, that may fail' },
-      progressTimeout: { ...timeout, description: 'how long a wave may take to apply it' },
+      failureBudget: { ...budget, description: 'the number or percentage of updated nodes that may fail' },
+      progressTimeout: { ...timeout, description: 'how long a wave may take to apply the candidate' },
       silenceTimeout: {
         anyOf: [timeout, { const: NO_SILENCE }],
         description:
-          'in its place, unless `0s`: how long no node may get further, however long the wave takes',
+          'how long a wave may run without any node making progress. Replaces `progressTimeout` unless it is `0s`',
       },
       onTimeout,
       promote: {
         enum: ['automatic', 'manual', 'once'],
-        description: 'which further waves wait for a person: none, each (`manual`), or the second (`once`)',
+        description:
+          'which waves wait for promotion: none (`automatic`), all after the first (`manual`), or the second (`once`)',
       },
       windows: {
         ...windows,
-        description: 'when a further wave may begin, or a person is called; none: always',
+        description: 'when a later wave may start or ask for promotion. Default: any time',
       },
-      freezes: { ...freezes, description: 'when neither may happen' },
-      salt: { type: 'string', maxLength: 128, description: 'another text chooses other nodes to begin with' },
+      freezes: { ...freezes, description: 'when no later wave may start or ask for promotion' },
+      salt: { type: 'string', maxLength: 128, description: 'changes which nodes are selected first' },
       ...processTimeouts,
     },
   },
@@ -129,18 +130,18 @@ export const gradual: PolicyDefinition = {
         ],
       },
       applying: {
-        description: 'the nodes of this wave are taking it',
+        description: 'this wave is applying the candidate',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'applied' }],
         on: usual,
         after: { progressTimeout },
       },
       listening: {
-        description: 'the nodes of this wave are taking it, and have time while one of them gets further',
-        entry: 'listen',
+        description: 'this wave is applying the candidate, and any progress restarts its timeout',
+        entry: 'mark-progress',
         always: [
           tooManyFailed,
           { guard: 'offered-applied', target: 'applied' },
-          { guard: 'heard-news', target: 'listening', reenter: true },
+          { guard: 'made-progress', target: 'listening', reenter: true },
         ],
         on: usual,
         after: { silenceTimeout: progressTimeout },
@@ -169,7 +170,7 @@ export const gradual: PolicyDefinition = {
       rebaking: rebaking('baked', PROMOTE),
       baked: { always: [{ guard: given('checks'), target: 'judging' }, { target: 'passed' }] },
       judging: {
-        description: 'this wave is judged by its checks',
+        description: 'evaluating the checks of this wave',
         entry: 'check-wave',
         always: [
           tooManyFailed,
@@ -191,7 +192,7 @@ export const gradual: PolicyDefinition = {
         ],
       },
       asking: {
-        description: 'the calendar is looked at',
+        description: 'checking the calendar',
         entry: 'ask-calendar',
         always: [
           tooManyFailed,
@@ -201,7 +202,7 @@ export const gradual: PolicyDefinition = {
         on: { ...usual, CALENDAR: observes, PROMOTE },
       },
       closed: {
-        description: 'it goes on with `konor rollout promote`, or when the calendar opens',
+        description: 'waiting for the calendar, or for `konor rollout promote`',
         always: tooManyFailed,
         on: { ...usual, PROMOTE },
         // The checks go on through the night, so the verdict is fresh when the calendar opens.
@@ -217,7 +218,7 @@ export const gradual: PolicyDefinition = {
         ],
       },
       undecided: {
-        description: 'nobody can tell from the checks: `konor rollout promote` or `abort` decides',
+        description: 'the checks are inconclusive: run `konor rollout promote` or `konor rollout abort`',
         always: tooManyFailed,
         on: { ...usual, PROMOTE },
       },
@@ -237,7 +238,7 @@ export const gradual: PolicyDefinition = {
         ],
       },
       waiting: {
-        description: 'the next wave begins with `konor rollout promote`',
+        description: 'to start the next wave, run `konor rollout promote`',
         always: tooManyFailed,
         on: { ...usual, PROMOTE: 'offering' },
       },
@@ -261,7 +262,7 @@ function shrinkingWaves(waves: readonly Reach[]): readonly OptionProblem[] {
     const before = waves.slice(0, index).findIndex(one => isSurelyLess(wave, one))
     if (before === -1) return []
     const [fewer, more] = [`wave ${index + 1} (${said(wave)})`, `wave ${before + 1} (${said(waves[before])})`]
-    const message = `${fewer} reaches fewer nodes than ${more}, and would reach nobody new: put the smaller wave first`
+    const message = `${fewer} reaches fewer nodes than ${more}, so it would add no node: put the smaller wave first`
     return [{ at: ['waves', index], message }]
   })
 }

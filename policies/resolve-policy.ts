@@ -72,12 +72,12 @@ function following(
   before: readonly string[],
 ): ResolvedPolicy {
   const refuse = (why: string): never => {
-    const message = `the policy ${name} goes on with ${typeof next === 'string' ? next : 'another'}, ${why}`
+    const message = `policy ${name} continues with ${typeof next === 'string' ? next : 'another policy'}, ${why}`
     throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { policy: name } })
   }
-  if (typeof next === 'string' && before.includes(next)) return refuse('which leads back to it')
+  if (typeof next === 'string' && before.includes(next)) return refuse('which forms a cycle')
   if (before.length >= POLICIES_IN_A_ROW_MAX)
-    return refuse(`and no more than ${POLICIES_IN_A_ROW_MAX} may follow one another`)
+    return refuse(`but a chain can have at most ${POLICIES_IN_A_ROW_MAX} policies`)
   const found =
     typeof next === 'string'
       ? (named(next) ?? { name: next, uses: next, with: {} })

@@ -8,15 +8,18 @@ import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 export const strong: PolicyDefinition = {
   name: 'strong',
   version: 1,
-  summary: 'commits when every subscribed node has staged the candidate; then all activate',
+  summary: 'commits when every subscribed node has staged the candidate, and then activates it on all nodes',
   options: {
     type: 'object',
     additionalProperties: false,
     properties: {
       stageTimeout: { ...timeout, description: 'how long to wait for every node to stage' },
-      onStageTimeout: { enum: ['abort', 'pause'], description: 'what happens then' },
+      onStageTimeout: { enum: ['abort', 'pause'], description: 'what happens when `stageTimeout` expires' },
       settleTimeout: { ...timeout, description: 'how long after the commit live nodes may take to apply' },
-      onApplyFailure: { enum: ['rollback', 'hold'], description: 'what a rejection after the commit does' },
+      onApplyFailure: {
+        enum: ['rollback', 'hold'],
+        description: 'what happens when a node rejects the committed revision',
+      },
       ...processTimeouts,
     },
   },
@@ -65,7 +68,7 @@ export const strong: PolicyDefinition = {
         },
       },
       activating: {
-        description: 'Committed. Nodes activate; a rejection now is an apply failure.',
+        description: 'the revision is committed, and the nodes are activating it',
         entry: 'activate',
         always: [
           { guard: 'every-live-node-applied', target: 'settled' },

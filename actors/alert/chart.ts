@@ -104,7 +104,7 @@ export const alertChart = defineChart<AlertContext & { readonly targets: readonl
         on: { CLEAR: { target: 'clearing', actions: ['noteCleared', 'announceCleared', 'oweCleared'] } },
       },
       clearing: {
-        description: 'It is over; somebody is still to be told.',
+        description: 'The condition has ended. A webhook has not been notified yet.',
         always: { guard: 'isSettled', target: 'cleared' },
         on: { RAISE: { target: 'raised', actions: 'noteRaisedAgain' } },
       },

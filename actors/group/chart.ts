@@ -13,6 +13,7 @@ import {
   specOf,
 } from './context.ts'
 import { beginRollout, commitCandidate, dropCandidate, restoreContent } from './revisions.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Furthest that an agent's report may push a group's revision counter: what a restored backup can have missed. */
 export const REVISION_JUMP_MAX = 1_000_000
@@ -72,7 +73,7 @@ export const groupChart = defineChart<GroupContext>({
     },
     states: {
       steady: {
-        description: 'Every node that answered has applied what is committed.',
+        description: 'Every node that responded has applied the committed revision.',
         on: {
           ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
           ROLLBACK: [
@@ -127,7 +128,7 @@ export const groupChart = defineChart<GroupContext>({
         },
       },
       restoring: {
-        description: 'An older content went out as a new, committed revision; live nodes are taking it.',
+        description: 'A rollback committed earlier content as a new revision. Live nodes are applying it.',
         entry: ['supersede', 'spawnRestore', 'announceCommitted'],
         exit: ['endWaiting', 'clearWaiting'],
         on: {
@@ -152,7 +153,7 @@ export const groupChart = defineChart<GroupContext>({
         },
       },
       degraded: {
-        description: 'A node rejected what is committed, or nothing good could be put back.',
+        description: 'A node rejected the committed revision, or no earlier revision exists to roll back to.',
         exit: 'clearReason',
         on: {
           ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
@@ -232,12 +233,10 @@ export const groupChart = defineChart<GroupContext>({
       holder: null,
       waiting: holder === null ? waiting : [...waiting, { job: holder, outcome: outcomeOf(reason), reason }],
     }),
-    noteDegraded: (_, { rejected }: On<GroupEvent, 'ROLLOUT_SETTLED'>) => ({
-      reason: `${rejected} ${rejected === 1 ? 'node' : 'nodes'} rejected what is committed`,
+    noteDegraded: (_, { rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED'>) => ({
+      reason: storedText(at).committedRejected(rejected),
     }),
-    noteUndone: (_, { reason }: UndoneEvent) => ({
-      reason: `the first revision was undone (${reason}) and there is nothing before it to go back to`,
-    }),
+    noteUndone: (_, { reason, at }: UndoneEvent) => ({ reason: storedText(at).firstRevisionFailed(reason) }),
     noteReason: (_, { reason }: On<GroupEvent, 'ROLLOUT_PAUSED'>) => ({ reason }),
     clearReason: () => ({ reason: null }),
     clearHolder: () => ({ holder: null }),
@@ -323,13 +322,13 @@ export const groupChart = defineChart<GroupContext>({
         outcome: 'committed',
         reason: null,
       }),
-    tellFirst: ({ name, committed }, { job }: RollbackEvent) =>
+    tellFirst: ({ name, committed }, { job, at }: RollbackEvent) =>
       toJob(job, {
         type: 'GROUP_ENDED',
         group: name,
         revision: committed?.revision ?? null,
         outcome: 'committed',
-        reason: 'there is nothing before it to go back to',
+        reason: storedText(at).noEarlierRevision,
       }),
     endUndone: ({ name, holder, lastRevision, waiting }, { reason }: UndoneEvent) => [
       ...toJob(holder, {

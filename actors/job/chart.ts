@@ -1,7 +1,7 @@
 import { configSetAddress } from '../vocabulary/address.ts'
 import { CLUSTER, groupAddress, lockAddress, stackAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { defineChart, type On } from '../vocabulary/chart.ts'
+import { defineChart, type On, type Stamped } from '../vocabulary/chart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Instruction, type Stamp, tell } from '../vocabulary/instruction.ts'
 import {
@@ -16,6 +16,7 @@ import {
   WIDE_PLAN_GROUPS,
   withOutcome,
 } from './context.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Ended jobs that stay readable; older ones are in the journal. */
 export const JOBS_KEPT_MAX = 2_000
@@ -91,13 +92,13 @@ export const jobChart = defineChart<Context>({
         },
       },
       admitting: {
-        description: 'At the freeze gate: the last step before anything new is staged.',
+        description: 'Waiting for the freeze check, the last step before staging.',
         entry: 'enter',
         on: {
           ADMITTED: [
             { guard: 'isDeletion', target: 'succeeded', actions: 'deleteGroups' },
             { guard: 'isPlanOfThisRecord', target: 'rolling', actions: ['noteRolling', 'tellRoll'] },
-            { target: 'compiling', description: 'The freeze outlived the plan.' },
+            { target: 'compiling', description: 'The plan expired during the freeze.' },
           ],
           FROZEN: { actions: 'noteFrozen' },
           CANCEL: { target: 'cancelled', actions: ['withdraw', 'acknowledge'] },
@@ -134,7 +135,7 @@ export const jobChart = defineChart<Context>({
         },
       },
       deploying: {
-        description: 'Until the stacks of its deployments have told how its orders ended.',
+        description: 'Waiting for the results of its deployment operations.',
         always: [
           { guard: 'isAllDeployed', target: 'succeeded' },
           { guard: 'isAllCancelled', target: 'cancelled', actions: 'noteStackFailure' },
@@ -189,12 +190,9 @@ export const jobChart = defineChart<Context>({
       supersededBy: shared[0]?.job ?? null,
       outcomes: shared.map(({ group, revision, outcome, reason }) => ({ group, revision, outcome, reason })),
     }),
-    notePlanMoved: () => ({
-      reason: 'the plan moved',
-      error: {
-        code: 'KONOR_ENGINE_PLAN_MOVED',
-        message: 'the plan compiled to another digest than was agreed',
-      },
+    notePlanMoved: (_, { at }: Stamped) => ({
+      reason: storedText(at).planChanged,
+      error: { code: 'KONOR_ENGINE_PLAN_MOVED', message: storedText(at).planDigestDiffers },
     }),
     noteError: (_, { code, message }: On<JobEvent, 'COMPILE_FAILED'>) => ({
       reason: message,
@@ -227,7 +225,7 @@ export const jobChart = defineChart<Context>({
       outcomes: [],
       isGoingBack: undefined,
     }),
-    noteStaleFailure: () => ({ reason: 'the group moved each time it was planned' }),
+    noteStaleFailure: (_, { at }: Stamped) => ({ reason: storedText(at).groupKeptChanging }),
     notePaused: (_, { reason }: On<JobEvent, 'GROUP_PAUSED'>) => ({ reason }),
     noteFailure: ({ outcomes }) => ({ reason: failureOf(outcomes) }),
     noteStack: ({ stackOutcomes = [] }, { path, outcome, reason, rollout }: On<JobEvent, 'STACK_ENDED'>) => ({

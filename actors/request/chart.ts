@@ -1,7 +1,8 @@
 import { type Address, addressOf } from '../vocabulary/address.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { defineChart } from '../vocabulary/chart.ts'
-import { emit, type Instruction, spawn } from '../vocabulary/instruction.ts'
+import { emit, type Instruction, spawn, type Stamp } from '../vocabulary/instruction.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Ended requests that stay readable; older ones are in the journal. */
 export const REQUESTS_KEPT_MAX = 2_000
@@ -71,7 +72,7 @@ const OPEN = {
 
 /** A step that webhooks hear of: each names what it wants to hear. */
 interface Told extends Omit<Stamped, 'at'> {
-  readonly at: { readonly wallMs: number; readonly seq: number }
+  readonly at: Stamp
   readonly notify?: readonly {
     readonly namespace: string
     readonly target: string
@@ -107,7 +108,7 @@ function noticesOf(
           of: addressOf('proposal', id),
           event: as,
           target,
-          reason: 'too many notices wait already',
+          reason: storedText(at).noticeQueueFull,
         })
       return spawn(addressOf('notice', id, at.seq, as, target), {
         ...said,

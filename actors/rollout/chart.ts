@@ -71,7 +71,7 @@ export const rolloutChart = defineChart<RolloutContext>({
         },
       },
       committed: {
-        description: 'Committed; the policy still watches how it is applied.',
+        description: 'The revision is committed. The policy still watches the nodes apply it.',
         entry: 'tellCommitted',
         on: {
           SUB_CHANGED: { actions: ['count', 'tellPolicy'] },
@@ -87,7 +87,7 @@ export const rolloutChart = defineChart<RolloutContext>({
         after: { settle: 'tracked' },
       },
       tracked: {
-        description: 'What it decided is decided; it counts who follows, late nodes too.',
+        description: 'The policy has finished. The rollout keeps counting nodes, including late ones.',
         entry: 'tellSettled',
         on: {
           SUB_CHANGED: [{ guard: 'changesVerdict', actions: ['count', 'tellTracked'] }, { actions: 'count' }],

@@ -1,4 +1,4 @@
-import { defineChart, type On } from '../vocabulary/chart.ts'
+import { defineChart, type On, type Stamped } from '../vocabulary/chart.ts'
 import { changesText, diagnosticText } from '../vocabulary/engine-plan.ts'
 import {
   type Order,
@@ -14,6 +14,7 @@ import { answered, lookGuards, lookInstructions, lookUpdates, whileIdle } from '
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../vocabulary/canonical/digest.ts'
 import { isAborted, isAbout, stackInstructions } from './instructions.ts'
+import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
 
 /** An apply that is killed so often, as for its memory, is not begun again. */
 export const CUTS_MAX = 3
@@ -89,7 +90,7 @@ export const stackChart = defineChart<Context>({
         ],
       },
       idle: {
-        description: 'Ready, unless `trouble` says why not.',
+        description: 'The deployment is ready, unless `trouble` is set.',
         entry: 'announceIdle',
         on: {
           ORDER: { target: 'choosing', actions: 'queue' },
@@ -127,13 +128,13 @@ export const stackChart = defineChart<Context>({
             guard: 'isNotBegun',
             target: 'choosing',
             actions: 'resolve',
-            description: 'An output that it refers to has changed since the plan.',
+            description: 'A referenced output has changed since the plan.',
           },
           ASSIGN: [
             {
               guard: 'isOtherRunner',
               target: 'choosing',
-              description: 'The plan is on the runner that is gone.',
+              description: 'The runner that holds the plan was lost.',
             },
             { actions: 'assign' },
           ],
@@ -187,7 +188,7 @@ export const stackChart = defineChart<Context>({
         },
       },
       unknown: {
-        description: 'A person has to look whether the changes in `doubts` happened.',
+        description: 'A user must check whether the changes in `doubts` were applied.',
         entry: 'announceUnknown',
         on: { ...WHILE_HARMLESS, PROMOTE: { target: 'choosing', actions: 'forgetDoubts' } },
       },
@@ -233,11 +234,11 @@ export const stackChart = defineChart<Context>({
       ...(context.next?.to === 'change' && replacedState(context, context.next)),
     }),
     dropOrder: () => ({ order: null }),
-    giveUp: ({ trouble, touched, order, isDeleting }, { by }: Event<'ABORT'>) => ({
+    giveUp: ({ trouble, touched, order, isDeleting }, { by, at }: Event<'ABORT'>) => ({
       order: null,
       plan: null,
       isDeleting: order?.to === 'push' && isDeleting,
-      trouble: trouble ?? (touched === null ? failure(`${by} aborted it before anything was made`) : null),
+      trouble: trouble ?? (touched === null ? failure(storedText(at).abortedBeforeApply(by)) : null),
     }),
     askForPlan: context => ({ ...newTask(context, 'plan'), plan: null }),
     askForApply: context => newTask(context, 'apply'),
@@ -260,8 +261,8 @@ export const stackChart = defineChart<Context>({
     ...stateUpdates,
     noteMissing: (_, { keys }: Event<'OUTPUTS_MISSING'>) => ({ missingOutputs: keys }),
     noteDelivery: (_, { delivery }: Event<'DELIVERED'>) => ({ delivery }),
-    giveWay: ({ task }, { order }: Event<'ORDER'>) => ({
-      task: task && { ...task, abortedBy: task.abortedBy ?? `a newer order of ${order.by}` },
+    giveWay: ({ task }, { order, at }: Event<'ORDER'>) => ({
+      task: task && { ...task, abortedBy: task.abortedBy ?? storedText(at).newerOperation(order.by) },
     }),
     notePlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),
     noteApproval: ({ plan }, { by }: Promotion) => ({
@@ -284,8 +285,8 @@ export const stackChart = defineChart<Context>({
       trouble: null,
       seenAtMs: at.wallMs,
     }),
-    noteRefused: (_, { refused }: Event<'DONE'>) => ({
-      trouble: failure(`the engine is through, but its outputs were refused: ${refused}`),
+    noteRefused: (_, { refused, at }: Event<'DONE'>) => ({
+      trouble: failure(storedText(at).outputsRejected(String(refused))),
     }),
     noteFailure: (_, { diagnostics }: Event<'FAILED'>) => ({
       trouble: {
@@ -294,19 +295,19 @@ export const stackChart = defineChart<Context>({
         diagnostics,
       },
     }),
-    noteStopped: ({ task, plan }) => ({ trouble: stopped(task, plan) }),
-    noteCut: ({ cuts }, { unknown }: Event<'CUT_OFF'>) => ({
+    noteStopped: ({ task, plan }, { at }: Stamped) => ({ trouble: stopped(task, plan, storedText(at)) }),
+    noteCut: ({ cuts }, { unknown, at }: Event<'CUT_OFF'>) => ({
       cuts: cuts + 1,
       doubts: unknown,
-      trouble: { ...failure('an apply was cut off half way'), is: 'stopped' as const },
+      trouble: { ...failure(storedText(at).applyInterrupted), is: 'stopped' as const },
     }),
     noteAbort: ({ task, order, next }, { by, job, isGentle }: Event<'ABORT'>) => ({
       ...(isAbout(next, job) && { next: null, isDeleting: order?.to === 'destroy' }),
       ...(task !== null && isAbout(order, job) && isGentle !== true && { task: { ...task, abortedBy: by } }),
     }),
-    noteLost: ({ task }) => ({
+    noteLost: ({ task }, { at }: Stamped) => ({
       task: task && { ...task, isLost: true },
-      trouble: { ...failure('its runner was lost in the middle of an apply'), is: 'stopped' as const },
+      trouble: { ...failure(storedText(at).runnerLost), is: 'stopped' as const },
     }),
     forgetDoubts: () => ({ doubts: [] }),
   },
@@ -337,8 +338,9 @@ function failure(reason: string): Trouble {
   return { is: 'failed', reason, diagnostics: [] }
 }
 
-function stopped(task: StackTask | null, plan: StackPlan | null): Trouble {
-  const left = plan === null ? '' : `; some of this may be done: ${planText(plan)}`
-  if ((task?.abortedBy ?? null) === null) return failure(`its apply was killed ${CUTS_MAX} times${left}`)
-  return { ...failure(`${task?.abortedBy} aborted it half way${left}`), is: 'stopped' }
+function stopped(task: StackTask | null, plan: StackPlan | null, text: StoredText): Trouble {
+  const left = plan === null ? '' : text.possiblyApplied(planText(plan))
+  const abortedBy = task?.abortedBy ?? null
+  if (abortedBy === null) return failure(text.applyKilled(CUTS_MAX) + left)
+  return { ...failure(text.abortedDuringApply(abortedBy) + left), is: 'stopped' }
 }

@@ -3,6 +3,7 @@ import type { On } from '../vocabulary/chart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
 import { type StackContext, type StackEvent, totalOf } from './context.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
 
 // The part of the stack's chart that notes what a look has found. A look is a plan of what runs, and is never applied.
 
@@ -59,7 +60,7 @@ export const lookUpdates = {
     const isMoot = purpose !== undefined && context.trouble !== null
     if (plan === null)
       return { ...answered(context), plan: isMoot ? null : context.plan, trouble: null, seenAtMs: at.wallMs }
-    const reason = `it is not as ordered: ${changesText(plan.changes, totalOf(plan.counts))}`
+    const reason = storedText(at).drifted(changesText(plan.changes, totalOf(plan.counts)))
     return {
       ...answered(context),
       ...(purpose && { driftSeenAtMs: at.wallMs }),

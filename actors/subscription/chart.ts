@@ -92,15 +92,15 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
           REMOVE: { target: 'removed', actions: ['announceLeft', 'tellGroupLeft'] },
         },
         states: {
-          waiting: { description: 'Nothing wanted, or nothing heard yet.' },
+          waiting: { description: 'The node has no desired revision, or has not reported yet.' },
           staging: {},
           staged: {},
-          activated: { description: 'Processes were told and owe an acknowledgement.' },
+          activated: { description: 'The agent notified its processes and waits for acknowledgements.' },
           applied: {},
           rejected: {},
           rebaking: {
             description:
-              'Applied. A process was forgotten during its bake, so the node owes a whole new one.',
+              'The revision is applied. A process was forgotten during the bake, so the node must bake again.',
             exit: 'endRebake',
             on: {
               REPORT: { guard: 'isStillApplied', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
@@ -110,7 +110,7 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
         },
       },
       absent: {
-        description: 'Gone for long, or for good: in no denominator and no floor until it returns.',
+        description: 'The node left or stayed offline too long. Rollouts do not count it until it returns.',
         on: {
           REPORT: { actions: 'note' },
           LIVENESS: { guard: 'isBack', target: 'following', actions: ['noteLiveness', 'noteTold'] },
@@ -119,7 +119,7 @@ export const subscriptionChart = defineChart<SubscriptionContext>({
         },
       },
       draining: {
-        description: 'Not counted any more; goes on with what it has.',
+        description: 'Rollouts no longer count the node. It keeps its current revision.',
         on: {
           REPORT: { actions: 'note' },
           LIVENESS: { actions: 'noteLiveness' },

@@ -59,7 +59,7 @@ export const tokenChart = defineChart<TokenContext>({
         },
       },
       exhausted: {
-        description: 'No use is left; keys that redeemed it may repeat that.',
+        description: 'No use is left. A key that already redeemed the token may redeem it again.',
         on: {
           RELEASE: { target: 'active', actions: 'release' },
           REVOKE: { target: 'revoked', actions: 'announceRevoked' },

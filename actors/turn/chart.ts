@@ -53,7 +53,7 @@ export const turnChart = defineChart<TurnContext>({
     states: {
       born: { always: [{ guard: 'hasNoOrder', target: 'skipped' }, { target: 'upgrading' }] },
       skipped: {
-        description: 'The order was refused, as by the new form or a rule: nothing was touched.',
+        description: 'The new form or a rule rejected the operation. Nothing was changed.',
         entry: announce('skipped'),
       },
       upgrading: {
@@ -69,7 +69,7 @@ export const turnChart = defineChart<TurnContext>({
       upgraded: { entry: announce('upgraded') },
       failed: { entry: announce('failed') },
       yielded: {
-        description: 'Its team aborted the order, placed another, or changed its files in Git.',
+        description: 'The owning team aborted the operation, started another, or changed its files in Git.',
         entry: announce('yielded'),
       },
       returning: {

@@ -4,6 +4,7 @@ import { defineChart, type On } from '../vocabulary/chart.ts'
 import { NO_COUNTS } from '../vocabulary/counts.ts'
 import { emit, type Instruction, spawn, type Stamp, tell } from '../vocabulary/instruction.ts'
 import type { Tally, UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
 
 type Context = UpgradeContext
 type Event<Type extends UpgradeEvent['type']> = On<UpgradeEvent, Type>
@@ -45,7 +46,7 @@ export const upgradeChart = defineChart<Context>({
         },
       },
       finishing: {
-        description: 'Its policy is through; orders that were passed over may still be open.',
+        description: 'The policy has finished. Operations that were skipped may still be open.',
         entry: 'forgetTally',
         on: {
           COUNTED: [
@@ -59,17 +60,18 @@ export const upgradeChart = defineChart<Context>({
         },
       },
       succeeded: {
-        description: 'Each that was behind was seen ready with this version, unless its team holds it back.',
+        description: 'Every outdated deployment became ready on this version, unless its team pinned it.',
         entry: announce('succeeded'),
         on: { UNDO, BEGIN },
       },
       committed: {
-        description: 'The same, but some were only committed to Git: nothing has seen them run.',
+        description:
+          'As `succeeded`, but some deployments were only committed to Git and never seen running.',
         entry: announce('committed'),
         on: { UNDO, BEGIN },
       },
       incomplete: {
-        description: 'It is through, and some deployments were left out or failed.',
+        description: 'The upgrade finished, but some deployments were skipped or failed.',
         entry: announce('incomplete'),
         on: { UNDO, BEGIN },
       },
@@ -86,7 +88,7 @@ export const upgradeChart = defineChart<Context>({
       },
       undone: { entry: announce('undone'), on: { UNDO, BEGIN } },
       stranded: {
-        description: 'It went back, but for some deployments that could not.',
+        description: 'The upgrade rolled back, but some deployments could not.',
         entry: announce('stranded'),
         on: { UNDO, BEGIN },
       },
@@ -113,7 +115,7 @@ export const upgradeChart = defineChart<Context>({
     }),
     noteFailure: ({ wave, by }, { at }: { readonly at: Stamp }) => ({
       back: {
-        reason: `more failed by wave ${wave?.wave} than its policy allows`,
+        reason: storedText(at).failureBudgetExceeded(wave?.wave),
         by,
         seq: at.seq,
         isWhole: false,

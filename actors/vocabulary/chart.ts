@@ -36,6 +36,11 @@ export type On<Event extends { readonly type: string }, Type extends Event['type
   { readonly type: Type }
 > & { readonly at: Stamp }
 
+/** Any event as it reaches a chart. */
+export interface Stamped {
+  readonly at: Stamp
+}
+
 // Each function names the one event that it is used with in the config; `never` lets them differ within one table.
 type Guard<Context> = (context: Context, event: never, params: never) => boolean
 type Update<Context> = (context: Context, event: never, params: never) => Partial<Context>

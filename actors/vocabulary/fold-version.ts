@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
  * version that it was folded as, and is folded as that one for ever.
  */
-export const FOLD_VERSION = 13
+export const FOLD_VERSION = 14
 
 /**
  * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
@@ -122,6 +122,10 @@ export const SINCE = {
   outputsNeedOperator: 13,
   /** Nodes and owned documents record their creation, so a reused name gives no access to older history. */
   creationIsRecorded: 13,
+
+  // Version 14. Also: the policy vocabulary has `made-progress` and `mark-progress`.
+  /** Stored sentences use the terms of the glossary (`stored-text.ts`). */
+  standardWording: 14,
 } as const
 
 /** The `createdSeq` of an actor that a record creates. */
@@ -136,7 +140,7 @@ export function assertFoldVersion(fold: number, what: string): void {
   if (fold <= FOLD_VERSION) return
   throw new KonorError(
     'KONOR_KERNEL_FOLD_VERSION',
-    `${what} needs fold version ${fold}, this program has ${FOLD_VERSION}: upgrade it`,
+    `${what} needs fold version ${fold}, but this build supports only ${FOLD_VERSION}: upgrade Konorkestra`,
     { details: { fold, supported: FOLD_VERSION } },
   )
 }

@@ -66,7 +66,10 @@ function zoneProblem({ zone }: Spanned, at: readonly (string | number)[]): reado
     return []
   } catch {
     return [
-      { at: [...at, 'zone'], message: `unknown time zone ${zone}; expected one as Europe/Berlin or UTC` },
+      {
+        at: [...at, 'zone'],
+        message: `unknown time zone ${zone}: expected a name such as Europe/Berlin or UTC`,
+      },
     ]
   }
 }
@@ -77,11 +80,13 @@ function dayProblems({ from, to }: Spanned, at: readonly (string | number)[]): r
       ['from', from],
       ['to', to],
     ] as const
-  ).flatMap(([name, text]) => (isDay(text) ? [] : [{ at: [...at, name], message: `there is no ${text}` }]))
+  ).flatMap(([name, text]) =>
+    isDay(text) ? [] : [{ at: [...at, name], message: `${text} is not a valid date` }],
+  )
   // A day without a time lasts until its end.
   return wrong.length > 0 || from <= (to.includes('T') ? to : `${to}T24:00`)
     ? wrong
-    : [{ at: [...at, 'to'], message: 'expected no day before `from`' }]
+    : [{ at: [...at, 'to'], message: 'expected a date on or after `from`' }]
 }
 
 /** `2026-02-30` has the form of a day, and is none. */

@@ -24,19 +24,19 @@ export const POLICY_EVENTS = ['FACTS', 'CHECKED', 'CALENDAR', 'PAUSE', 'RESUME',
 const FIELDS = ['type', 'initial', 'states', 'on', 'after', 'always', 'entry', 'exit', 'description'] as const
 const TRANSITION_FIELDS = ['target', 'guard', 'actions', 'reenter', 'description'] as const
 
-const NO_ACTORS = 'a policy starts no actors: ask with the action `check`, and take the event CHECKED'
-const NO_HISTORY = 'a policy keeps no history: name the state that it returns to'
-const NO_CONTEXT = 'a policy has no context of its own: remember with a state, and count nodes with guards'
-const NO_EVENTS = 'a policy sends no events: go on with `always`, and tell people with `notify`'
+const NO_ACTORS = 'a policy cannot start actors: use the action `check`, and handle the event CHECKED'
+const NO_HISTORY = 'a policy has no history states: name the target state'
+const NO_CONTEXT = 'a policy has no custom context: use states to remember, and guards to count nodes'
+const NO_EVENTS = 'a policy cannot send events: use `always` to continue, and `notify` to report'
 /** What XState has and a policy cannot mean, and what to write in its place. */
 const NOT_TAKEN: ReadonlyMap<string, string> = new Map([
   ['field invoke', NO_ACTORS],
   ['field history', NO_HISTORY],
-  ['field onDone', 'let the last inner state go on by itself, with a target as `#ID.STATE`'],
+  ['field onDone', 'add an `always` transition to the last child state, with a target such as `#ID.STATE`'],
   ['field context', NO_CONTEXT],
-  ['field cond', 'that is XState 4; write `guard`'],
-  ['field internal', 'that is XState 4; leave it out, or write `reenter: true` for `internal: false`'],
-  ['guard stateIn', 'a guard cannot ask for a state: put the transition into that state'],
+  ['field cond', 'that is XState 4 syntax: use `guard`'],
+  ['field internal', 'that is XState 4 syntax: omit it, or use `reenter: true` for `internal: false`'],
+  ['guard stateIn', 'a guard cannot test the current state: move the transition into that state'],
   ['action assign', NO_CONTEXT],
   ...['spawnChild', 'stopChild'].map(name => [`action ${name}`, NO_ACTORS] as const),
   ...['raise', 'sendTo', 'sendParent', 'emit', 'log'].map(name => [`action ${name}`, NO_EVENTS] as const),
@@ -88,7 +88,7 @@ class MachineReader {
     const children = Object.keys(inner)
     if (children.length > 0 && type !== 'parallel') {
       if (typeof initial === 'string') this.#name([...at, 'initial'], 'state', initial, children)
-      else this.#add(at, 'expected `initial`: the state that it begins with')
+      else this.#add(at, 'expected `initial`, the name of the first state')
     }
     this.#actions(state['entry'], [...at, 'entry'], type === 'final')
     this.#actions(state['exit'], [...at, 'exit'], false)
@@ -157,7 +157,7 @@ class MachineReader {
   }
 
   #guard(guard: unknown, at: Path, depth: number): void {
-    const name = this.#reference(guard, at, 'guard', Object.keys(GUARD_MEANINGS))
+    const name = this.#reference(guard, at, 'guard', GUARD_MEANINGS)
     if (
       name === 'offered-baked' &&
       bakeRulesOf({ maxRestarts: MAX_RESTARTS_DEFAULT, ...this.#options }) === undefined
@@ -168,7 +168,7 @@ class MachineReader {
       )
     if (name !== 'and' && name !== 'or' && name !== 'not') return
     if (depth === GUARD_DEPTH_MAX)
-      return this.#add(at, `expected at most ${GUARD_DEPTH_MAX} of and, or, not within one another`)
+      return this.#add(at, `expected at most ${GUARD_DEPTH_MAX} nested levels of and, or, not`)
     const field = name === 'not' ? 'guard' : 'guards'
     const given = isFields(guard) && isFields(guard['params']) ? guard['params'][field] : undefined
     const where = [...at, 'params', field]
@@ -181,22 +181,27 @@ class MachineReader {
 
   #actions(actions: unknown, at: Path, isEnd: boolean): void {
     if (actions === undefined) return
-    const known = Object.keys(ACTION_MEANINGS)
     for (const [index, one] of [actions].flat().entries()) {
       const where = Array.isArray(actions) ? [...at, index] : at
-      const name = this.#reference(one, where, 'action', known)
+      const name = this.#reference(one, where, 'action', ACTION_MEANINGS)
       // The policy that decides the rest takes the place of this one, which must be over by then.
       if (name === 'proceed' && !isEnd)
         this.#add(where, 'expected `proceed` in the entry of a final state only')
     }
   }
 
-  #reference(ref: unknown, at: Path, what: string, known: readonly string[]): string | undefined {
+  #reference(
+    ref: unknown,
+    at: Path,
+    what: string,
+    meanings: Readonly<Record<string, Meaning>>,
+  ): string | undefined {
     const name = isFields(ref) ? ref['type'] : ref
     if (typeof name !== 'string') {
       this.#add(at, `expected the name of a ${what}, or \`{ type, params }\``)
       return undefined
     }
+    const known = Object.keys(meanings).filter(one => one === name || !meanings[one]?.isDeprecated)
     this.#name(at, what, name, known)
     const params = isFields(ref) && isFields(ref['params']) ? ref['params'] : {}
     const missing = paramsOf(name).filter(parameter => !Object.hasOwn(params, parameter))
@@ -213,7 +218,7 @@ class MachineReader {
       else if (!isReach(to))
         this.#add(
           [...at, name],
-          'expected a number of nodes, a share as 10%, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`',
+          'expected a number of nodes, a percentage such as 10%, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`',
         )
     }
   }
@@ -223,7 +228,7 @@ class MachineReader {
     const isBakeTimeout =
       name === 'bakeTimeout' && BAKE_TIMEOUT_PARTS.every(part => isDuration(String(this.#options[part])))
     if (isBakeTimeout || isDuration(name) || name === 'calendar' || isDuration(String(option))) return
-    const message = `expected a duration, as 10m or 1h30m, or an option of \`with\` that holds one, found ${name}`
+    const message = `expected a duration such as 10m or 1h30m, or an option of \`with\` that holds one, found ${name}`
     this.problems.push({ at, message, said: name, known: Object.keys(this.#options) })
   }
 
@@ -235,10 +240,10 @@ class MachineReader {
     if (known.includes(said)) return
     // Stately's editor exports a function under a name that begins so.
     const why = said.startsWith('inline:')
-      ? `a policy runs no functions: name one of ${known.join(', ')}`
+      ? `a policy cannot run functions: use one of ${known.join(', ')}`
       : NOT_TAKEN.get(`${what} ${said.replace(/^xstate\./, '')}`)
-    if (why !== undefined) return this.#add(at, `${said} is not taken: ${why}`)
-    const choice = known.length === 0 ? 'none is there' : `expected one of ${known.join(', ')}`
+    if (why !== undefined) return this.#add(at, `${said} is not supported: ${why}`)
+    const choice = known.length === 0 ? 'none is defined' : `expected one of ${known.join(', ')}`
     this.problems.push({ at, message: `unknown ${what} ${said}; ${choice}`, said, known })
   }
 

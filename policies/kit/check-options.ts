@@ -31,7 +31,7 @@ const probed = (source: string, flag: string) => ({
     [source]: {
       type: 'string',
       pattern: PROBE_NAME_PATTERN,
-      description: `a name that \`konor up ${flag}\` gives, such as smoke`,
+      description: `a name defined by \`konor up ${flag}\`, such as smoke`,
     },
     ...limits,
   },
@@ -39,9 +39,9 @@ const probed = (source: string, flag: string) => ({
 
 /** JSON Schemas of the forms of one check. */
 export const CHECK_FORMS = [
-  measured('metric', 'what processes report by this name'),
-  measured('prometheus', 'a query; its highest value counts'),
-  measured('heartbeat', 'a statistic of the agents, as `loopLagMs`'),
+  measured('metric', 'the name of a metric that processes report'),
+  measured('prometheus', 'a PromQL query. The check uses its highest value'),
+  measured('heartbeat', 'an agent statistic, such as `loopLagMs`'),
   probed('url', '--check-url NAME=URL'),
   probed('program', '--check-program NAME=PATH'),
 ]
@@ -54,10 +54,13 @@ export const checkOptions = {
     type: 'array',
     maxItems: CHECKS_MAX,
     items: { anyOf: [...CHECK_FORMS, named] },
-    description: 'what must be well: checks, and names of declared ones',
+    description: 'the health checks that must pass, inline or as names of Check resources',
   },
-  checkEvery: { ...timeout, description: 'how often it is looked at; a failure ends it at once' },
-  onInconclusive: { enum: ['pause', 'rollback'], description: 'what happens when nobody can tell' },
+  checkEvery: { ...timeout, description: 'how often the checks run. A failed check rolls back immediately' },
+  onInconclusive: {
+    enum: ['pause', 'rollback'],
+    description: 'what happens when the checks are inconclusive',
+  },
 } as const
 export const CHECK_DEFAULTS = { checks: [], checkEvery: '1m', onInconclusive: 'pause' } as const
 

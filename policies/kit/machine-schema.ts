@@ -17,17 +17,20 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
     additionalProperties: false,
     properties: {
       ...notes([...NOTES_OF_MACHINES, ...NOTES_OF_STATES]),
-      id: { type: 'string', description: 'targets may begin with it, after `#`' },
+      id: { type: 'string', description: 'an ID that targets can refer to as `#ID`' },
       description: {
         type: 'string',
-        description: 'what it waits for: people read it as the reason of a wait',
+        description: 'what the state waits for. Rollout status shows this text',
       },
       type: { enum: ['final', 'parallel', 'atomic', 'compound'] },
-      initial: { type: 'string', description: 'the state that it begins with' },
+      initial: { type: 'string', description: 'the first child state' },
       states: { type: 'object', additionalProperties: ref('State') },
       entry: actions,
       exit: actions,
-      always: { ...transitions, description: 'the first that may be taken is taken at once' },
+      always: {
+        ...transitions,
+        description: 'eventless transitions. The first one whose guard passes runs immediately',
+      },
       on: {
         type: 'object',
         additionalProperties: false,
@@ -39,7 +42,7 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
           anyOf: [
             { pattern: DURATION_PATTERN },
             { pattern: '^[0-9]+$', description: 'milliseconds' },
-            { type: 'string', description: 'an option that holds a duration' },
+            { type: 'string', description: 'the name of an option that holds a duration' },
           ],
         },
         additionalProperties: transitions,
@@ -58,7 +61,7 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
       description: { type: 'string' },
     },
   }
-  const one = { anyOf: [{ type: 'string', description: 'the state that it goes to' }, transition] }
+  const one = { anyOf: [{ type: 'string', description: 'the target state' }, transition] }
   return {
     State: state,
     Transitions: { anyOf: [...one.anyOf, { type: 'array', items: one }] },
@@ -72,7 +75,7 @@ function ref(name: string): Json {
 }
 
 function notes(fields: readonly string[]): Json {
-  return Object.fromEntries(fields.map(field => [field, { description: 'taken, and not kept' }]))
+  return Object.fromEntries(fields.map(field => [field, { description: 'accepted and ignored' }]))
 }
 
 /** The short way to write `and`, `or` and `not`. */

@@ -43,8 +43,11 @@ export const reach = {
       additionalProperties: false,
       required: ['perLabel', 'count'],
       properties: {
-        perLabel: { type: 'string', minLength: 1, description: 'a label of nodes, as `zone`' },
-        count: { anyOf: amounts, description: 'nodes, or a share of them, for each value of the label' },
+        perLabel: { type: 'string', minLength: 1, description: 'a node label, such as `zone`' },
+        count: {
+          anyOf: amounts,
+          description: 'the number or percentage of nodes for each value of the label',
+        },
       },
     },
   ],
@@ -52,7 +55,7 @@ export const reach = {
 
 /** The ways to write a reach, for people. */
 export const REACH_FORMS =
-  'a number of nodes, a share, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`'
+  'a number of nodes, a percentage, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`'
 
 /** How many nodes may fail: a number, or a share. */
 export const budget = { anyOf: [{ type: 'integer', minimum: 0 }, share] } as const

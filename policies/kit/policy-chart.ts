@@ -33,7 +33,8 @@ function chartOfMachine(
     updates: {
       observe,
       forget: () => ({ verdict: undefined, findings: undefined, calendar: undefined, heard: undefined }),
-      listen: ({ counts }) => ({ heard: stepsOf(counts) }),
+      'mark-progress': markProgress,
+      listen: markProgress,
       // What an intent asks for is not known yet: what was known of it before decides nothing any more.
       offer: ({ offers = 0, wave = 0 }) => ({ offers: offers + 1, wave: wave + 1, offered: null }),
       check: () => ({ verdict: null }),
@@ -51,6 +52,10 @@ function chartOfMachine(
       ]),
     ),
   })
+}
+
+function markProgress({ counts }: PolicyContext): Partial<PolicyContext> {
+  return { heard: stepsOf(counts) }
 }
 
 /** The latest word of each kind. Counters that belong to an offer before the last one come too late. */

@@ -21,7 +21,7 @@ export type Guard =
   | { readonly or: readonly Guard[] }
   | { readonly not: Guard }
 
-export type Action = Reference<typeof policyIntents> | 'forget' | 'listen' | 'observe'
+export type Action = Reference<typeof policyIntents> | 'forget' | 'mark-progress' | 'listen' | 'observe'
 
 export type EventName = (typeof POLICY_EVENTS)[number]
 

@@ -46,8 +46,10 @@ export const policyGuards = {
   },
   /** The policy has made one offer, and no second. */
   'first-wave': ({ wave }: PolicyContext) => wave === 1,
-  /** Nodes have got further since the last `listen`. */
-  'heard-news': ({ counts, heard }: PolicyContext) => heard !== undefined && stepsOf(counts) > heard,
+  /** Nodes have got further since the last `mark-progress`. */
+  'made-progress': madeProgress,
+  /** @deprecated Use `made-progress`. */
+  'heard-news': madeProgress,
   /** The last `check` came to this verdict. */
   'verdict-is': ({ verdict }: PolicyContext, _: unknown, { is }: { readonly is: ChecksVerdict }) =>
     verdict === is,
@@ -82,6 +84,10 @@ export function guardHolds(ref: NamedRef, context: PolicyContext, event: unknown
   const { type, params = {} } = typeof ref === 'string' ? { type: ref } : ref
   const guard: Guard = policyGuards[type as keyof typeof policyGuards]
   return guard(context, event as never, params as never)
+}
+
+function madeProgress({ counts, heard }: PolicyContext): boolean {
+  return heard !== undefined && stepsOf(counts) > heard
 }
 
 function quorumOf(context: PolicyContext): number {

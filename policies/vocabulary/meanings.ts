@@ -5,20 +5,24 @@ import type { policyIntents } from './intents.ts'
 export interface Meaning {
   readonly means: string
   readonly params?: Readonly<Record<string, string>>
+  /** An old name. It is accepted, but neither documented nor suggested. */
+  readonly isDeprecated?: true
 }
 
 /** For the page on policies, for editors, and for the check of a machine. */
 export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>> = {
-  'every-node-staged': { means: 'every node of the group, offline ones too, holds it, and none rejected it' },
-  'any-rejected': { means: 'at least one node rejected it' },
+  'every-node-staged': {
+    means: 'every node, including offline nodes, has staged the candidate, and none rejected it',
+  },
+  'any-rejected': { means: 'at least one node rejected the candidate' },
   'any-unacknowledged': { means: 'a connected process has the candidate and has not acknowledged it' },
-  'every-live-node-applied': { means: 'every node that is not offline has applied it' },
-  'every-live-node-answered': { means: 'every node that is not offline has applied or rejected it' },
-  'quorum-applied': { means: 'the quorum of options `quorum` and `floor` has applied it' },
-  'quorum-out-of-reach': { means: 'so many rejected it that this quorum cannot be reached any more' },
+  'every-live-node-applied': { means: 'every live node has applied the candidate' },
+  'every-live-node-answered': { means: 'every live node has applied or rejected the candidate' },
+  'quorum-applied': { means: 'enough nodes for the options `quorum` and `floor` have applied the candidate' },
+  'quorum-out-of-reach': { means: 'so many nodes rejected the candidate that the quorum is unreachable' },
   'no-nodes': { means: 'the group has no nodes' },
   'offered-applied': {
-    means: 'all that were offered it have applied it, but for those that failed; or the group has no nodes',
+    means: 'every node that was offered the candidate has applied it or failed, or the group has no nodes',
   },
   'offered-baked': {
     means:
@@ -28,56 +32,73 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
     means: 'more nodes than option `failureBudget` allows have rejected the candidate or failed their bake',
   },
   'last-wave': {
-    means: 'there were as many offers as an option lists',
-    params: { of: 'name of the option' },
+    means: 'the number of offers has reached the length of a list option',
+    params: { of: 'the name of the option' },
   },
-  'first-wave': { means: 'there was one offer, and no second' },
-  'heard-news': {
+  'first-wave': { means: 'the policy has made exactly one offer' },
+  'made-progress': {
     means:
-      'a node has staged, applied or rejected it since the last `listen`; going and coming back is no news',
+      'a node has staged, applied or rejected the candidate since the last `mark-progress`. A reconnect does not count',
   },
+  'heard-news': { means: 'the old name of `made-progress`', isDeprecated: true },
   'verdict-is': {
-    means: 'the last `check` came to this verdict',
+    means: 'the last `check` returned this verdict',
     params: { is: '`passed`, `failed`, `inconclusive` or `unknown`' },
   },
-  'calendar-open': { means: 'a rollout may begin now, says the calendar that was asked for' },
-  'calendar-closed': { means: 'it may not' },
+  'calendar-open': { means: 'the last `ask-calendar` found that a rollout may start' },
+  'calendar-closed': { means: 'the last `ask-calendar` found that a rollout may not start' },
   'paused-for': { means: 'the last `pause` had this reason', params: { reason: 'the reason' } },
-  'option-is': { means: 'an option has this value', params: { name: 'name of the option', is: 'the value' } },
-  'option-given': {
-    means: 'an option is there, and is no empty list',
-    params: { name: 'name of the option' },
+  'option-is': {
+    means: 'an option has this value',
+    params: { name: 'the name of the option', is: 'the value' },
   },
-  and: { means: 'all of these guards hold', params: { guards: 'a list of guards' } },
-  or: { means: 'at least one of these guards holds', params: { guards: 'a list of guards' } },
-  not: { means: 'this guard does not hold', params: { guard: 'a guard' } },
+  'option-given': {
+    means: 'an option is set, and is not an empty list',
+    params: { name: 'the name of the option' },
+  },
+  and: { means: 'all of these guards pass', params: { guards: 'a list of guards' } },
+  or: { means: 'at least one of these guards passes', params: { guards: 'a list of guards' } },
+  not: { means: 'this guard does not pass', params: { guard: 'a guard' } },
 }
 
 export const ACTION_MEANINGS: Readonly<
-  Record<keyof typeof policyIntents | 'forget' | 'listen' | 'observe', Meaning>
+  Record<keyof typeof policyIntents | 'forget' | 'mark-progress' | 'listen' | 'observe', Meaning>
 > = {
   offer: {
-    means: 'some nodes may have the candidate, beside those that may already',
+    means: 'adds nodes to those that may receive the candidate',
     params: {
-      to: 'a number of nodes, a share, `{ where: LABELS }`, `{ perLabel: LABEL, count: N }`, `{ option: NAME }` or `{ nextOf: NAME }`, the next item of a list',
+      to: 'a number of nodes, a percentage, `{ where: LABELS }`, `{ perLabel: LABEL, count: N }`, `{ option: NAME }`, or `{ nextOf: NAME }` for the next item of a list',
     },
   },
-  stage: { means: 'every node may fetch the candidate, and ask the processes that want to be asked' },
-  activate: { means: 'who staged it may run it' },
-  check: { means: 'asks for a verdict by option `checks`' },
-  'check-wave': { means: 'the same, by what was measured during the last `bake` alone' },
-  listen: { means: 'notes how far the nodes have come, for `heard-news`' },
-  forget: { means: 'drops the last verdict, answer of the calendar and `listen`, as for a new wave' },
-  'ask-calendar': { means: 'asks whether a rollout may begin, by options `windows`, `freezes` and `every`' },
-  commit: { means: 'the candidate is what the group has from now on' },
-  rollback: {
-    means: 'it is taken back from every node that may have it',
-    params: { reason: 'what people read' },
+  stage: { means: 'lets every node download the candidate and run the prepare handlers of its processes' },
+  activate: { means: 'lets nodes that staged the candidate activate it' },
+  check: { means: 'runs the health checks in the option `checks`' },
+  'check-wave': { means: 'runs the health checks on the measurements of the last `bake` only' },
+  'mark-progress': { means: 'records the current progress of the nodes for `made-progress`' },
+  listen: { means: 'the old name of `mark-progress`', isDeprecated: true },
+  forget: {
+    means: 'clears the last verdict, calendar result and `mark-progress`, for example before a new wave',
   },
-  pause: { means: 'no further node begins with it', params: { reason: 'what people read' } },
-  resume: { means: 'further nodes may begin again' },
-  proceed: { means: 'the policy of option `then` decides the rest; in the entry of a final state only' },
-  finish: { means: 'after a commit: nothing is left to decide' },
-  notify: { means: 'tells people; decides nothing', params: { message: 'what people read' } },
-  observe: { means: 'notes what the policy was told; an own machine does so by itself' },
+  'ask-calendar': {
+    means: 'checks the options `windows`, `freezes` and `every` to see whether a rollout may start',
+  },
+  commit: { means: "makes the candidate the group's committed revision" },
+  rollback: {
+    means: 'rolls back every node that may have the candidate',
+    params: { reason: 'the text that users see' },
+  },
+  pause: {
+    means: 'stops further nodes from starting on the candidate',
+    params: { reason: 'the text that users see' },
+  },
+  resume: { means: 'ends a `pause`' },
+  proceed: {
+    means: 'continues with the policy in the option `then`. Allowed only in the entry of a final state',
+  },
+  finish: { means: 'ends the policy after a commit' },
+  notify: {
+    means: 'emits a `policy.notified` event, with no effect on the rollout',
+    params: { message: 'the text that users see' },
+  },
+  observe: { means: 'records the facts of the current event. Custom policies do this automatically' },
 }

@@ -278,7 +278,7 @@ test('a group is an alert while it is degraded', async t => {
   await hear(1, ALL)
   t.deepEqual(raised(), ['degraded-group group/web'])
   const [alert] = reads.alerts(PAGE, { state: 'raised' }).items
-  t.is(alert?.summary, 'web is degraded: 1 node rejected what is committed; n3: bad')
+  t.is(alert?.summary, 'web is degraded: 1 node rejected the committed revision; n3: bad')
   await engine.applied('web', 2, 'n3')
   await hear(1, ALL)
   t.deepEqual(raised(), [])

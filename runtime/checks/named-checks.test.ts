@@ -26,5 +26,5 @@ test('a check that cannot work is refused, with the one mistake that it has', as
     await told('{ url: "http://localhost/health" }'),
     /^expected a name that `konor up --check-url[^|]*$/,
   )
-  t.regex(await told('{ metric: latencyMs, worseThanControl: 10% }'), /^waves keep no control[^|]*$/)
+  t.regex(await told('{ metric: latencyMs, worseThanControl: 10% }'), /^waves have no control[^|]*$/)
 })

@@ -39,7 +39,7 @@ test('an agent that is not let in tells its programs and its operator why, and a
   const second = ['agent', '--data', 'n2', '--name', 'n2', '--socket', join(home, 'n2.sock')]
   const late = await konor(second, { env: { KONOR_TOKEN: `'${token}'` } })
   t.like(late, { code: 2 })
-  t.regex(late.err, /the token is used up: it was for one node/)
+  t.regex(late.err, /the token is used up: one node already joined/)
   t.false(late.err.includes(decodeToken(token).secret))
   t.regex((await konor(second)).err, /no token left.*used up/)
 })

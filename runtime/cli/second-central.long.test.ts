@@ -102,10 +102,7 @@ test('a restored backup only looks; taking over is a rollout that a person can s
   t.like(await get('fleet/diff'), {
     groups: [{ changes: [{ key: 'rate-limit', before: 2000, after: 1000 }] }],
   })
-  t.regex(
-    (await konor(['config', 'set', '/teams/payments', 'region=us'])).err,
-    /would take its other keys back/,
-  )
+  t.regex((await konor(['config', 'set', '/teams/payments', 'region=us'])).err, /would revert its other keys/)
   // The set is as it is declared already, and the nodes do not run it.
   await post('apply', MANIFEST.split('---')[0], 'yaml')
   await waitsForPerson()

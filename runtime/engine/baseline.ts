@@ -156,7 +156,7 @@ export function entriesAt({ view, blob }: Preparation, path: string, version: nu
     setAt(view, path)?.versions.find(one => one.version === version && !one.deleted) ??
     runningGroups(view, path).find(({ pin }) => pin.version === version)?.pin
   if (found === undefined)
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${path} has no version ${version} to start from`, {
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `version ${version} of ${path} not found`, {
       details: { path, version },
     })
   return found.digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(found.digest))
@@ -201,7 +201,7 @@ function versionsDiffer(path: string, running: readonly RunningGroup[]): KonorEr
   const what = versions.map(({ version, groups }) => `version ${version} in ${groups.join(', ')}`)
   return new KonorError(
     'KONOR_ENGINE_VERSIONS_DIFFER',
-    `${path} runs as ${what.join(' and as ')}: say which one the change starts from`,
+    `groups run different versions of ${path} (${what.join(' and ')}): choose the base version with --from`,
     { details: { path, running: versions } },
   )
 }

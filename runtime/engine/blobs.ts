@@ -84,12 +84,12 @@ export class NeededBlobs {
 }
 
 function gone(digest: Digest): KonorError {
-  const message = `the blob ${digest} that the state names is not in the journal`
+  const message = `blob ${digest} is missing from the journal`
   return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { digest } })
 }
 
 function tooMuch(): KonorError {
-  const message = `this change is made from more than ${NEEDED_BYTES_MAX} bytes of stored entries: change less at once`
+  const message = `this change reads more than ${NEEDED_BYTES_MAX} bytes of stored entries: split it into smaller changes`
   return new KonorError('KONOR_JOURNAL_TOO_LARGE', message, {
     details: { bound: 'NEEDED_BYTES_MAX', max: NEEDED_BYTES_MAX },
   })

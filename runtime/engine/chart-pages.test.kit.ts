@@ -48,11 +48,13 @@ function policyPage(): string {
 }
 
 function meaningsOf(what: string, meanings: Readonly<Record<string, Meaning>>): string[] {
-  const rows = Object.entries(meanings).map(([name, { means, params = {} }]) => {
-    const needs = Object.entries(params).map(([param, text]) => `\`${param}\`: ${text}`)
-    return `| \`${name}\` | ${means} | ${needs.join('; ')} |`
-  })
-  return [`| ${what} | means | params |`, '| --- | --- | --- |', ...rows, '']
+  const rows = Object.entries(meanings)
+    .filter(([, { isDeprecated }]) => !isDeprecated)
+    .map(([name, { means, params = {} }]) => {
+      const needs = Object.entries(params).map(([param, text]) => `\`${param}\`: ${text}`)
+      return `| \`${name}\` | ${means} | ${needs.join('<br>')} |`
+    })
+  return [`| ${what} | meaning | parameters |`, '| --- | --- | --- |', ...rows, '']
 }
 
 function onePolicy(policy: PolicyDefinition): string[] {
@@ -61,7 +63,7 @@ function onePolicy(policy: PolicyDefinition): string[] {
   return [
     `## \`${name}\`, version ${version}`,
     '',
-    `It ${summary}.`,
+    `This policy ${summary}.`,
     '',
     '| option | default | meaning |',
     '| --- | --- | --- |',

@@ -91,14 +91,14 @@ function checkGroups(state: KernelState, outputs: readonly Output[], memory: Mem
     must(
       4,
       now.committed >= before.committed,
-      `${name}: committed went back from ${before.committed} to ${now.committed}`,
+      `${name}: the committed revision fell from ${before.committed} to ${now.committed}`,
     )
     must(4, now.committed <= now.last, `${name}: committed ${now.committed} is above the last ${now.last}`)
     if (now.committed !== before.committed)
       must(
         4,
         told.includes(`${record.address}@${now.committed}`),
-        `${name}: ${now.committed} committed and nobody was told`,
+        `${name}: revision ${now.committed} was committed without an event`,
       )
     for (const [index, one] of revisions.entries())
       must(
@@ -223,7 +223,7 @@ function checkLocks(state: KernelState, memory: Memory['locks']): void {
     must(
       9,
       stayed.every((job, index) => line[index] === job),
-      `${resource}: somebody gets ahead of those who waited`,
+      `${resource}: a job overtook the waiting jobs`,
     )
     memory.set(resource, line)
     must(9, (holder !== null) === isIn(record, 'held'), `${resource} is held and free`)
@@ -253,7 +253,7 @@ function checkLocks(state: KernelState, memory: Memory['locks']): void {
       if (ended.some(({ group }) => resource === `group/${group}`)) continue
       const lock = state.get(lockAddress(resource))
       const holder = lock === undefined ? null : contextOf(lock).holder
-      must(9, holder === id, `${id} goes on without ${resource}, which ${holder} holds`)
+      must(9, holder === id, `${id} continues without ${resource}, which ${holder} holds`)
     }
   }
 }
@@ -283,7 +283,7 @@ function checkCommit(state: KernelState, { data }: Output): void {
   }
   if (policy?.chart.startsWith('policy:eventual@') !== true) {
     const ran = followers.some(one => phaseOf(one) === 'applied')
-    return must(3, ran || followers.length === 0, `${group} committed ${revision}, which nobody has applied`)
+    return must(3, ran || followers.length === 0, `${group} committed ${revision}, which no node has applied`)
   }
   // Nodes without a program have nothing to say, where others have some.
   const isProgramKnown = followers.some(({ programs = 'none' }) => programs !== 'none')

@@ -85,6 +85,6 @@ test('a change that reaches more nodes than its policy allows is refused', async
   const story = await PolicyStory.begin('{ uses: constrained, with: { maxNodes: 6, then: eventual } }')
   await story.engine.join('web', 'g')
   const error = await t.throwsAsync(story.publish('two'))
-  t.regex(error?.message ?? '', /reaches 7 nodes, and the policy mine of group web allows 6/)
+  t.regex(error?.message ?? '', /reaches 7 nodes, but policy mine of group web allows at most 6/)
   await story.engine.stop()
 })

@@ -233,20 +233,20 @@ class EmbeddedLeader implements RunningLeader {
       // Nothing of the batch is durable: its draft is dropped, and with it every change. If another central has written
       // meanwhile, that is no fault of the request: the other one will take it.
       const isOutrun = isKonorError(cause, 'KONOR_JOURNAL_CONFLICT')
-      const told = isOutrun ? noLeader('another central has written since') : cause
+      const told = isOutrun ? noLeader('another central has written to the journal') : cause
       for (const { replies, refused } of pending)
         for (const { waiting } of [...replies, ...refused]) waiting.reject(told)
       // Nothing was written, and what comes next may be smaller.
       if (isKonorError(cause, 'KONOR_JOURNAL_TOO_LARGE')) return
       if (cause instanceof KonorError && cause.spec.retryable && !this.#isDeposed) {
-        logger.error({ code: cause.code }, 'the journal refused an append; nothing was accepted')
+        logger.error({ code: cause.code }, 'the journal rejected an append; no change was accepted')
         this.#options.onRefused?.(cause)
         return
       }
       throw cause
     }
     // The records are durable, but another central may lead by now: callers learn from that one what became of them.
-    if (this.#isDeposed) throw noLeader('another central may lead')
+    if (this.#isDeposed) throw noLeader('another central may be the leader')
     this.#options.onAppended?.({
       durationMs: this.#options.clock.monotonicMs() - startedMs,
       bytes: pending.reduce(
@@ -279,7 +279,7 @@ class EmbeddedLeader implements RunningLeader {
       try {
         listener(folded)
       } catch (cause) {
-        this.#options.logger.error({ err: cause, seq }, 'a listener of folded records threw')
+        this.#options.logger.error({ err: cause, seq }, 'a record listener threw an error')
       }
     }
   }
@@ -302,7 +302,7 @@ class EmbeddedLeader implements RunningLeader {
       if (this.view.get(address)?.deadlines[timer] === undefined) continue
       this.submitFact({ route: 'timer', by: 'system', scopes: ['system'], body: { address, timer } }).catch(
         (cause: unknown) => {
-          this.#options.logger.error({ err: cause, address, timer }, 'a deadline was not folded')
+          this.#options.logger.error({ err: cause, address, timer }, 'cannot record a deadline')
           // The deadline is still in the state and still due: it must not be forgotten because a disk or a queue was
           // full.
           this.#deadlines.retryLater(one)
@@ -317,13 +317,13 @@ function refusalOf({ refusal }: Extract<Reply, { readonly ok: false }>): KonorEr
 }
 
 function noLeader(why: string): KonorError {
-  return new KonorError('KONOR_ENGINE_NO_LEADER', `no write is accepted: ${why}`)
+  return new KonorError('KONOR_ENGINE_NO_LEADER', `cannot accept writes: ${why}`)
 }
 
 function queueFull(): KonorError {
   return new KonorError(
     'KONOR_ENGINE_QUEUE_FULL',
-    `${INPUTS_WAITING_MAX} inputs wait already: come back later`,
+    `the write queue is full (${INPUTS_WAITING_MAX} inputs): retry later`,
     {
       details: { bound: 'INPUTS_WAITING_MAX', max: INPUTS_WAITING_MAX },
     },
@@ -342,7 +342,7 @@ export async function appendSettled(journal: Journal, request: AppendRequest): P
   } catch (cause) {
     if (!isKonorError(cause, 'KONOR_JOURNAL_AMBIGUOUS')) throw cause
     if (await hasHappened(journal, request)) return
-    throw new KonorError('KONOR_JOURNAL_IO', 'the append did not happen: repeat the request', { cause })
+    throw new KonorError('KONOR_JOURNAL_IO', 'the write was not stored: retry the request', { cause })
   }
 }
 
@@ -351,7 +351,7 @@ async function hasHappened(journal: Journal, { records: [first] }: AppendRequest
     return first !== undefined && (await journal.find(first.id)) !== undefined
   } catch (cause) {
     const message =
-      'an append may have happened, and the journal cannot be asked: look before you repeat the request'
+      'the journal is unreachable, and the write may have been stored: check its result before you retry'
     throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', message, { cause })
   }
 }

@@ -95,14 +95,14 @@ function readinessOf(needed: StackContext | undefined, { via }: Need, { jobs }: 
 export function holdText(hold: Hold): string {
   if (hold.is === 'used') {
     const { length } = hold.users
-    return `${length === 1 ? 'the deployment that uses it' : `the ${length} deployments that use it`} to be gone`
+    return `${length === 1 ? 'the deployment that uses it' : `the ${length} deployments that use it`} to be deleted`
   }
   const why = {
-    unmade: 'which is not made yet',
-    changing: 'whose change comes first',
-    left: 'whose change in the same job failed or was aborted: retry that, or abort this and order it again',
-    'half-made': 'whose last apply did not come to its end',
-    unshared: 'which is not shared with its team now; if it is shared with another of yours, order again',
+    unmade: 'which is not created yet',
+    changing: 'which must finish its change first',
+    left: 'whose change in the same job failed or was aborted: retry that change, or abort this one and deploy again',
+    'half-made': 'whose last apply did not finish',
+    unshared: 'which is no longer shared with this team: if another of your teams has access, deploy again',
   }
   return `${hold.path}, ${why[hold.is]}`
 }

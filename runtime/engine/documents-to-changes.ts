@@ -232,7 +232,7 @@ function refuseDangling(view: StateView, document: ManifestDocument, together: R
   const address = addressOfDocument(document)
   throw new KonorError(
     'KONOR_ENGINE_INVALID',
-    `${address} refers to ${missing}, which is not declared: declare it in the same job, or correct the name`,
+    `${address} refers to ${missing}, which does not exist: declare it in the same apply, or correct the name`,
     { details: { address, missing } },
   )
 }

@@ -26,10 +26,10 @@ export function editedSet(preparation: Preparation, change: EntryChange): Config
       ? (baselineOf(preparation, path, undefined, without) ?? head.entries)
       : entriesAt(preparation, path, from)
   const entries = withEdit(before, set, remove)
-  refuseUnknown(path, entries, seal, 'give it a value')
+  refuseUnknown(path, entries, seal, 'set a value for it')
   // Unsealing needs the value: otherwise an editor could read what only publishers may reveal.
   const plain = Object.fromEntries(Object.entries(set).filter(([, value]) => !isSealed(value)))
-  refuseUnknown(path, plain, unseal, 'to have it in plain, give its value, too')
+  refuseUnknown(path, plain, unseal, 'to unseal a key, also pass its value')
   const document = documentAt(path, head.labels, withSealed(preparation.seals, path, entries, seal))
   return unseal.length === 0 ? document : { ...document, unseal }
 }
@@ -58,7 +58,7 @@ export function withSealed(seals: Seals, path: string, entries: Entries, keys: r
 function refuseUnknown(path: string, entries: Entries, keys: readonly string[], hint: string): void {
   const unknown = keys.find(key => !Object.hasOwn(entries, key))
   if (unknown === undefined) return
-  throw new KonorError('KONOR_ENGINE_INVALID', `${path} has no ${unknown} to go by: ${hint}`, {
+  throw new KonorError('KONOR_ENGINE_INVALID', `${path} has no key ${unknown}: ${hint}`, {
     details: { path, key: unknown },
   })
 }

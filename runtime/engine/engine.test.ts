@@ -93,7 +93,7 @@ test('a group that a node rejects stays degraded when the next change is refused
   await engine.quiet()
   t.is(engine.group('web').candidate, null)
   t.is(engine.stateOf(groupAddress('web')), 'degraded')
-  t.is(engine.group('web').reason, '1 node rejected what is committed')
+  t.is(engine.group('web').reason, '1 node rejected the committed revision')
   await engine.stop()
 })
 

@@ -221,12 +221,12 @@ export function refuseTooLarge(
 ): void {
   const recordBytes = Math.max(record.payload.length, record.outputs.length)
   if (recordBytes > RECORD_BYTES_MAX)
-    throw tooLarge('documents and a plan', recordBytes, 'RECORD_BYTES_MAX', RECORD_BYTES_MAX)
+    throw tooLarge('its documents and plan', recordBytes, 'RECORD_BYTES_MAX', RECORD_BYTES_MAX)
   const blobBytes = blobs.reduce((most, { bytes }) => Math.max(most, bytes.length), 0)
   if (blobBytes > BLOB_BYTES_MAX) throw tooLarge('one value', blobBytes, 'BLOB_BYTES_MAX', BLOB_BYTES_MAX)
   const bytes = bytesOf(record, blobs)
   if (bytes > APPEND_BYTES_MAX)
-    throw tooLarge('what its groups are to run', bytes, 'APPEND_BYTES_MAX', APPEND_BYTES_MAX)
+    throw tooLarge('the bundles of its groups', bytes, 'APPEND_BYTES_MAX', APPEND_BYTES_MAX)
 }
 
 function bytesOf(
@@ -238,6 +238,6 @@ function bytesOf(
 }
 
 function tooLarge(what: string, found: number, bound: string, max: number): KonorError {
-  const message = `this change is too large: ${what} come to ${found} bytes, and ${max} can be written at once`
+  const message = `this change is too large: the size of ${what} is ${found} bytes, and the limit is ${max}`
   return new KonorError('KONOR_JOURNAL_TOO_LARGE', message, { details: { bound, max, found } })
 }

@@ -129,10 +129,14 @@ export class Follower implements Leader {
   /** What a write is answered with. */
   refusal(): KonorError {
     const leader = this.#leader
-    const who = leader === undefined ? 'who leads is not known here' : `the leader is ${leader}`
-    return new KonorError('KONOR_ENGINE_NO_LEADER', `this central follows: ${who}; ask another one`, {
-      details: leader === undefined ? {} : { leader },
-    })
+    const who = leader === undefined ? 'the leader is unknown' : `the leader is ${leader}`
+    return new KonorError(
+      'KONOR_ENGINE_NO_LEADER',
+      `this central is a follower, and ${who}: try another central`,
+      {
+        details: leader === undefined ? {} : { leader },
+      },
+    )
   }
 
   onFolded(listener: (folded: Folded) => void): () => void {
@@ -150,7 +154,7 @@ export class Follower implements Leader {
     try {
       await journal.find(NO_RECORD)
     } catch (cause) {
-      logger.info({ err: cause }, 'no leader is heard, and the log does not answer')
+      logger.info({ err: cause }, 'no heartbeat from a leader, and the journal is unreachable')
       throw cause
     }
   }
@@ -163,14 +167,14 @@ export class Follower implements Leader {
     const changed = new Set(kernel.replay(record).changed())
     if (isClaim) {
       this.#leader = claimantOf(record)
-      logger.info({ timeline, epoch, leader: this.#leader }, 'follows a new leader')
+      logger.info({ timeline, epoch, leader: this.#leader }, 'following a new leader')
     }
     const folded: Folded = { timeline, seq, wallMs, outputs: decodeOutputs(record.outputs), changed }
     for (const listener of this.#listeners) {
       try {
         listener(folded)
       } catch (cause) {
-        logger.error({ err: cause, seq }, 'a listener of folded records threw')
+        logger.error({ err: cause, seq }, 'a record listener threw an error')
       }
     }
   }
@@ -184,7 +188,7 @@ function claimantOf({ payload }: JournalRecord): string | undefined {
 }
 
 function gap(seq: number, after: number): KonorError {
-  const message = `the log told record ${seq} after record ${after}`
+  const message = `the journal returned record ${seq} after record ${after}`
   return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { seq } })
 }
 

@@ -39,7 +39,7 @@ export function refuseUnfitValues(
   ].map(problem => ({ ...problem, pointer: `/spec/with${problem.pointer}` }))
   const [first] = errors
   if (first === undefined) return
-  const message = `that does not fit the form of ${uses}: ${first.pointer} ${first.message}`
+  const message = `invalid values for offer ${uses}: ${first.pointer} ${first.message}`
   throw new KonorError('KONOR_ENGINE_INVALID', message, {
     errors,
     details: { offer: uses },

@@ -25,8 +25,8 @@ export function stepHindrances(view: StateView, principal: string, id: string): 
   const found = refusals.flatMap(([step, why]) => (why === undefined ? [] : [[step, why.message]]))
   const isAgreed = request.approvals.some(({ by }) => personOf(view, by).identity === person.identity)
   return {
-    ...(isApproved && lacking === undefined ? { approve: 'it has the approvals that it needs' } : {}),
-    ...(isAgreed ? { approve: 'you have approved it' } : {}),
+    ...(isApproved && lacking === undefined ? { approve: 'the request already has enough approvals' } : {}),
+    ...(isAgreed ? { approve: 'you have already approved this request' } : {}),
     ...Object.fromEntries(found),
   }
 }

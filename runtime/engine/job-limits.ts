@@ -104,7 +104,7 @@ function tooWide(
 ): KonorError {
   const [[bound, max] = ['', 0]] = Object.entries(named)
   const cause = `with group ${group}, a change of ${path} would ${what.replace('%s', String(found))}`
-  const message = `${cause}, and at most ${max} are possible: give further groups a copy of ${path} under another path`
+  const message = `${cause}, and the limit is ${max}: copy ${path} to another path for additional groups`
   return new KonorError('KONOR_PLAN_TOO_WIDE', message, { details: { group, path, bound, max, found } })
 }
 
@@ -114,7 +114,7 @@ export function refuseTooFar(view: StateView, plans: readonly GroupPlan[]): void
   for (const { group, policy } of plans) {
     const max = greatestReachOf(policy)
     if (max === undefined || reached <= max) continue
-    const message = `this change reaches ${reached} nodes, and the policy ${policy.name} of group ${group} allows ${max}`
+    const message = `this change reaches ${reached} nodes, but policy ${policy.name} of group ${group} allows at most ${max}`
     throw new KonorError('KONOR_PLAN_TOO_FAR', message, { details: { group, max, found: reached } })
   }
 }

@@ -30,7 +30,7 @@ test('what a key may change is decided in the fold, whatever its request claims'
   engine.clock.advanceBy(DAY_MS)
   await t.throwsAsync(freezeAs('guest'), { code: 'KONOR_ENGINE_DENIED', message: /has expired/ })
 
-  await t.throwsAsync(create('ana'), { code: 'KONOR_ENGINE_NOT_POSSIBLE', message: /revoke that one first/ })
+  await t.throwsAsync(create('ana'), { code: 'KONOR_ENGINE_NOT_POSSIBLE', message: /revoke it first/ })
   await engine.submit(ADMIN, 'revoke-key', { name: 'ana' })
   await t.throwsAsync(freezeAs('ana'), { code: 'KONOR_ENGINE_DENIED', message: /was revoked/ })
   await create('ana')
@@ -78,7 +78,7 @@ test('a change takes back what is being rolled out only for those who may steer 
   t.is(engine.group('web').candidate?.revision, 2)
   await t.throwsAsync(engine.apply(declare('three', 'strong'), { supersede: true }, by('bo')), {
     code: 'KONOR_ENGINE_DENIED',
-    message: /is editor at \/a, and this needs publisher/,
+    message: /has the editor role at \/a, but this requires publisher/,
   })
   t.is(engine.group('web').candidate?.revision, 2, 'it goes on')
   await engine.applied('web', 2, 'n1')

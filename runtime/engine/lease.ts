@@ -51,7 +51,7 @@ export function holdLease({ leader, journal, clock, random, logger, leaseMs }: L
 
   function beat(): void {
     journal.beat(heldEpoch()).catch((cause: unknown) => {
-      logger.debug({ err: cause }, 'a beat of the leader was not sent')
+      logger.debug({ err: cause }, 'cannot send the leader heartbeat')
     })
     cancelBeat = clock.startTimer(leaseMs, beat)
   }
@@ -68,12 +68,15 @@ export function holdLease({ leader, journal, clock, random, logger, leaseMs }: L
 }
 
 function outranked(epoch: number): KonorError {
-  const message = `another central leads with epoch ${epoch}`
+  const message = `another central is the leader in epoch ${epoch}`
   return new KonorError('KONOR_ENGINE_NO_LEADER', message, { details: { epoch } })
 }
 
 function cutOff(): KonorError {
-  return new KonorError('KONOR_ENGINE_NO_LEADER', 'nothing comes back from the log: others will claim')
+  return new KonorError(
+    'KONOR_ENGINE_NO_LEADER',
+    'the journal is not responding, so this central is stepping down',
+  )
 }
 
 /** A leader says so often, in milliseconds, that it lives; every record that it writes says so as well. */

@@ -15,6 +15,6 @@ test('a journal that gives fewer records than its head says is damaged, and is n
     getCheckpoint: atSeq => journal.getCheckpoint(atSeq),
     read: fromSeq => journal.read(fromSeq, seq - 1),
   }
-  await t.throwsAsync(openKernel(cutShort), { code: 'KONOR_JOURNAL_CORRUPT', message: /none after/ })
+  await t.throwsAsync(openKernel(cutShort), { code: 'KONOR_JOURNAL_CORRUPT', message: /no record after/ })
   await engine.stop()
 })

@@ -26,7 +26,7 @@ export async function openKernel(journal: Journal, logger: Logger = silentLogger
     const checkpoint = await journal.getCheckpoint(atSeq)
     const opened = await foldFrom(journal, checkpoint, headSeq)
     if (opened !== undefined) return opened
-    logger.warn({ seq: checkpoint?.seq }, 'a checkpoint is not what the chain says: it is passed over')
+    logger.warn({ seq: checkpoint?.seq }, 'skipping a checkpoint that does not match the hash chain')
     atSeq = (checkpoint?.seq ?? 0) - 1
   }
 }
@@ -56,7 +56,7 @@ async function foldFrom(
   }
   const { seq } = kernel.position
   if (seq !== headSeq) {
-    const message = `the journal goes to record ${headSeq} and gives none after ${seq}`
+    const message = `the journal's last record is ${headSeq}, but it returned no record after ${seq}`
     throw new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { seq: seq + 1 } })
   }
   return vouched ? { kernel, fromSeq, replayed: headSeq - fromSeq } : undefined

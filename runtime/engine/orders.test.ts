@@ -59,7 +59,7 @@ test('a label moves no state to other runners', async t => {
   await apply('Deployment', { path: STACK_PATH }, { uses: 'db' })
   await tell(...MAKE)
   const relabelled = apply('Deployment', { path: STACK_PATH, labels: { env: 'dev' } }, { uses: 'db' })
-  await t.throwsAsync(relabelled, { message: /would go to other runners/ })
+  await t.throwsAsync(relabelled, { message: /would move the state of .* to other runners/ })
 })
 
 test('a job is tried again only where that orders what the job did', async t => {

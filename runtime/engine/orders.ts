@@ -104,7 +104,7 @@ function madeOf(
   refuseUnfitDelivery(view, stack, options?.deliver, documents)
   if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
     throw invalid(
-      `with these labels the state of ${path} would go to other runners: keep its labels`,
+      `these labels would move the state of ${path} to other runners: restore its labels`,
       '/metadata/labels',
     )
   const fixed = overriddenChoice(spec.with ?? {}, options?.values ?? {})
@@ -200,7 +200,7 @@ export function refuseEditedOutputs(
     if (key !== undefined)
       throw new KonorError('KONOR_ENGINE_IN_USE', `${key} of ${path} is an output of the deployment there`, {
         details: { path, key },
-        help: 'Order the deployment anew, or override the key in a later ConfigSet of the group.',
+        help: 'Change the deployment, or override the key in a later ConfigSet of the group.',
       })
   }
 }
@@ -225,9 +225,13 @@ function offerFor(
   // Both: an offer that comes with the order must not open the older versions of one that is for other teams.
   const specs = [coming, known].filter(one => one !== undefined).map(one => one.spec)
   if (specs.length === 0 || !specs.every(one => isOfferedTo(view, by, one)))
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `your catalog has no offer ${uses}: konor get catalog`, {
-      details: { offer: uses },
-    })
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_FOUND',
+      `offer ${uses} not found in your catalog: see konor get catalog`,
+      {
+        details: { offer: uses },
+      },
+    )
   const { versions = [] } = contextAt(view, addressNamed('offer', uses)) ?? {}
   const isNew = coming !== undefined && documentDigest(coming) !== known?.head.digest
   const newest = (versions[0]?.version ?? 0) + Number(isNew)
@@ -247,7 +251,7 @@ function offerFor(
   const digest: Digest | undefined = pins.find(one => one?.version === wanted)?.digest
   if (digest !== undefined) return { ...offerIn(blob(digest)), version: wanted, digest }
   throw invalid(
-    `offer ${uses} has no version ${wanted} that is still kept: its newest is ${newest}`,
+    `version ${wanted} of offer ${uses} does not exist or is no longer retained: the newest is ${newest}`,
     '/spec/version',
   )
 }
@@ -266,7 +270,7 @@ function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: L
     }
   }
   const wanted = engines.map(({ where }) => JSON.stringify(where)).join(' or ')
-  const message = `offer ${uses} is made where the labels are ${wanted}; those of ${path} and its namespaces are ${JSON.stringify(labels)}`
+  const message = `offer ${uses} requires the labels ${wanted}, but ${path} and its Namespaces have ${JSON.stringify(labels)}`
   throw invalid(message, '/metadata/labels')
 }
 
@@ -286,7 +290,7 @@ function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine:
   const adopting = stack?.state ? stack.declared : null
   const made = stack?.touched ?? (stack?.task?.do === 'apply' ? stack.order : adopting)
   if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
-  const message = `${stack.path} was made as ${made.spec.uses} by ${made.engine}, and cannot become ${uses} by ${engine}: delete it first, or choose another path`
+  const message = `${stack.path} was created from ${made.spec.uses} with ${made.engine}, and cannot change to ${uses} with ${engine}: delete it first, or choose another path`
   throw invalid(message, '/spec/uses')
 }
 
@@ -299,7 +303,7 @@ function refuseUnfitDelivery(
 ): void {
   const isComing = plainOf(together, 'source').some(({ name }) => name === deliver?.git)
   if (deliver !== undefined && !isComing && declaredDocument(view, 'source', deliver.git) === undefined)
-    throw invalid(`its offer delivers to the source ${deliver.git}, which is not declared`, '/spec/uses')
+    throw invalid(`the offer delivers to source ${deliver.git}, which does not exist`, '/spec/uses')
   if (stack === undefined || stack.touched === null) return
   const before = stack.touched.options?.deliver
   const losesArgo = argoOf(before) !== undefined && argoOf(deliver) === undefined
@@ -323,6 +327,6 @@ export function plainOf(documents: readonly ManifestDocument[], kind: string): r
 function invalid(message: string, pointer: string): KonorError {
   return new KonorError('KONOR_ENGINE_INVALID', message, {
     errors: [{ pointer, message }],
-    help: 'Nothing was declared: change the order.',
+    help: 'Nothing was changed. Correct the deployment and try again.',
   })
 }

@@ -15,7 +15,7 @@ import type { AgentHello } from '../links/protocol.ts'
 const WHY: Readonly<Record<WhyLooking, string>> = {
   restored: 'its data was restored from a backup',
   copied: 'its journal is a copy',
-  outrun: 'most nodes follow another central, whose history this journal lacks',
+  outrun: 'most nodes follow another central with a newer history',
 }
 
 export function claimsOf(view: StateView): readonly Claim[] {
@@ -25,7 +25,7 @@ export function claimsOf(view: StateView): readonly Claim[] {
 /** Why this central takes no node and no write, for people; undefined when it takes them. */
 export function whyLooking(view: StateView): string | undefined {
   const why = clusterOf(view)?.looking
-  return why && `this central only looks: ${WHY[why]}`
+  return why && `central is in read-only recovery mode: ${WHY[why]}`
 }
 
 /** Where this history stands, as a field of what agents are told. */
@@ -70,7 +70,7 @@ export function adoptedGroups(
   const { name } = staying
   throw new KonorError(
     'KONOR_ENGINE_NOT_POSSIBLE',
-    `group ${name} runs what its nodes had before the take-over: a change of single keys would take its other keys back to the restored data`,
+    `group ${name} still runs the configuration from before the takeover: changing single keys would revert its other keys to the restored data`,
     {
       details: { group: name },
       help: `\`konor diff\` shows what differs. Apply whole manifests with \`konor apply -f\`, or roll the restored data out with \`konor rollout retry ${name}\`.`,

@@ -279,7 +279,7 @@ export function prepareDeleteSet(
     return prepareDenied(request, { sets: [{ path, base: 0, declare: null }] })
   const head = headOf(preparation.view, path)
   if (head === undefined || 'tombstone' in head) {
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ConfigSet ${path}`, { details: { path } })
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `ConfigSet ${path} not found`, { details: { path } })
   }
   refuseEditedOutputs(preparation, [documentAt(path, {}, {})], [])
   if (ifVersion !== undefined && ifVersion !== head.version) throw moved(path, ifVersion, head.version)
@@ -307,7 +307,7 @@ export function prepareDeleteDocument(
 ): Prepared {
   const base = declaredDocument(view, kind, name)?.head.version
   if (base === undefined)
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no ${kind} ${name}`, { details: { kind, name } })
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${kind} ${name} not found`, { details: { kind, name } })
   if (ifVersion !== undefined && ifVersion !== base) throw moved(addressNamed(kind, name), ifVersion, base)
   const body: DeclareBody = {
     job: plainJob(request, 'apply', [], []),

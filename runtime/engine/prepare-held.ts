@@ -117,5 +117,5 @@ function versionsToKeep(view: StateView, group: GroupContext) {
 function existingGroup(view: StateView, group: string): GroupContext {
   const found = groupNamed(view, group)
   if (found !== undefined) return found
-  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no group ${group}`, { details: { group } })
+  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `group ${group} not found`, { details: { group } })
 }

@@ -80,7 +80,11 @@ const compileStep: StepExecutor = {
       const record = preparation.view.get(jobAddress(id))
       if (record === undefined)
         return {
-          event: { type: 'COMPILE_FAILED', code: 'KONOR_ENGINE_NOT_FOUND', message: 'the job is gone' },
+          event: {
+            type: 'COMPILE_FAILED',
+            code: 'KONOR_ENGINE_NOT_FOUND',
+            message: 'the job no longer exists',
+          },
         }
       const job = contextOf(record)
       const again = setsMadeAnew(preparation, job)

@@ -38,13 +38,13 @@ export function refuseUsedDeployment(view: StateView, by: string, path: string):
   const named = users.filter(user => isSeen(user.path)).slice(0, USERS_NAMED_MAX)
   const others = users.filter(user => !named.includes(user))
   const teams = new Set(others.flatMap(needsOf).flatMap(need => (need.path === path ? (need.via ?? []) : [])))
-  const whose = teams.size === 0 ? '' : `, among them of ${[...teams].sort().join(', ')}`
-  const rest = `${others.length} ${named.length > 0 ? 'more' : 'that you may not see'}${whose}`
+  const whose = teams.size === 0 ? '' : ` (teams: ${[...teams].sort().join(', ')})`
+  const rest = `${others.length} ${named.length > 0 ? 'more' : 'hidden from you'}${whose}`
   const paths = named.map(user => user.path)
   const listed = [paths.join(', '), others.length > 0 && rest].filter(Boolean).join(' and ')
   throw new KonorError('KONOR_ENGINE_IN_USE', `${path} is used by ${listed}`, {
     details: { users: paths, count: users.length },
-    help: `Delete those first, or order them without the reference: \`konor get dependencies ${path}\` shows them in order.`,
+    help: `Delete those deployments first, or remove their references. \`konor get dependencies ${path}\` lists them in order.`,
   })
 }
 
@@ -63,8 +63,8 @@ export function allowedNeed(
   const via = needed?.spec.share?.find(team => teams.has(team))
   const isOwn = needsNoShare(view, by, user, path)
   if (needed === undefined || (!isOwn && via === undefined)) {
-    const why = isOwn ? '' : ' that is shared with one of your teams; its owners can add yours to spec.share'
-    throw unresolvable(user, need, `there is no deployment ${path}${why}`)
+    const why = isOwn ? '' : ', or not shared with your teams: its owners can add your team to spec.share'
+    throw unresolvable(user, need, `deployment ${path} not found${why}`)
   }
   if (coming === undefined && stack?.isDeleting === true)
     throw unresolvable(user, need, `${path} is being deleted`)
@@ -75,7 +75,7 @@ export function allowedNeed(
 }
 
 export function noSuchOutput({ path, output }: Need, keys: readonly string[]): string {
-  return `${path} has no output ${output}; it has ${keys.slice(0, OUTPUTS_NAMED_MAX).join(', ') || 'none'}`
+  return `${path} has no output ${output} (available: ${keys.slice(0, OUTPUTS_NAMED_MAX).join(', ') || 'none'})`
 }
 
 /**
@@ -99,10 +99,10 @@ export function refuseCycle(view: StateView, by: string, coming: ReadonlyMap<str
   })
   if (cycle === undefined) return
   const isSeen = seenBy(view, by)
-  const shown = cycle.map(path => (coming.has(path) || isSeen(path) ? path : '(one that you may not see)'))
-  throw new KonorError('KONOR_ENGINE_INVALID', `these would wait for each other: ${shown.join(' → ')}`, {
+  const shown = cycle.map(path => (coming.has(path) || isSeen(path) ? path : '(hidden from you)'))
+  throw new KonorError('KONOR_ENGINE_INVALID', `dependency cycle: ${shown.join(' → ')}`, {
     details: { cycle: shown },
-    help: 'Nothing was declared. A reference holds until an order without it is applied: to turn one round, take it away first.',
+    help: 'Nothing was changed. A reference counts until its removal is applied. To reverse a dependency, remove it first.',
   })
 }
 
@@ -115,6 +115,6 @@ function unresolvable(user: string, { at }: Need, message: string): KonorError {
   const pointer = pointerOf(['spec', 'with', ...at])
   return new KonorError('KONOR_ENGINE_INVALID', `${user}: ${pointer}: ${message}`, {
     errors: [{ pointer, message }],
-    help: 'Nothing was declared: change the reference.',
+    help: 'Nothing was changed. Correct the reference.',
   })
 }

@@ -43,7 +43,7 @@ export function resolveOrder(
   if (closed.length > 0 && order.options?.deliver !== undefined)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `${closed.map(referenceTo).join(', ')} is sealed, and ${order.spec.uses} would commit it to Git in clear: give the name of a Secret in its place`,
+      `${closed.map(referenceTo).join(', ')} is sealed, and ${order.spec.uses} would commit it to Git in plain text: pass the name of a Secret instead`,
     )
   const sealed = closed.map(need => ({
     path: need.path,
@@ -53,7 +53,7 @@ export function resolveOrder(
   if (JSON.stringify([values, sealed]).length > RESOLVED_LENGTH_MAX)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `with the outputs that it refers to, its values have more than ${RESOLVED_LENGTH_MAX} characters`,
+      `the values, including referenced outputs, exceed ${RESOLVED_LENGTH_MAX} characters`,
     )
   const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
   const stack = contextAt(preparation.view, stackAddress(path))
@@ -113,7 +113,7 @@ export function appliedValues(
     const last = earlier.findLast(({ path, output }) => path === need.path && output === need.output)
     if (last !== undefined && isLastResolved)
       return preparation.seals.open(need.path, need.output, { [SEALED_KEY]: last.text })
-    const message = `an output that it refers to has changed, and it is not known which ${referenceTo(need)} it runs with: konor rollout retry ${stack.path} plans anew`
+    const message = `a referenced output has changed, and the deployed value of ${referenceTo(need)} is unknown: run konor rollout retry ${stack.path} to plan again`
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message)
   })
   return { ...now, values }
@@ -133,7 +133,7 @@ function refuseUnfitSecrets(
   } catch {
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `with the sealed ${closed.map(referenceTo).join(', ')} it does not fit the form of ${spec.uses}`,
+      `the sealed value of ${closed.map(referenceTo).join(', ')} is not valid for the form of ${spec.uses}`,
     )
   }
 }

@@ -84,7 +84,7 @@ export function denialsOf(
 function withForgotten({ counts, changes, notes = [] }: PlanToJudge): PlanToJudge {
   const forgotten = notes.flatMap(({ kind, needsApproval, address }) =>
     kind === 'forget' && needsApproval && address !== undefined
-      ? [{ address, action: 'destroy', why: 'it leaves the state, and is not destroyed' } as const]
+      ? [{ address, action: 'destroy', why: 'removed from the state, but not destroyed' } as const]
       : [],
   )
   return {
@@ -103,8 +103,8 @@ function answersTo(evaluate: Evaluate, input: OrderQuestion): readonly RuleAnswe
 }
 
 export function denialText({ rule, message, fault }: Denial): string {
-  if (fault === undefined) return `rule ${rule} denies it: ${message}`
-  return `rule ${rule} cannot be evaluated (${fault}), so it denies: ${message}`
+  if (fault === undefined) return `denied by rule ${rule}: ${message}`
+  return `denied because rule ${rule} cannot be evaluated (${fault}): ${message}`
 }
 
 function rulesFor(view: StateView, path: string, together: readonly ManifestDocument[]) {
@@ -116,7 +116,7 @@ function rulesFor(view: StateView, path: string, together: readonly ManifestDocu
   for (const rule of new Set(rulesAt(view, path, new Map(coming)).map(one => one.rule))) {
     const found = documentOf(view, 'rule', rule, together)
     if (found !== undefined) rules.push({ ...(found.spec as unknown as RuleSpec), rule })
-    else missing.push({ rule, fault: 'it is not declared', message: 'a namespace above names it' })
+    else missing.push({ rule, fault: 'it does not exist', message: 'a parent Namespace refers to it' })
   }
   return { rules, missing }
 }
@@ -164,7 +164,10 @@ export function planForRules(
   if (unmasked === undefined) return plan
   const opened = openPart(seals.keysOf(stateScope(path)), 'plan', unmasked)
   if (opened === undefined)
-    throw new KonorError('KONOR_SEAL_KEY_UNKNOWN', `no key of this central opens the plan of ${path}`)
+    throw new KonorError(
+      'KONOR_SEAL_KEY_UNKNOWN',
+      `this central has no key that decrypts the plan of ${path}`,
+    )
   const { changes, notes = [] } = JSON.parse(opened.toString()) as PlanToJudge
   // Central's own notes come before those of the runner.
   const own = (plan.notes ?? []).slice(0, (plan.notes?.length ?? 0) - notes.length)

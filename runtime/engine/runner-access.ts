@@ -33,11 +33,11 @@ export function runnerAccess(view: StateView, path: string, order: Order): Runne
   const { runners: group, offer, spec } = order
   const version = `version ${offer.version} of offer ${spec.uses}`
   const remedy =
-    "The offer's owner must declare a version that names a current runner group. Then order that version with spec.version"
+    "The offer's owner must declare a version that names a current runner group. Then select that version with spec.version"
   if (group === null)
     return {
       to: 'none',
-      why: `${version} names no runners, and the work of a Namespace needs them. ${remedy}`,
+      why: `${version} names no runners, which deployments in a Namespace require. ${remedy}`,
     }
   const found = groupNamed(view, group)
   const declaredSeq = offerDeclaration(view, path, order)?.seq ?? 0
@@ -48,7 +48,7 @@ export function runnerAccess(view: StateView, path: string, order: Order): Runne
     return { to: 'operator-nodes', group, why }
   }
   if ((found.claimedSeq ?? 0) <= declaredSeq) return { to: 'members', group }
-  const why = `A team took that group over after ${version} named it. To trust its other nodes, order a newer version`
+  const why = `A team took that group over after ${version} named it. To trust its other nodes, deploy a newer version`
   return { to: 'operator-nodes', group, why }
 }
 

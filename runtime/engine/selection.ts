@@ -114,7 +114,7 @@ export function lossesOf(moves: readonly NodeMoves[]): readonly string[] {
   return moves.flatMap(({ group, leaving: { length } }) => {
     if (length === 0) return []
     const nodes = length === 1 ? '1 node' : `${length} nodes`
-    return `group ${group} is taken from ${nodes} now, however this job ends: to undo that, apply its former spec.nodes`
+    return `${nodes} will leave group ${group} immediately, even if this job fails: to undo that, apply the previous spec.nodes`
   })
 }
 
@@ -125,8 +125,8 @@ export function idleSelectors(view: StateView, documents: readonly ManifestDocum
     const selector = selectorOf(document)
     if (selector === undefined || nodesSelected(view, selector).length > 0) return []
     return (
-      `group ${document.name} selects ${labelsText(selector)}, which matches no node. Only labels that a token bound ` +
-      'count (konor token create --label), not those of konor agent --label'
+      `group ${document.name} selects ${labelsText(selector)}, which matches no node. Selectors match only labels from the join token ` +
+      '(konor token create --label), not labels from konor agent --label'
     )
   })
 }

@@ -99,7 +99,7 @@ class OutboxRunner implements StepRunner {
       if (this.#underWay.has(effect.key)) continue
       this.#underWay.add(effect.key)
       void this.#run(effect, 1, recovering).catch((cause: unknown) => {
-        this.#options.logger.error({ err: cause, effect: effect.key }, 'an effect could not be settled')
+        this.#options.logger.error({ err: cause, effect: effect.key }, 'cannot complete an effect')
       })
     }
   }
@@ -125,7 +125,7 @@ class OutboxRunner implements StepRunner {
       return true
     } catch (refusal) {
       if (isKonorError(refusal, 'KONOR_ENGINE_NO_LEADER')) return true
-      this.#options.logger.warn({ err: refusal, effect: effect.key }, 'the end of an effect was not recorded')
+      this.#options.logger.warn({ err: refusal, effect: effect.key }, 'cannot record the result of an effect')
       return false
     }
   }
@@ -135,7 +135,7 @@ class OutboxRunner implements StepRunner {
     if (observeFirst && executor.observe !== undefined) {
       const observed = await executor.observe(effect)
       if (typeof observed === 'function') return observed
-      if (observed === 'unknown') throw new Error('it could not be observed whether the effect happened')
+      if (observed === 'unknown') throw new Error('cannot determine whether the effect happened')
     }
     this.#options.faults.hit('engine.before-effect')
     const result = await executor.perform(effect)

@@ -81,7 +81,7 @@ test("a token ends when its creator's key expires, or its creator is locked out 
   await engine.submit(FIRST, 'revoke-person', { name: 'ana@example.com' })
   await refused(locked, /was locked out/)
   await apply('Team bank { members: [ana] }')
-  for (const id of demoted) await refused(id, /no longer has the role/)
+  for (const id of demoted) await refused(id, /no longer has the required role/)
 })
 
 test('a token of the root key outlives a rotation of that key', async t => {
@@ -132,7 +132,7 @@ test('the request limit counts all keys of a person, and leaves room for others'
   const draft = { changes: [{ path: '/bank/app', set: { a: 2 } }] }
   const { body: oldest } = await ana('POST', 'requests', draft)
   for (let count = 1; count < PROPOSALS_PER_PERSON_MAX; count++) await ana('POST', 'requests', draft)
-  t.regex((await ci('POST', 'requests', draft)).body.detail, /100 requests of yours/)
+  t.regex((await ci('POST', 'requests', draft)).body.detail, /100 open requests per user/)
   t.is((await bo('POST', 'requests', draft)).status, 201)
   await ana('POST', `requests/${oldest.id}/withdraw`, {})
   t.is((await ci('POST', 'requests', draft)).status, 201)

@@ -97,7 +97,7 @@ test('a control that the state does not take is refused by naming it', async t =
   )
   await engine.apply(declare('two'))
   const { message } = await refusalOf(engine.submit(ADMIN, 'control', { group: 'web', action: 'resume' }))
-  t.is(message, `${policyRunAddress('web', 2)} is applying: resume is not possible there`)
+  t.is(message, `${policyRunAddress('web', 2)} is applying: resume is not possible in that state`)
 })
 
 test('a refusal that is too long by half a character is told like any other', async t => {

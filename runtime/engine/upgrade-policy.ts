@@ -16,15 +16,15 @@ export function upgradePolicy(
   soon: readonly DeclaredPolicy[] = [],
 ): UpgradePlan['policy'] {
   const refusal = (why: string) =>
-    new KonorError('KONOR_ENGINE_INVALID', `the policy ${name} cannot steer an upgrade: ${why}`, {
+    new KonorError('KONOR_ENGINE_INVALID', `policy ${name} cannot be used for an offer upgrade: ${why}`, {
       details: { policy: name },
-      help: 'Name a Policy that uses gradual, without checks.',
+      help: 'Choose a Policy that uses gradual and has no checks.',
     })
   const policy = policyNamed(view, name, soon)
-  if (policy === undefined) throw refusal('it is not declared')
+  if (policy === undefined) throw refusal('it does not exist')
   if (policy.chart !== chartNameOf(gradual)) throw refusal('it does not use gradual')
   if ([policy.options['checks'] ?? []].flat().length > 0)
-    throw refusal('its checks measure the nodes of a group, and deployments have none')
+    throw refusal('its checks measure nodes, and deployments have no nodes')
   // A database is not taken back because an approval is slow.
   return { name, chart: policy.chart, options: { ...policy.options, onTimeout: 'pause' } }
 }

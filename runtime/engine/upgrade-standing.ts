@@ -95,18 +95,19 @@ function beforeOrder(record: ActorRecord<'stack'>, version: number, earlier?: Ac
     return { is: 'current' }
   const kept = keptBack(stack)
   if (kept !== undefined) return kept
-  if (isUnknown(record)) return leftOut('nobody knows what its last apply did')
+  if (isUnknown(record)) return leftOut('the result of its last apply is unknown')
   // Another order is with an engine: its end is waited for.
   if (stack.task !== null || isLeftFailed(stack, earlier)) return { is: 'waiting' }
-  if (trouble !== null) return leftOut(`its state is ${trouble.is}, and an upgrade mends nothing unasked`)
-  if (applied === null) return leftOut('it is not made yet')
+  if (trouble !== null)
+    return leftOut(`its state is ${trouble.is}, and an upgrade does not repair deployments`)
+  if (applied === null) return leftOut('it is not created yet')
   // The plan of an earlier upgrade that still waits at the gate gives way.
   const isOfUpgrade = earlier !== undefined && order?.jobs[0] === contextOf(earlier).job
-  if (order !== null && !isOfUpgrade) return leftOut('a plan of its own waits at the gate')
+  if (order !== null && !isOfUpgrade) return leftOut('another plan for it is waiting for approval')
   return hasOwnChange(stack) ? leftOut(ABORTED_CHANGE) : { is: 'waiting', due: 'up' }
 }
 
-const ABORTED_CHANGE = 'what its team declared last was aborted, and would be applied with it'
+const ABORTED_CHANGE = "its team's last change was aborted, and the upgrade would apply that change"
 
 function afterOrder(
   stack: StackContext,
@@ -132,7 +133,7 @@ function afterOrder(
   if (back !== null && hasIt && state !== 'returned') return wayBack(stack, turn, upgrade)
   if (runs(stack, to.version)) return { is: 'upgraded' }
   if (stack.order !== null && hasIt) return { is: needsPerson ? 'at-gate' : 'upgrading' }
-  return keptBack(stack) ?? leftOut(reason ?? 'its team has ordered another version since')
+  return keptBack(stack) ?? leftOut(reason ?? 'its team has since deployed another version')
 }
 
 function wayBack(stack: StackContext, turn: ActorRecord<'turn'>, upgrade: ActorRecord<'upgrade'>): Found {
@@ -150,7 +151,7 @@ export function whyNotBack(stack: StackContext, turn: TurnContext): string | und
   const { trouble } = stack
   const isOfUpgrade = stack.job === turn.job && trouble?.is === 'failed'
   if (trouble !== null && !isOfUpgrade && stack.order === null)
-    return `its state is ${trouble.is}, and going back mends nothing unasked`
+    return `its state is ${trouble.is}, and a rollback does not repair deployments`
   return hasOwnChange(stack) ? ABORTED_CHANGE : undefined
 }
 

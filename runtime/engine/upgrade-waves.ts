@@ -45,7 +45,7 @@ export function planUpgrade(
   by: string,
 ): UpgradePlan | undefined {
   const head = declaredDocument(view, 'offer', offer)?.head
-  if (head === undefined) throw new KonorError('KONOR_ENGINE_NOT_FOUND', `there is no offer ${offer}`)
+  if (head === undefined) throw new KonorError('KONOR_ENGINE_NOT_FOUND', `offer ${offer} not found`)
   const policy = upgradePolicy(view, named)
   const all = standingsOf(view, offer, head.version)
   const waiting = all.filter(({ is }) => is === 'waiting')

@@ -90,7 +90,10 @@ test('a namespace that alone keeps something from others is deleted only when so
   t.is((await remove('/app/team')).status, 202, 'the one above holds there, too')
   const refused = await remove('/app')
   t.like(refused, { status: 409, body: { code: 'KONOR_ENGINE_IN_USE' } })
-  t.regex(refused.body.detail, /every key may read and change the ConfigSets \/app\/one, \/app\/team\/two/)
+  t.regex(
+    refused.body.detail,
+    /every API key could read and change the ConfigSets \/app\/one, \/app\/team\/two/,
+  )
   for (const path of ['app/one', 'app/team/two']) t.is((await first('DELETE', `config/${path}/`)).status, 202)
   t.is((await remove('/app')).status, 409, 'what they held is in their history')
   t.is((await first('DELETE', `namespaces/${encodeURIComponent('/app')}?force=true`)).status, 202)

@@ -91,7 +91,7 @@ async function runningShop(t: ExecutionContext) {
 test('a selector is refused that would match nobody any more, or hand out a path that was dropped', async t => {
   const { first } = await runningShop(t)
   const typo = await apply(first, group('shop', '/shop', 'nodes: {role: wbe}'))
-  t.regex(typo.body.detail, /role=wbe, which matches no node.*leave out spec\.nodes/)
+  t.regex(typo.body.detail, /role=wbe, which matches no node.*omit spec\.nodes/)
   const both = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
   t.regex(both.body.detail, /still runs \/shop/)
   await apply(first, group('shop', '/open', 'nodes: {role: web}'))
@@ -99,7 +99,10 @@ test('a selector is refused that would match nobody any more, or hand out a path
   t.regex(early.body.detail, /still runs \/shop/, 'w1 has not taken the rollout')
   t.deepEqual(await members(first, 'shop'), ['w1 by labels'])
 
-  t.regex((await apply(first, group('shop', '/open'))).body.warnings[0], /shop is taken from 1 node now/)
+  t.regex(
+    (await apply(first, group('shop', '/open'))).body.warnings[0],
+    /1 node will leave group shop immediately/,
+  )
   t.deepEqual(await members(first, 'shop'), [])
 })
 
@@ -194,14 +197,14 @@ test('a team neither configures the machines of another team nor gets its values
     refused.map(({ status }) => status),
     refused.map(() => 403),
   )
-  t.regex(refused[0]?.body.detail, /For your own machines say --namespace \/a/)
+  t.regex(refused[0]?.body.detail, /For your own nodes, use --namespace \/a/)
   t.is((await ana('POST', 'tokens', { labels: WEB, namespace: '/a/typo' })).status, 404)
-  t.regex((await apply(bo, on('b', '/b/later'))).body.detail, /\/b\/later, which is no Namespace/)
+  t.regex((await apply(bo, on('b', '/b/later'))).body.detail, /\/b\/later, which is not a Namespace/)
   await apply(first, 'Namespace /b/fleet {}', on('b', '/b/fleet'))
-  t.regex((await bo('DELETE', 'namespaces/b/fleet')).body.detail, /in use by the group b/)
+  t.regex((await bo('DELETE', 'namespaces/b/fleet')).body.detail, /used by the group b/)
 
   a1.redeem(await tokenOf(bo, { labels: WEB, namespace: '/b' }))
   const answer = await pollUntil('it is refused', () => a1.heard.find(one => one.t === 'refused'))
-  t.regex(answer.message, /a1 is a machine of \/a/)
+  t.regex(answer.message, /a1 belongs to \/a/)
   t.true((await ana('DELETE', 'nodes/a1')).status < 300)
 })

@@ -94,10 +94,10 @@ test('what somebody may not do, and why, is said before they try', async t => {
   const id = await ask(di, { limit: 2 })
   const unless = async (by: Ask) => (await by('GET', `requests/${id}`)).body['unless']
   t.regex((await unless(di)).approve, /wrote a part/)
-  t.regex((await unless(di)).publish, /is editor at \/app, and this needs publisher/)
+  t.regex((await unless(di)).publish, /has the editor role at \/app, but this requires publisher/)
   t.deepEqual(Object.keys(await unless(bo)), ['withdraw'])
   await bo('POST', `requests/${id}/approve`)
-  t.is((await unless(bo)).approve, 'you have approved it')
+  t.is((await unless(bo)).approve, 'you have already approved this request')
   const about = async (by: Ask, address: string) =>
     (await by('GET', `whoami?about=${address}`)).body['unless']
   t.regex(await about(di, 'group/web'), /needs publisher/)

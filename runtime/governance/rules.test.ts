@@ -55,7 +55,7 @@ test('a rule refuses an order and its retry in its own words, and lets the deplo
     refusal,
   )
   await t.throwsAsync(engine.apply(manifests('Deployment /stacks/new { uses: db }')), {
-    message: /cannot be evaluated \(.*size\), so it denies/,
+    message: /denied because rule \S+ cannot be evaluated \(.*size\)/,
   })
   await t.throwsAsync(
     engine.leader.submit(preparation => prepareRepair(preparation, engine.request('retry'), STACK_PATH)),
@@ -104,7 +104,7 @@ test('no promotion gets past a rule that was declared at the gate, and a rule se
   await apply(thing('/shop/net', { id: 1 }) + thing('/shop/app', { of: output('/shop/net#id') }))
   await steer('promote', '/shop/db')
   for (const path of ['/shop/db', '/shop/app'])
-    t.regex(condition(path)?.waitsFor ?? '', /rule \/rules\/a denies it/)
+    t.regex(condition(path)?.waitsFor ?? '', /denied by rule \/rules\/a/)
   t.deepEqual(applied, ['apply /shop/db', 'apply /shop/net'])
 })
 

@@ -119,7 +119,7 @@ test('a command that a state does not take is refused by naming the state', t =>
     ok: false,
     refusal: {
       code: 'KONOR_ENGINE_NOT_POSSIBLE',
-      message: 'tally/a is open: dance is not possible there',
+      message: 'tally/a is open: dance is not possible in that state',
       details: { state: 'open' },
     },
   })

@@ -56,7 +56,7 @@ export function foldInput(
     // The thrown text may name engine internals that differ between Node versions: it must not enter the state.
     const where = fold.where
     const data = { route: input.route, actor: where.address, event: where.event, runaway: thrown === RUNAWAY }
-    const message = `the input ${input.route} faulted at ${where.address || 'its route'} on ${where.event || 'entry'}`
+    const message = `command ${input.route} failed at ${where.address || 'its route'} on ${where.event || 'entry'}`
     const reply: Reply = {
       ok: false,
       refusal: { code: 'KONOR_KERNEL_INPUT_FAULTED', message, details: data },
@@ -159,8 +159,8 @@ class Fold {
       refusal: {
         code: missing ? 'KONOR_ENGINE_NOT_FOUND' : 'KONOR_ENGINE_NOT_POSSIBLE',
         message: missing
-          ? `there is no ${to}`
-          : `${to} is ${state}: ${event.type.toLowerCase().replaceAll('_', ' ')} is not possible there`,
+          ? `${to} not found`
+          : `${to} is ${state}: ${event.type.toLowerCase().replaceAll('_', ' ')} is not possible in that state`,
         details: { address: to, state, event: event.type },
       },
     }

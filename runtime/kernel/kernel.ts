@@ -126,7 +126,7 @@ export class Kernel {
     if (Buffer.compare(encoded, record.outputs) !== 0) {
       throw new KonorError(
         'KONOR_KERNEL_DIVERGED',
-        `folding record ${record.seq} again gave other outputs than it recorded`,
+        `replay of record ${record.seq} produced different outputs than the journal stores`,
         {
           details: { seq: record.seq, got: digestOfBytes(encoded), recorded: digestOfBytes(record.outputs) },
         },

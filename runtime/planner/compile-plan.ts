@@ -124,7 +124,7 @@ export function planRetry(
     standingOf: path => observed.heads[path],
   })
   if (committed !== null && committed.isAdopted !== true && sameVector(advanced, committed)) {
-    const message = `Group ${group} holds nothing back: it committed the head of every path that was asked for`
+    const message = `Group ${group} has no held path to retry: it already runs the latest version of each path`
     throw new KonorError('KONOR_PLAN_NOTHING_HELD', message, {
       details: { group, revision: committed.revision },
     })
@@ -151,7 +151,7 @@ function policyRef(
   const found = policies.get(name)
   if (found !== undefined) return found
   const hint = hintFor(name, [...policies.keys()].sort())
-  const message = `Group ${group} names the policy ${name}, which does not exist${hint}`
+  const message = `Group ${group} refers to policy ${name}, which does not exist${hint}`
   throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { group, policy: name } })
 }
 
@@ -213,7 +213,7 @@ function newPin({ group, current, standingOf }: Advance, path: string): Pin {
   // A removed path may stay layered, without entries; it cannot be layered anew.
   const isNew = !Object.hasOwn(current.pins, path)
   if (head === undefined || (isNew && 'tombstone' in head)) {
-    const message = `Group ${group} names ${path}, which is not declared: declare it in the same job, or correct the path`
+    const message = `Group ${group} refers to ${path}, which does not exist: declare it in the same apply, or correct the path`
     throw new KonorError('KONOR_PLAN_SET_UNKNOWN', message, { details: { group, path } })
   }
   return { version: head.version, digest: 'tombstone' in head ? NO_ENTRIES_DIGEST : head.digest }

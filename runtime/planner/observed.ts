@@ -89,5 +89,5 @@ export function observedIn(observed: Observed, group: string): ObservedGroup | u
 export function observedGroup(group: string, observed: Observed): ObservedGroup {
   const found = observedIn(observed, group)
   if (found !== undefined) return found
-  throw new KonorError('KONOR_PLAN_GROUP_UNKNOWN', `There is no group ${group}`, { details: { group } })
+  throw new KonorError('KONOR_PLAN_GROUP_UNKNOWN', `Group ${group} not found`, { details: { group } })
 }

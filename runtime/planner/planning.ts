@@ -157,7 +157,7 @@ function entriesAt(vector: PinVector, path: string, entriesOf: EntriesOf): Entri
   const details = { path, version: pin?.version, digest: pin?.digest }
   throw new KonorError(
     'KONOR_PLAN_ENTRIES_MISSING',
-    `The entries of ${path} at version ${pin?.version} are not at hand`,
+    `The entries of ${path} at version ${pin?.version} are not loaded`,
     {
       details,
     },

@@ -50,7 +50,7 @@ export function resolveBundle(group: string, layers: readonly Layer[]): Bundle {
   const effective = layerEntries(layers)
   if (effective.size > BUNDLE_KEYS_MAX) {
     const details = { group, bound: BUNDLE_KEYS_MAX, found: effective.size }
-    const message = `Group ${group} resolves to ${effective.size} keys; at most ${BUNDLE_KEYS_MAX} are possible`
+    const message = `Group ${group} resolves to ${effective.size} keys, and the limit is ${BUNDLE_KEYS_MAX}`
     throw new KonorError('KONOR_BUNDLE_KEYS', message, { details })
   }
   const map = mapOf(layers, effective)
@@ -73,7 +73,7 @@ function mapOf(layers: readonly Layer[], effective: EffectiveEntries): Entries {
 function refuseTooLarge(group: string, sizeBytes: number): void {
   if (sizeBytes <= BUNDLE_BYTES_MAX) return
   const details = { group, bound: BUNDLE_BYTES_MAX, found: sizeBytes }
-  const message = `Group ${group} resolves to ${sizeBytes} bytes or more; at most ${BUNDLE_BYTES_MAX} are possible`
+  const message = `Group ${group} resolves to at least ${sizeBytes} bytes, and the limit is ${BUNDLE_BYTES_MAX}`
   throw new KonorError('KONOR_BUNDLE_BYTES', message, { details })
 }
 

@@ -75,7 +75,7 @@ testInBrowser(
     // A change waits after its first node; somebody promotes it.
     const first = control.put('web/limit', 1)
     await person.goTo('/groups/web')
-    await person.sees(/the next wave begins with konor rollout promote web/)
+    await person.sees(/to start the next wave, run konor rollout promote web/)
     t.regex(await person.does('Promote'), /konor rollout promote web/)
     t.is((await first)?.state, 'succeeded')
     await person.sees('steady')
@@ -125,7 +125,7 @@ testInBrowser(
       .getByRole('dialog')
       .getByRole('button', { name: /^Roll back / })
       .click()
-    await person.sees(/is at revision \d+ by now, not \d+/)
+    await person.sees(/is now at revision \d+, not \d+/)
     await page.getByRole('button', { name: 'Cancel' }).click()
     await person.does('Promote')
     t.is((await third)?.state, 'succeeded')

@@ -5,7 +5,7 @@ import { sameFold } from './same-fold.ts'
 test('records that tell something else when they are folded again are found, and states that nobody folds to', t => {
   // No input makes central say so.
   const records = journalOf([[], [['leader.claimed', { timeline: 1, epoch: 1 }]]])
-  t.regex(sameFold(evidenceOf({ records }))[0]?.what ?? '', /gave other outputs/)
+  t.regex(sameFold(evidenceOf({ records }))[0]?.what ?? '', /produced different outputs/)
   const empty = journalOf([[], []])
   const hash = empty[0]?.record.hash
   const seen = (seq: number, recordHash = hash) => [{ central: 'central', seq, recordHash, digest: 'other' }]

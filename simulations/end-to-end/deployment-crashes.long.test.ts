@@ -61,7 +61,7 @@ withTerraform(
     await world.inEffect()
     await steer('abort')
     t.like(await ended(retried), { state: 'cancelled' })
-    t.regex((await inState('paused')).waitsFor ?? '', /aborted it half way/)
+    t.regex((await inState('paused')).waitsFor ?? '', /aborted by .* during the apply/)
   },
 )
 

@@ -141,7 +141,7 @@ async function orderAll(t: ExecutionContext, { order, keys, ask }: Teams): Promi
 async function breakRules(t: ExecutionContext, { order, remove, ended }: Teams): Promise<void> {
   const refusal = async (answer: Promise<{ detail?: string }>) => (await answer).detail ?? 'it was accepted'
   t.regex(await refusal(order('bucket', '/blog/open', { public: true })), /Nothing is public here/)
-  t.regex(await refusal(order('queue', '/blog/queue')), /your catalog has no offer queue/)
+  t.regex(await refusal(order('queue', '/blog/queue')), /offer queue not found in your catalog/)
   t.regex(
     await refusal(order('service', '/blog/spy', { key: { $output: '/shop/db-0#url' } })),
     /shared with one of your teams/,
@@ -151,7 +151,7 @@ async function breakRules(t: ExecutionContext, { order, remove, ended }: Teams):
     /\/shop\/db-0 → \/shop\/app-0 → \/shop\/db-0/,
   )
   t.regex(await refusal(remove('/shop/db-0')), /is used by \/shop\/app-0$/)
-  t.regex(await refusal(remove(NETWORK)), /used by 97 that you may not see, among them of blog, shop/)
+  t.regex(await refusal(remove(NETWORK)), /used by 97 hidden from you \(teams: blog, shop\)/)
   t.regex(
     (await ended(await order('service', '/blog/admin', { resource: 'role' }))).reason ?? '',
     /Roles are made by platform/,

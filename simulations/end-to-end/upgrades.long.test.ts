@@ -57,7 +57,10 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   await up()
   const told = await says(8, 'rollout status offer/db')
   t.log(told)
-  t.regex(told, /undone: more failed by wave 2[^]*went-back +it went back; version 3 failed here/)
+  t.regex(
+    told,
+    /undone: wave 2 exceeded the failure budget[^]*went-back +it went back; version 3 failed here/,
+  )
   const tried = effectsOf(3).map(effect => effect.replace('3', '2'))
   t.is(tried.length, 2)
   t.deepEqual(effectsOf(2).slice(4).toSorted(), tried.toSorted())

@@ -243,14 +243,14 @@ class Reader {
 
   #skip(sizeBytes: number): number {
     const at = this.#at
-    if (sizeBytes > this.#bytes.length - at) throw malformed('an item cut short')
+    if (sizeBytes > this.#bytes.length - at) throw malformed('a truncated item')
     this.#at = at + sizeBytes
     return at
   }
 }
 
 function definite(argument: number): number {
-  if (argument === INDEFINITE) throw malformed('an indefinite length where none may be')
+  if (argument === INDEFINITE) throw malformed('an indefinite length that is not allowed here')
   return argument
 }
 

@@ -182,7 +182,7 @@ test('a changed output is not followed where that would undo a change by hand', 
   await apply(thing('/net', { password: 'second' }))
   t.deepEqual(world.get('/kept'), { count: 1, secret: 'second' })
   t.deepEqual(world.get('/touched'), { count: 7, secret: 'first' })
-  t.regex(condition('/touched')?.waitsFor ?? '', /not as ordered.*follows an output that has changed/)
+  t.regex(condition('/touched')?.waitsFor ?? '', /drift detected.*follows an output that has changed/)
   await retry('/touched')
   world.set('/undone', { count: 1, secret: 'first' })
   await nextDay()

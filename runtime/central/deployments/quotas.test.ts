@@ -73,6 +73,6 @@ test('neither a wrong path nor a label of their own leads people past quotas and
   const admin = await member('ana')
   await t.throwsAsync(apply(thing('/prd/shop/db'), admin), { message: /is in no namespace/ })
   await t.throwsAsync(apply(own({ env: 'dev' }), admin), {
-    message: /^rules read the labels of \/prod\/shop/,
+    message: /^rules depend on the labels of \/prod\/shop/,
   })
 })

@@ -62,7 +62,7 @@ test('what is used is not deleted; it is taken away after its users', async t =>
   t.like(condition('/net'), {
     state: 'deleting',
     needsPerson: true,
-    waitsFor: 'the 2 deployments that use it to be gone',
+    waitsFor: 'the 2 deployments that use it to be deleted',
   })
   await t.throwsAsync(apply(thing('/late', { x: output('/net#id') })), { message: /is being deleted/ })
   for (const path of ['/app', '/db', '/net']) await steer('promote', path)
@@ -84,7 +84,7 @@ test('a user waits for what has failed, says so, and goes on when that is mended
   const job = await apply(thing('/db', { net: output('/net#id') }))
   t.deepEqual(condition('/db'), {
     state: 'changing',
-    waitsFor: '/net, which is not made yet',
+    waitsFor: '/net, which is not created yet',
     needsPerson: true,
   })
   await apply(thing('/net', { id: 7 }))
@@ -105,7 +105,7 @@ test('an output that is missing or does not fit the form is named, at once where
     message: /has no output constructor/,
   })
   await t.throwsAsync(apply(thing('/c', { x: output('/nothing#id') })), {
-    message: /there is no deployment \/nothing$/,
+    message: /deployment \/nothing not found$/,
   })
   await t.throwsAsync(apply(thing('/c', { x: output('net') })), {
     message: /such as "\/platform\/network#id"/,
@@ -158,11 +158,11 @@ test('a team refers to what is shared with it alone, and learns nothing of the r
   t.is(await refusal('/ops/net'), await refusal('/ops/nothing'))
   await apply(thing('/shop/db', { x: output('/ops/net#id') }), shop)
   await t.throwsAsync(remove('/ops/net', ops), {
-    message: '/ops/net is used by 1 that you may not see, among them of shop',
+    message: '/ops/net is used by 1 hidden from you (teams: shop)',
   })
   await apply(thing('/ops/net', { id: 'two' }), ops)
   t.deepEqual(world.get('/shop/db'), { x: 'one' })
-  t.regex(condition('/shop/db')?.waitsFor ?? '', /not shared with its team now/)
+  t.regex(condition('/shop/db')?.waitsFor ?? '', /no longer shared with this team/)
 })
 
 test('a changed output needs the approvals of its user, also where no resource changes', async t => {

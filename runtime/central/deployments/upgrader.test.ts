@@ -47,7 +47,7 @@ test('without a policy deployments stay until an upgrade is started, and only a 
   await apply(dbOffer({ release: 2 }, {}))
   t.like(upgrade(), { state: 'none', actions: ['start'], counts: { waiting: 1 } })
   await t.throwsAsync(steerUpgrade('start'), { message: /names no policy/ })
-  await t.throwsAsync(steerUpgrade('abort'), { message: /none has begun/ })
+  await t.throwsAsync(steerUpgrade('abort'), { message: /no upgrade has started/ })
   await t.throwsAsync(steerUpgrade('start', FIRST, { policy: 'canary' }), { message: /does not use gradual/ })
   await t.throwsAsync(apply(dbOffer({}, { upgrade: { policy: 'lost' } })), { message: /it is not declared/ })
   await steerUpgrade('start', FIRST, { policy: 'waves' })
@@ -168,7 +168,7 @@ test('what is failed, drifted, does not fit or breaks a rule is left out untouch
   const reasons = upgrade().deployments.map(({ path, reason }) => `${path} ${reason}`)
   t.regex(
     reasons.join('\n'),
-    /drifted left out: its state is drifted.*\n.*its state is failed.*\n.*Not yet.*\n.*does not fit the form/,
+    /drifted left out: its state is drifted.*\n.*its state is failed.*\n.*Not yet.*\n.*invalid values for offer/,
   )
   await retry('/drifted')
   await steerUpgrade('retry')
@@ -198,7 +198,7 @@ test('a deployment says when it cannot go back', async t => {
   await apply(db('/a', { novel: 1 }))
   await steerUpgrade('abort')
   t.is(upgrade().state, 'stranded')
-  t.regex(upgrade().deployments[0]?.reason ?? '', /cannot go back to version 2: that does not fit the form/)
+  t.regex(upgrade().deployments[0]?.reason ?? '', /cannot go back to version 2: invalid values for offer/)
   t.deepEqual(on(3, ['/a']), ['/a'])
 })
 
@@ -239,7 +239,7 @@ test('only the owner steers, approvals stay with the team, and nobody is told of
     await member('eve'),
   ]
   await apply(dbOffer({ release: 2 }, { owner: 'data', for: ['shop'] }))
-  await t.throwsAsync(steerUpgrade('start', lead), { message: /that is for its owner, the team data/ })
+  await t.throwsAsync(steerUpgrade('start', lead), { message: /this requires its owner, team data/ })
   await t.throwsAsync(steerUpgrade('start', stranger), { code: 'KONOR_ENGINE_NOT_FOUND' })
   await steerUpgrade('start', owner, { policy: 'waves' })
   const view = upgradeReads.upgrade('db', { isOwner: true, shows: () => false })

@@ -148,7 +148,10 @@ test('a rejection of what is committed degrades the group', async t => {
   t.like(cluster.reads.group('g'), { state: 'degraded', counts: { nodes: 3, live: 3, applied: 2 } })
   t.regex(cluster.reads.group('g').reason ?? '', /1 node rejected/)
   await cluster.report('n2', 'g', 1, 'rejected')
-  t.is(cluster.reads.group('g').reason, '2 nodes rejected what is committed: n2: bad value; n3: bad value')
+  t.is(
+    cluster.reads.group('g').reason,
+    '2 nodes rejected the committed revision: n2: bad value; n3: bad value',
+  )
 })
 
 test('nodes of a group say how far they are, and what is stale', async t => {

@@ -8,6 +8,7 @@ import { isDone, isIn } from '../../kernel/actor-record.ts'
 import type { Audit, Route, Routed } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
+import { storedText } from '../../../actors/vocabulary/stored-text.ts'
 
 /** Alerts of one kind that may be raised at once: one for every node or group of the largest fleet. */
 export const ALERTS_OF_KIND_MAX = 20_000
@@ -37,7 +38,11 @@ export const alertRoute: Route = (view, input, _, { foldVersion }) => {
   const { targets, dropped } = deliverable(view, body, foldVersion)
   if (body.change === 'clear') {
     const clear = { type: 'CLEAR', reason: body.reason, targets }
-    return { audit, reply: null, instructions: [tell(address, clear), ...dropped.map(lost(body))] }
+    return {
+      audit,
+      reply: null,
+      instructions: [tell(address, clear), ...dropped.map(lost(body, foldVersion))],
+    }
   }
   const refused = isOpen ? undefined : tooMany(view, kind, foldVersion)
   if (refused !== undefined) return refused
@@ -46,7 +51,7 @@ export const alertRoute: Route = (view, input, _, { foldVersion }) => {
   const raise = isOpen
     ? tell(address, { type: 'RAISE', severity, summary, evidence: evidence as CborValue, targets, ...dated })
     : spawn(address, { kind, subject, severity, summary, evidence, targets } as CborValue)
-  return { audit, reply: null, instructions: [raise, ...dropped.map(lost(body))] }
+  return { audit, reply: null, instructions: [raise, ...dropped.map(lost(body, foldVersion))] }
 }
 
 export type ReceiverChange = { readonly name: string } & (
@@ -78,13 +83,13 @@ function tooMany(view: StateView, kind: string, foldVersion: number): Routed | u
   const open = view.count('alert') - view.ended('alert').length
   if (foldVersion < SINCE.alertsPerKind) {
     if (open < ALERTS_OPEN_MAX) return undefined
-    const message = `${ALERTS_OPEN_MAX} alerts are raised already`
+    const message = `the limit of ${ALERTS_OPEN_MAX} open alerts is reached`
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'ALERTS_OPEN_MAX', max: ALERTS_OPEN_MAX })
   }
   const max = ALERTS_OF_KIND_MAX
   if (open < max || view.listBelow(`alert/${kind}/`).filter(one => !isDone(one)).length < max)
     return undefined
-  const message = `${max} alerts of the kind ${kind} are raised already`
+  const message = `the limit of ${max} open alerts of kind ${kind} is reached`
   return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'ALERTS_OF_KIND_MAX', max })
 }
 
@@ -98,7 +103,7 @@ function deliverable(view: StateView, { kind, targets }: AlertChange, foldVersio
   return hasRoom ? { targets, dropped: [] } : { targets: [], dropped: targets }
 }
 
-function lost({ kind, subject }: { readonly kind: string; readonly subject: string }) {
-  const reason = `${DELIVERIES_WAITING_MAX} deliveries wait already`
+function lost({ kind, subject }: { readonly kind: string; readonly subject: string }, fold: number) {
+  const reason = storedText({ fold }).deliveryQueueFull(DELIVERIES_WAITING_MAX)
   return (target: string): Instruction => emit('alert.undelivered', { kind, subject, reason, target })
 }

@@ -124,7 +124,7 @@ function howToProceed({ sets, documents = [], job }: DeclareBody): string {
 export function checkDeletionApproved(view: StateView, person: Person, group: string): Refused {
   if (isExempt(view, person) || nodesIn(view, group).length === 0) return undefined
   const [path] = protecting(view, [[groupAddress(group), pathsOfGroup(view, group)]]).keys()
-  const how = 'take its nodes out first, or ask an operator'
+  const how = 'remove its nodes first, or ask an operator'
   return path === undefined ? undefined : requestNeeded(view, path, `group ${group} has nodes`, how)
 }
 
@@ -146,7 +146,7 @@ export function checkOutputs(view: StateView, { path, order }: PlacedOrder): Ref
       view,
       at,
       `the outputs of ${path} change ${subject}`,
-      `order it below ${at}, or ask an operator`,
+      `deploy it below ${at}, or ask an operator`,
     )
   })
 }
@@ -176,6 +176,6 @@ function approvalsToGoBack(namespaces: readonly Namespace[]): number {
 function requestNeeded(view: StateView, path: string, what: string, how: string): InputRefusal {
   const approvals = approvalsIn(namespacesOf(view, path))
   const count = approvals === 1 ? 'an approval' : `${approvals} approvals`
-  const message = `${what}, for which ${path} asks for ${count}: ${how}`
+  const message = `${what}, and ${path} requires ${count} for that: ${how}`
   return { code: 'KONOR_REQUEST_NEEDED', message, details: { path, approvals } }
 }

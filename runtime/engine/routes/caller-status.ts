@@ -25,5 +25,5 @@ function whyNotKey(view: StateView, by: string, wallMs: number): string | undefi
   const { name, person = name, readOnly, expiresAtMs } = contextOf(record)
   if (isLockedOut(view, person)) return `belongs to ${person}, who was locked out`
   if (expiresAtMs !== null && wallMs >= expiresAtMs) return 'has expired'
-  return readOnly ? 'may only read' : undefined
+  return readOnly ? 'is read-only' : undefined
 }

@@ -119,7 +119,7 @@ function checkQuota(view: StateView, person: Person, { kind, name, declare }: Do
     return undefined
   const above = namespacesOf(view, name.slice(0, name.lastIndexOf('/')))
   if (person.isOperator || isAtLeast(roleIn(above, person), 'admin')) return undefined
-  const message = `${person.principal} may not change the quota of ${name}: that is for an admin of a namespace above it, or the first key`
+  const message = `${person.principal} may not change the quota of ${name}: this requires an admin of a parent Namespace, or an operator`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } } as const
 }
 
@@ -129,7 +129,7 @@ function checkLabels(view: StateView, person: Person, { kind, name, declare }: D
   const labels = before === undefined || before.head.deleted ? {} : before.labels
   if (kind !== 'namespace' || digestOf(labels) === digestOf(declare?.labels ?? {})) return undefined
   const refusal = firstOf(rulesAt(view, name), ({ namespace }) => checkAdmin(view, person, namespace))
-  return refusal && { ...refusal, message: `rules read the labels of ${name}: ${refusal.message}` }
+  return refusal && { ...refusal, message: `rules depend on the labels of ${name}: ${refusal.message}` }
 }
 
 /** One wrong letter in a path must not lead past every quota and rule. */
@@ -138,7 +138,7 @@ function checkPlace(view: StateView, person: Person, path: string): InputRefusal
   if (!isFree || person.isOperator) return undefined
   const hasLimits = (at: string): boolean => quotaAt(view, at) !== undefined || rulesAt(view, at).length > 0
   if (!namespacePaths(view).some(hasLimits)) return undefined
-  const message = `${path} is in no namespace, and this cluster has quotas or rules: order below a path that konor whoami lists`
+  const message = `${path} is in no Namespace, and this cluster has quotas or rules: deploy below a path that konor whoami lists`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path } }
 }
 

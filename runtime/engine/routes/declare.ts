@@ -151,7 +151,7 @@ export function tooMany(view: StateView, audit: Audit): Routed | undefined {
   if (view.count('job') - view.ended('job').length < JOBS_OPEN_MAX) return undefined
   return refuse(
     'KONOR_ENGINE_QUEUE_FULL',
-    `${JOBS_OPEN_MAX} jobs are under way already: wait for some to end`,
+    `the limit of ${JOBS_OPEN_MAX} open jobs is reached: wait for some to finish`,
     { bound: 'JOBS_OPEN_MAX', max: JOBS_OPEN_MAX },
     audit,
   )

@@ -37,7 +37,7 @@ export const deletePolicyRoute: Route = (view, input, _, position) => {
   if (view.get(policyAddress(policy)) === undefined) return notFound('policy', policy, audit)
   const users = groupsUsing(view, policy).map(({ name }) => name)
   if (users.length > 0) {
-    const message = `policy ${policy} is used by ${users.join(', ')}: give these groups another policy first`
+    const message = `policy ${policy} is used by ${users.join(', ')}: assign another policy to these groups first`
     return refuse('KONOR_ENGINE_IN_USE', message, { groups: users }, audit)
   }
   return {

@@ -38,7 +38,7 @@ export function checkNewMachines(
   return (
     refusal && {
       ...refusal,
-      message: `group ${group} still runs a path that it layers no more: ${refusal.message}`,
+      message: `group ${group} still runs a path that is no longer in its spec.sets: ${refusal.message}`,
     }
   )
 }

@@ -72,6 +72,6 @@ function idempotencyIn({ body }: Input): Idempotency | null {
 
 function fullForAll(view: StateView): Routed | undefined {
   if (view.count('request') < REQUESTS_MAX) return undefined
-  const message = `${REQUESTS_MAX} idempotency keys are remembered already`
+  const message = `the limit of ${REQUESTS_MAX} stored idempotency keys is reached`
   return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'REQUESTS_MAX', max: REQUESTS_MAX })
 }

@@ -44,7 +44,7 @@ export function refuseOwningNamespace(
     address => ownerOf(view, address) === path,
   )
   if (owned.length === 0) return undefined
-  const message = `the namespace ${path} owns ${named(owned, 'document')}: delete them, or change their metadata.namespace`
+  const message = `Namespace ${path} owns ${named(owned, 'document')}: delete them, or change their metadata.namespace`
   return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
 }
 
@@ -76,11 +76,11 @@ export function refuseOnlyNamespace(
     .map(one => one.path)
   if (opened.length === 0) {
     const hasStacks = foldVersion >= SINCE.onlyNamespaceOfStackStays && hasBelow(view, 'stack', path)
-    const why = `without the namespace ${path} every key may read and change the deployments below it`
+    const why = `without Namespace ${path}, every API key could read and change the deployments below it`
     return hasStacks ? refuse('KONOR_ENGINE_IN_USE', why, { path }, audit) : undefined
   }
   const sets = named(opened, 'ConfigSet')
-  const message = `without the namespace ${path} every key may read and change ${sets}, and read their history`
+  const message = `without Namespace ${path}, every API key could read and change ${sets}, and read their history`
   const details = { sets: opened.slice(0, USERS_NAMED_MAX), count: opened.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
@@ -100,7 +100,7 @@ export function refuseNamespaceOfMachines(view: StateView, path: string, audit: 
     .filter(([, names]) => names.length > 0)
     .map(([what, names]) => named(names.toSorted(), what))
   if (users.length === 0) return undefined
-  const message = `the machines of ${path} are in use by ${users.join('; ')}: a new namespace of this path would take them over`
+  const message = `the nodes of ${path} are used by ${users.join('; ')}: a new Namespace at this path would gain control of them`
   return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
 }
 

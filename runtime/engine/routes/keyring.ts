@@ -15,7 +15,7 @@ export const rotateKeyringRoute: Route = (view, input) => {
   const audit = { action: 'keyring.rotate', resource: KEYRING, detail: { generation: generation + 1 } }
   if (record !== undefined && !isIn(record, 'settled')) {
     const phase = valueOf(record)
-    const message = `the rotation to key ${generation} is still ${String(phase)}: wait for it`
+    const message = `the rotation to key ${generation} is still in phase ${String(phase)}: wait for it to finish`
     return refuse('KONOR_GOSSIP_ROTATING', message, { generation, phase }, audit)
   }
   return {

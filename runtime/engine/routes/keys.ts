@@ -24,11 +24,11 @@ export const createKeyRoute: Route = (view, input, _, position) => {
   if (settled !== undefined) return settled
   const record = view.get(keyAddress(name))
   if (isFirstKey(view, name) || (record !== undefined && !isDone(record))) {
-    const message = `there is a key ${name} already: revoke that one first, or choose another name`
+    const message = `key ${name} already exists: revoke it first, or choose another name`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { name }, audit)
   }
   if (view.count('key') - view.ended('key').length >= KEYS_MAX) {
-    const message = `${KEYS_MAX} API keys are in force already: revoke some`
+    const message = `the limit of ${KEYS_MAX} active API keys is reached: revoke some`
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'KEYS_MAX', max: KEYS_MAX }, audit)
   }
   return {
@@ -60,7 +60,7 @@ export const rotateFirstKeyRoute: Route = (view, input, _, position) => {
   const settled = settledBefore(view, input, position)
   if (settled !== undefined) return settled
   if (!isIt) {
-    const message = `${input.by} is not the first key of the cluster, which alone can be rotated: revoke others, and create new ones`
+    const message = `only the root key can be rotated, and ${input.by} is not the root key: revoke it and create a new key`
     return refuse('KONOR_ENGINE_DENIED', message, { name }, audit)
   }
   const reply = { name, serial }
@@ -78,7 +78,7 @@ export const revokeKeyRoute: Route = (view, input) => {
   const { name } = input.body as { name: string }
   const audit: Audit = { action: 'key.revoke', resource: keyAddress(name), detail: {} }
   if (isFirstKey(view, name)) {
-    const message = `${name} is the first key of the cluster, which lets its owner in again when all others are lost: replace it with konor key rotate`
+    const message = `${name} is the root key, which cannot be revoked: replace it with konor key rotate`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { name }, audit)
   }
   if (view.get(keyAddress(name)) === undefined) return notFound('key', name, audit)

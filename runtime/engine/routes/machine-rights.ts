@@ -17,7 +17,7 @@ export function checkOwnsMachines(view: StateView, person: Person, machines: Nod
 }
 
 export function checkSelectsMachines(view: StateView, person: Person, selector: NodeLabels | undefined) {
-  return selector && check(view, person, selector, 'publisher', 'put a group on', 'spec.nodesOf:')
+  return selector && check(view, person, selector, 'publisher', 'select', 'spec.nodesOf:')
 }
 
 /** The labels that tokens bound to a node, which say whose it is; undefined for a node that has none. */
@@ -37,10 +37,10 @@ function check(
   if (person.isOperator || (namespace !== undefined && may(namespace))) return undefined
   const why =
     namespace === undefined
-      ? 'the cluster itself: since namespaces are declared, that is for its first key'
-      : `${namespace}: that needs ${needed} there`
+      ? 'the cluster: when Namespaces exist, this requires the root key or an operator'
+      : `${namespace}: this requires the ${needed} role there`
   const own = namespacePaths(view).filter(may).slice(0, OFFERED_MAX)
-  const instead = own.length === 0 ? '' : `. For your own machines say ${option} ${own.join(' or ')}`
-  const message = `${person.principal} may not ${deed} machines of ${why}${instead}`
+  const instead = own.length === 0 ? '' : `. For your own nodes, use ${option} ${own.join(' or ')}`
+  const message = `${person.principal} may not ${deed} nodes of ${why}${instead}`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path: namespace ?? '/', needed } }
 }

@@ -30,7 +30,7 @@ interface HelloBody {
 export const helloRoute: Route = (view, input, _, { foldVersion }) => {
   const { key, labels, platform, version, refusedName } = input.body as unknown as HelloBody
   const identity = view.get(identityAddress(key))
-  if (identity === undefined) return refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node is known by this key')
+  if (identity === undefined) return refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node has this public key')
   const { node } = contextOf(identity)
   const record = view.get(nodeAddress(node))
   const groups = record === undefined ? [] : groupsOf(view, node, contextOf(record))

@@ -54,7 +54,7 @@ function checkPolicyOwner(view: StateView, person: Person, name: string): Refuse
     const isOwn = author === undefined || personOf(view, author).identity === person.identity
     if (isOwn && !isStrict(view)) return undefined
     const who = isStrict(view) ? 'an operator' : `${author} or an operator`
-    const message = `policy ${name} has no owner and no user, so only ${who} may change it: metadata.namespace gives it to a team`
+    const message = `policy ${name} has no owner and is unused, so only ${who} may change it: set metadata.namespace to give it an owner`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
   })
 }

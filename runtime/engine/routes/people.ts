@@ -80,6 +80,6 @@ function roomForOne(view: StateView, foldVersion: number): readonly Instruction[
 }
 
 function noRoom(audit: Audit) {
-  const message = `${PEOPLE_MAX} people are known already: those who stay away are forgotten after 90 days`
+  const message = `the limit of ${PEOPLE_MAX} users is reached: inactive users are removed after 90 days`
   return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'PEOPLE_MAX', max: PEOPLE_MAX }, audit)
 }

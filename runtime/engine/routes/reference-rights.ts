@@ -20,11 +20,11 @@ export function checkReferences(
     if (needs === 'order') return undefined
     const paths = governingPaths(view, to)
     if (needs === 'control' && paths.length === 0) {
-      const message = `${from} names ${to}, which no Namespace governs: only an operator may add that reference`
+      const message = `${from} refers to ${to}, which is in no Namespace: only an operator may add that reference`
       return { code: 'KONOR_ENGINE_DENIED', message, details: { address: to, needed: 'admin' } }
     }
     const refusal = checkPaths(view, person, paths, needs === 'viewer' ? 'viewer' : 'publisher')
-    return refusal && { ...refusal, message: `${from} names ${to}: ${refusal.message}` }
+    return refusal && { ...refusal, message: `${from} refers to ${to}: ${refusal.message}` }
   })
 }
 

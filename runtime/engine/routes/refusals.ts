@@ -14,5 +14,5 @@ export function refuse(
 }
 
 export function notFound(what: string, name: string, audit?: Audit): Routed {
-  return refuse('KONOR_ENGINE_NOT_FOUND', `there is no ${what} ${name}`, { what, name }, audit)
+  return refuse('KONOR_ENGINE_NOT_FOUND', `${what} ${name} not found`, { what, name }, audit)
 }

@@ -25,7 +25,7 @@ export function roomForRequest(
     if (own.length >= PROPOSALS_PER_PERSON_MAX)
       return (
         makeRoom(own, PROPOSALS_PER_PERSON_MAX, foldVersion) ??
-        full(' of yours', 'PROPOSALS_PER_PERSON_MAX', PROPOSALS_PER_PERSON_MAX)
+        full(' per user', 'PROPOSALS_PER_PERSON_MAX', PROPOSALS_PER_PERSON_MAX)
       )
   }
   return makeRoom(open, PROPOSALS_OPEN_MAX, foldVersion) ?? full('', 'PROPOSALS_OPEN_MAX', PROPOSALS_OPEN_MAX)
@@ -47,6 +47,6 @@ function makeRoom(
 }
 
 function full(whose: string, bound: string, max: number): InputRefusal {
-  const message = `${max} requests${whose} are open already: publish or withdraw some`
+  const message = `the limit of ${max} open requests${whose} is reached: publish or withdraw some`
   return { code: 'KONOR_ENGINE_QUEUE_FULL', message, details: { bound, max } }
 }

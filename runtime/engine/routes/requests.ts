@@ -27,6 +27,7 @@ import { firstOf, lacks } from './role-checks.ts'
 import { type Idempotency, remember, settledBefore } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { roomForRequest } from './request-limits.ts'
+import { storedText } from '../../../actors/vocabulary/stored-text.ts'
 
 /** Notices that may wait for webhooks at once. */
 export const NOTICES_WAITING_MAX = 1_000
@@ -74,9 +75,8 @@ export const requestRoute: Route = (view, input, _, position) => {
     const title = body.title ?? ''
     const born = spawn(address, { id, by, title, ...worded(view, wording) })
     const reply = { request: id }
-    const withdrawn = room.map(one =>
-      tell(one, { type: 'WITHDRAW', by: 'system', reason: 'it made room for a new request' }),
-    )
+    const { requestEvicted } = storedText({ fold: position.foldVersion })
+    const withdrawn = room.map(one => tell(one, { type: 'WITHDRAW', by: 'system', reason: requestEvicted }))
     return { audit, reply, instructions: [...remember(view, input, position, reply), born, ...withdrawn] }
   }
   const event = {
@@ -96,7 +96,7 @@ export const requestRoute: Route = (view, input, _, position) => {
     return { audit, instructions: [tell(address, event)], whenAccepted }
   const digest = before.plan
   if (digest === null || (body.digest !== undefined && body.digest !== digest)) {
-    const message = `request ${id} is not what it was when you looked: konor request show ${id}`
+    const message = `request ${id} has changed since you reviewed it: konor request show ${id}`
     return refuse('KONOR_ENGINE_PLAN_MOVED', message, { expected: body.digest ?? null, found: digest }, audit)
   }
   // Said again, also with another key of the same person, it takes the place of what they said before.
@@ -144,7 +144,7 @@ function whyForAuthors(
 ): InputRefusal | undefined {
   if (person.isOperator || (namespacePaths(view).length === 0 && !isStrict(view))) return undefined
   if (authors.some(by => personOf(view, by).identity === person.identity)) return undefined
-  const message = `request ${id} changes no path yet that a role could be needed for: until then it is for its authors`
+  const message = `request ${id} changes no path yet, so only its authors can access it`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { authors } }
 }
 
@@ -166,7 +166,7 @@ export function whyNotStep(
 ): InputRefusal | undefined {
   const isAuthor = before?.authors.some(by => personOf(view, by).identity === person.identity) === true
   if (step === 'approve' && isAuthor) {
-    const message = `${person.principal} wrote a part of request ${id}: somebody else has to approve it`
+    const message = `${person.principal} is an author of request ${id}: another user must approve it`
     return { code: 'KONOR_REQUEST_OWN', message, details: { authors: before?.authors ?? [] } }
   }
   if (step === 'withdraw' && isAuthor) return undefined
@@ -217,7 +217,7 @@ export function whyNotPublish(
   const record = view.get(requestAddress(id))
   if (record === undefined) return notFound('request', id, audit)
   if (isDone(record) || (force === undefined && !isIn(record, 'approved'))) {
-    const message = `request ${id} is ${String(valueOf(record))}: it is published when it is approved`
+    const message = `request ${id} is ${String(valueOf(record))}: only an approved request can be published`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { request: id }, audit)
   }
   const context = contextOf(record)
@@ -247,7 +247,7 @@ export function lacksApprovals(view: StateView, request: RequestContext): InputR
   const lacking = missing(view, request, request.approvals)
   if (lacking === undefined) return undefined
   const { path, found, needed } = lacking
-  const message = `request ${request.id} has ${found} of ${needed} approvals for ${path} by people who publish there now`
+  const message = `request ${request.id} has ${found} of ${needed} approvals from current publishers of ${path}`
   return { code: 'KONOR_REQUEST_NEEDED', message, details: { path, found, needed } }
 }
 

@@ -47,7 +47,7 @@ export function operatorsOnly(_: StateView, { principal, isOperator }: Person): 
   if (isOperator) return undefined
   return {
     code: 'KONOR_ENGINE_DENIED',
-    message: `${principal} may not do this: it affects the whole cluster, so it needs the first key or an operator`,
+    message: `${principal} may not do this: it affects the whole cluster, so it requires the root key or an operator`,
     details: { needed: 'admin' },
   }
 }
@@ -66,11 +66,11 @@ export function lacks(
     return { code: 'KONOR_ENGINE_DENIED', message, details: { path, needed, role: null } }
   }
   const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
-  const has = role === undefined ? 'has no role' : `is ${role}`
-  const ask = owner === undefined ? '' : `; ask ${owner}`
+  const has = role === undefined ? 'has no role' : `has the ${role} role`
+  const ask = owner === undefined ? '' : `: ask ${owner}`
   return {
     code: 'KONOR_ENGINE_DENIED',
-    message: `${person.principal} ${has} at ${path}, and this needs ${needed}${ask}`,
+    message: `${person.principal} ${has} at ${path}, but this requires ${needed}${ask}`,
     details: { path, needed, role: role ?? null },
   }
 }

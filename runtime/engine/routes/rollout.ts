@@ -40,7 +40,7 @@ export const controlRoute: Route = (view, input, at, position) => {
   if (moved !== undefined) return moved
   if (!isIn(record, 'rolling') || revision === undefined) {
     const state = valueOf(record)
-    const message = `group ${group} is ${typeof state === 'string' ? state : 'rolling'}: there is no rollout to ${action}`
+    const message = `group ${group} is ${typeof state === 'string' ? state : 'rolling'}: it has no rollout to ${action}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state }, audit)
   }
   const otherWave =
@@ -101,7 +101,7 @@ function movedSince(
   const { name, candidate, committed } = contextOf(record)
   const found = candidate?.revision ?? committed?.revision ?? 0
   if (seen === undefined || seen === found) return undefined
-  const message = `group ${name} is at revision ${found} by now, not ${seen}: look at it again`
+  const message = `group ${name} is now at revision ${found}, not ${seen}: review it and try again`
   return refuse('KONOR_ENGINE_VERSION_MOVED', message, { group: name, expected: seen, found }, audit)
 }
 
@@ -128,7 +128,7 @@ export const rollbackRoute: Route = (view, input, _, position) => {
   const isRolling = isIn(record, 'rolling')
   if (to !== null && target === undefined) return notFound(`revision of ${group}`, String(to), audit)
   if (!isRolling && target === undefined) {
-    const message = `group ${group} has nothing before what it committed: there is nothing to go back to`
+    const message = `group ${group} has no earlier revision to roll back to`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
   }
   // The way back is open however much is under way: only older records were refused for that.

@@ -31,14 +31,14 @@ export function whyNotSelect(
     const isDeclaredHere = documents.some(({ kind, name }) => kind === 'namespace' && name === namespace)
     // A team that is given this path later would get the values of the group.
     if (namespace !== undefined && !isDeclaredHere && namespacesOf(view, namespace)[0]?.path !== namespace) {
-      const message = `group ${group} selects machines of ${namespace}, which is no Namespace: declare it, or correct spec.nodesOf`
+      const message = `group ${group} selects nodes of ${namespace}, which is not a Namespace: declare it, or correct spec.nodesOf`
       return { code: 'KONOR_ENGINE_INVALID', message, details: { group, path: namespace } }
     }
     const lost = moves.find(one => one.group === group)?.leaving.length ?? 0
     if (lost > 0 && nodesSelected(view, selector).length === 0) {
       const message =
-        `group ${group} would select ${labelsText(selector)}, which matches no node, and be taken at once from the ${lost} that it selects now: ` +
-        'correct the labels, or join the new machines first. To take it from them on purpose, leave out spec.nodes'
+        `the selector ${labelsText(selector)} matches no node, so group ${group} would lose the ${lost} that it selects now: ` +
+        'correct the labels, or join the new nodes first. To remove all selected nodes on purpose, omit spec.nodes'
       return { code: 'KONOR_ENGINE_INVALID', message, details: { group, count: lost } }
     }
     // New nodes get what runs, before any rollout takes a path out of it, and also when that rollout fails.
@@ -57,13 +57,13 @@ export function whyNotMove(view: StateView, moves: readonly NodeMoves[]): InputR
   if (moves.length === 0) return undefined
   const running = moves.find(({ group }) => (groupNamed(view, group)?.committed ?? null) !== null)
   if (running !== undefined && freezeOf(view) !== null) {
-    const message = `a freeze holds, and nodes would gain or lose the group ${running.group} at once: change its spec.nodes after konor thaw`
+    const message = `the cluster is frozen, and nodes would join or leave group ${running.group} immediately: change its spec.nodes after konor thaw`
     return { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { group: running.group } }
   }
   const count = moves.reduce((sum, { joining, leaving }) => sum + joining.length + leaving.length, 0)
   const max = Math.max(NODE_MOVES_MAX, view.count('node'))
   if (count > max) {
-    const message = `nodes would join or leave groups ${count} times, and one apply takes ${max}: apply fewer groups at once`
+    const message = `nodes would join or leave groups ${count} times, and the limit for one apply is ${max}: apply fewer groups at once`
     return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'NODE_MOVES_MAX', max } }
   }
   const gains = new Map<string, number>()
@@ -95,8 +95,8 @@ export function bindLabels(
 ): InputRefusal | Instruction[] {
   const before = livingNode(view, node)?.bound
   if (before !== undefined && before.namespace !== token.namespace) {
-    const [has, wants] = [before, token].map(({ namespace }) => namespace ?? 'the cluster itself')
-    const message = `${node} is a machine of ${has}, and the token is for machines of ${wants}: remove the node first`
+    const [has, wants] = [before, token].map(({ namespace }) => namespace ?? 'the cluster')
+    const message = `node ${node} belongs to ${has}, but the token is for nodes of ${wants}: remove the node first`
     return { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { node } }
   }
   const bound = boundAfter(before, token)
@@ -136,7 +136,7 @@ function whyNoRoom(view: StateView, node: string, gain: number): InputRefusal | 
   if (gain <= 0 || named.length + gain <= LINK_GROUPS_MAX) return undefined
   const count = named.filter(group => view.get(subscriptionAddress(group, node)) !== undefined).length + gain
   if (count <= LINK_GROUPS_MAX) return undefined
-  const message = `${node} would be in ${count} groups, and a node takes ${LINK_GROUPS_MAX}`
+  const message = `${node} would be in ${count} groups, and the limit for one node is ${LINK_GROUPS_MAX}`
   return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'LINK_GROUPS_MAX', node } }
 }
 

@@ -68,7 +68,7 @@ function checkDeclaredSources(
   if (sources.length === 0) return undefined
   const person = personOf(view, by)
   if (!person.isOperator && !sources.every(change => ownsSourceChange(view, person, change))) {
-    const message = `${by} may not change a Source: it reads files of central and gives rights, so it needs the first key of the cluster or an operator`
+    const message = `${by} may not change a Source: a Source can read central's files and grant roles, so this requires the root key or an operator`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
   }
   const owning = sources.find(
@@ -76,13 +76,13 @@ function checkDeclaredSources(
       declare?.spec['target'] === true && Object.keys(syncedOf(view, name).documents).length > 0,
   )
   if (owning !== undefined) {
-    const message = `the source ${owning.name} has declared documents, and a target is not read: declare the target under another name`
+    const message = `source ${owning.name} owns documents, so it cannot become a target: declare the target under another name`
     return { code: 'KONOR_ENGINE_INVALID', message, details: { source: owning.name } }
   }
   const declared = view.list(documentKind('source')).map(record => contextOf(record))
   const names = [...declared.filter(({ head }) => !head.deleted), ...sources].map(({ name }) => name)
   if (new Set(names).size <= SOURCES_MAX) return undefined
-  const message = `a cluster has at most ${SOURCES_MAX} sources: give one a path that holds several folders`
+  const message = `the limit of ${SOURCES_MAX} sources is reached: use one source whose path contains several folders`
   return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'SOURCES_MAX', max: SOURCES_MAX } }
 }
 
@@ -97,10 +97,12 @@ function checkOwned(
   if (owner === undefined || by === addressNamed('source', owner.name)) return undefined
   if (owner.gone !== undefined && (isDeleted || by.startsWith('source/'))) return undefined
   const next =
-    owner.gone === undefined ? 'change it there' : 'it is gone from there, so put it back or delete it'
+    owner.gone === undefined
+      ? 'change it there'
+      : 'it was removed there, so restore it in the source or delete it'
   return {
     code: 'KONOR_SOURCE_OWNS',
-    message: `${address} comes from ${owner.file} of the source ${owner.name}: ${next}`,
+    message: `${address} is managed by ${owner.file} in source ${owner.name}: ${next}`,
     details: { address, source: owner.name, file: owner.file },
   }
 }

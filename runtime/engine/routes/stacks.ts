@@ -120,12 +120,7 @@ export function approvalsGiven(
 
 function abortOf({ path, order }: StackContext, audit: Audit): 'ABORT' | Routed {
   if (order !== null) return 'ABORT'
-  return refuse(
-    'KONOR_ENGINE_NOT_POSSIBLE',
-    `nothing is under way at ${path}: there is nothing to abort`,
-    { path },
-    audit,
-  )
+  return refuse('KONOR_ENGINE_NOT_POSSIBLE', `${path} has no running operation to abort`, { path }, audit)
 }
 
 function promotionOf(
@@ -138,17 +133,17 @@ function promotionOf(
   const stack = contextOf(record)
   const { path, plan } = stack
   if (seen !== undefined && plan?.digest.startsWith(seen) !== true) {
-    const message = `the plan of ${path} is not ${seen}: konor rollout status ${path} shows the one that waits`
+    const message = `the plan of ${path} is no longer ${seen}: konor rollout status ${path} shows the current plan`
     return refuse('KONOR_ENGINE_PLAN_MOVED', message, { expected: seen, found: plan?.digest ?? null }, audit)
   }
   if (isUnknown(record)) return 'PROMOTE'
   if (!isIn(record, 'paused') || plan === null)
-    return refuse('KONOR_ENGINE_NOT_POSSIBLE', `no plan of ${path} waits for a person`, { path }, audit)
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', `${path} has no plan that waits for approval`, { path }, audit)
   const needed = approvalsAt(view, path)
   if (needed > 0 && approvalsGiven(view, stack, [by]) === 0)
     return refuse(
       'KONOR_REQUEST_OWN',
-      `${by} ordered this at ${path}: somebody else has to promote it`,
+      `${by} requested this change of ${path}: another user must promote it`,
       { path },
       audit,
     )

@@ -69,8 +69,10 @@ export function checkUpgrade(
   if (ownerOf(view, addressNamed('offer', offer)) !== undefined) return refusal
   const owner = contextAt(view, addressNamed('offer', offer))?.spec['owner']
   const who =
-    typeof owner === 'string' ? `its owner, the team ${owner}` : 'the first key, since it has no owner'
-  const message = `${person.principal} may not steer the upgrades of ${offer}: that is for ${who}`
+    typeof owner === 'string'
+      ? `its owner, team ${owner}`
+      : 'the root key or an operator, because it has no owner'
+  const message = `${person.principal} may not control the upgrades of ${offer}: this requires ${who}`
   return refusal && { ...refusal, message }
 }
 

@@ -25,7 +25,7 @@ export function whyTokenInvalid(
   const why = hasItsKey(view, token) ? whyNotCaller(view, by, wallMs) : 'was revoked'
   if (why !== undefined) return `its creator ${by} ${why}`
   const refusal = checkNewToken(view, personOf(view, by), token, foldVersion)
-  return refusal && `its creator ${by} no longer has the role that it needs`
+  return refusal && `its creator ${by} no longer has the required role`
 }
 
 /** Whether the token's group still exists. A later group with the same name does not count. */

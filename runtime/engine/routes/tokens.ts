@@ -48,7 +48,7 @@ export const createTokenRoute: Route = (view, input, at, position) => {
   if (namespace !== undefined && namespacesOf(view, namespace)[0]?.path !== namespace)
     return notFound('namespace', namespace, audit)
   if (position.foldVersion >= SINCE.limitsPerPerson && hasTooManyTokens(view, input.by, at)) {
-    const message = `you have ${TOKENS_PER_PERSON_MAX} tokens in force already: revoke some`
+    const message = `the limit of ${TOKENS_PER_PERSON_MAX} active tokens per user is reached: revoke some`
     const details = { bound: 'TOKENS_PER_PERSON_MAX', max: TOKENS_PER_PERSON_MAX }
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, details, audit)
   }
@@ -56,7 +56,7 @@ export const createTokenRoute: Route = (view, input, at, position) => {
   const spent =
     alive < TOKENS_MAX || position.foldVersion < SINCE.spentTokensMakeRoom ? [] : spentTokens(view, at)
   if (alive - spent.length >= TOKENS_MAX) {
-    const message = `${TOKENS_MAX} tokens are in force already: revoke some`
+    const message = `the limit of ${TOKENS_MAX} active tokens is reached: revoke some`
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'TOKENS_MAX', max: TOKENS_MAX }, audit)
   }
   return {
@@ -122,7 +122,7 @@ export const revokeTokenRoute: Route = (view, input) => {
 }
 
 const UNKNOWN =
-  'central does not know the token: it is altered, ended long ago, or is newer than a backup that was restored'
+  'central does not know the token: it was altered, expired long ago, or is newer than the restored backup'
 
 interface RedeemBody {
   readonly token: string
@@ -149,9 +149,9 @@ export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
     return refused('unknown', UNKNOWN, audit)
   if (isIn(record, 'revoked')) return refused('revoked', 'the token was revoked', audit)
   if (!token.redeemedBy.includes(body.key)) {
-    const nodes = token.uses === 1 ? 'one node, which has' : `${token.uses} nodes, which have`
+    const nodes = token.uses === 1 ? 'one node' : `${token.uses} nodes`
     if (isIn(record, 'exhausted'))
-      return refused('exhausted', `the token is used up: it was for ${nodes} joined`, audit)
+      return refused('exhausted', `the token is used up: ${nodes} already joined with it`, audit)
     if (at.wallMs > token.expiresAtMs)
       return refused('expired', `the token expired at ${new Date(token.expiresAtMs).toISOString()}`, audit)
   }
@@ -162,7 +162,7 @@ export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
   const existing = view.get(nodeAddress(node))
   const lives = existing !== undefined && !isDone(existing)
   if (known === undefined && lives) {
-    const message = `another node is called ${node}: start this agent with another name, or remove that node`
+    const message = `another node is named ${node}: start this agent with another name, or remove that node`
     return refuse('KONOR_ENGINE_NAME_TAKEN', message, { node }, audit)
   }
   const { group, binds } = token

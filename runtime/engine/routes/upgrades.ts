@@ -13,6 +13,7 @@ import { activeStates } from '../awaits-person.ts'
 import { declareRoute } from './declare.ts'
 import { remember, settledBefore } from './idempotency.ts'
 import { refuse } from './refusals.ts'
+import { type StoredText, storedText } from '../../../actors/vocabulary/stored-text.ts'
 
 export interface SteerUpgradeBody {
   readonly offer: string
@@ -48,17 +49,17 @@ export const steerUpgradeRoute: Route = (view, input, _, position) => {
   const settled = settledBefore(view, input, position)
   if (settled !== undefined) return settled
   if ((number ?? now.number) !== now.number || (wave ?? now.wave) !== now.wave) {
-    const message = `upgrade ${now.number} of ${offer} is at wave ${now.wave} by now: look at it again`
+    const message = `upgrade ${now.number} of ${offer} is now at wave ${now.wave}: review it and try again`
     return refuse('KONOR_ENGINE_VERSION_MOVED', message, { offer, ...now }, audit)
   }
   const possible = upgradeActionsOf(view, offer)
   if (!possible.includes(action)) {
     const why = record
-      ? `what is possible now: ${possible.join(', ')}`
-      : `none has begun: konor rollout start offer/${offer}`
+      ? `available actions: ${possible.join(', ')}`
+      : `no upgrade has started: run konor rollout start offer/${offer}`
     return refuse(
       'KONOR_ENGINE_NOT_POSSIBLE',
-      `cannot ${action} the upgrade of ${offer}; ${why}`,
+      `cannot ${action} the upgrade of ${offer}: ${why}`,
       { offer },
       audit,
     )
@@ -66,9 +67,9 @@ export const steerUpgradeRoute: Route = (view, input, _, position) => {
   const instruction =
     record === undefined || action === 'start' || action === 'retry'
       ? plan && begin(view, plan)
-      : control(view, record, action, input.by)
+      : control(view, record, action, input.by, storedText({ fold: position.foldVersion }))
   if (instruction === undefined) {
-    const message = `no deployment of ${offer} is behind and free to move: konor get deployments --uses ${offer} --behind says why`
+    const message = `no deployment of ${offer} can be upgraded: konor get deployments --uses ${offer} --behind shows why`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { offer }, audit)
   }
   return { audit, reply: {}, instructions: [instruction, ...remember(view, input, position, {})] }
@@ -134,11 +135,12 @@ function control(
   record: ActorRecord<'upgrade'>,
   action: UpgradeAction,
   by: string,
+  text: StoredText,
 ): Instruction {
   if (action === 'abort')
-    return tell(record.address, { type: 'UNDO', reason: `${by} aborted it`, by, isWhole: false })
+    return tell(record.address, { type: 'UNDO', reason: text.upgradeAborted(by), by, isWhole: false })
   if (action === 'undo')
-    return tell(record.address, { type: 'UNDO', reason: `${by} took it back`, by, isWhole: true })
+    return tell(record.address, { type: 'UNDO', reason: text.upgradeUndone(by), by, isWhole: true })
   if (action === 'promote' && !takes(view, record, 'PROMOTE'))
     return tell(record.address, { type: 'PASS_OVER' })
   // Its policy is paused already, and would go on by itself.

@@ -23,7 +23,7 @@ test('a wave that surely reaches fewer nodes than one before it is refused, and 
   const refused = (...waves: readonly unknown[]): string => problemsOf(gradual(...waves)).join('\n')
   t.is(
     refused('100%', 1),
-    '/spec/with/waves/1 wave 2 (1) reaches fewer nodes than wave 1 (100%), and would reach nobody new: ' +
+    '/spec/with/waves/1 wave 2 (1) reaches fewer nodes than wave 1 (100%), so it would add no node: ' +
       'put the smaller wave first',
   )
   t.regex(refused(5, 2), /^\/spec\/with\/waves\/1 wave 2 \(2\) .* wave 1 \(5\)/)

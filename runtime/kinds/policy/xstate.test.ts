@@ -131,13 +131,13 @@ test('what a policy cannot mean is named with its line in the file of its author
   )
   const expected = [
     /^11 \/states\/h\/id expected the id p once/,
-    /^3 \/states\/a\/invoke invoke is not taken: a policy starts no actors/,
-    /^4 \/states\/a\/entry\/0 xstate.assign is not taken: a policy has no context/,
-    /^5 .* a policy runs no functions/,
+    /^3 \/states\/a\/invoke invoke is not supported: a policy cannot start actors/,
+    /^4 \/states\/a\/entry\/0 xstate.assign is not supported: a policy has no custom context/,
+    /^5 .* a policy cannot run functions/,
     /^7 \/states\/a\/always\/guard\/or\/1 unknown guard no-nods.*did you mean "no-nodes"/,
     /^9 \/states\/a\/after\/5000 unknown id #q/,
     /^10 \/states\/a\/after\/6000 unknown state nowhere/,
-    /^12 \/states\/h\/type a policy keeps no history/,
+    /^12 \/states\/h\/type a policy has no history/,
   ]
   t.is(problems.length, expected.length)
   for (const [index, pattern] of expected.entries()) t.regex(problems[index] ?? '', pattern)
