@@ -17,7 +17,12 @@ export function createRootCommand(
     )
     .version(programVersion(), '-V, --version', 'Print the version.')
     .showHelpAfterError('Run "konor COMMAND --help" for usage and examples.')
-    .configureHelp({ commandDescription: descriptionOf, sortSubcommands: false })
+    .configureHelp({
+      commandDescription: descriptionOf,
+      // With their arguments, the names would leave too little room for the summaries.
+      subcommandTerm: command => [command.name(), ...command.aliases()].join('|'),
+      sortSubcommands: false,
+    })
     .addHelpText('after', `\n${beginning}`)
     .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : `\n${GLOBAL_OPTIONS}`))
   declareSettings(program, 'client')

@@ -4,6 +4,8 @@ export interface Column<Row> {
   readonly cell: (row: Row) => string | number | boolean | null | undefined
   /** Marks a column of timestamps. Without `-o wide` the table shows their ages, under this title. */
   readonly age?: string
+  /** Without `-o wide` the table truncates longer cells. */
+  readonly lengthMax?: number
   /** Only with `-o wide`. */
   readonly wide?: boolean
   /** Only where some row has a cell in it. */

@@ -32,3 +32,9 @@ test('a wide table shows timestamps, and a job without a summary shows its kind 
     / CREATED .*\n.* apply edge +key\/ana +2020-01-01T00:00:00\.000Z /,
   )
 })
+
+test('only a wide table shows a long summary in full', t => {
+  const long = [{ ...job, summary: 'x'.repeat(100) }]
+  t.regex(renderTable(long, jobColumns, false), / x{59}… /)
+  t.regex(renderTable(long, jobColumns, true), / x{100} /)
+})

@@ -87,7 +87,7 @@ export function renderTable<Row>(
   const shown = columns
     .filter(column => isWide || column.wide !== true)
     .filter(({ sparse, cell }) => sparse !== true || rows.some(row => cell(row) !== undefined))
-    .map(column => (isWide ? column : withAge(column)))
+    .map(column => (isWide ? column : compact(column)))
   const cells = rows.map(row => shown.map(column => cellText(column.cell(row))))
   const lines = [shown.map(({ title }) => title), ...cells]
   const widths = shown.map((_, index) => Math.max(...lines.map(line => line[index]?.length ?? 0)))
@@ -102,10 +102,17 @@ export function renderTable<Row>(
     .join('')
 }
 
-function withAge<Row>(column: Column<Row>): Column<Row> {
-  if (column.age === undefined) return column
+/** A column as it appears without `-o wide`. */
+function compact<Row>({ title, cell, age, lengthMax = Infinity }: Column<Row>): Column<Row> {
   const nowMs = nodeClock.wallMs()
-  return { title: column.age, cell: row => ageText(String(column.cell(row) ?? ''), nowMs) }
+  return {
+    title: age ?? title,
+    cell(row) {
+      const text = String(cell(row) ?? '')
+      if (age !== undefined) return ageText(text, nowMs)
+      return text.length > lengthMax ? `${text.slice(0, lengthMax - 1).toWellFormed()}…` : text
+    },
+  }
 }
 
 function cellText(value: string | number | boolean | null | undefined): string {

@@ -78,7 +78,7 @@ test('without a terminal, each change prints one line', async t => {
 test('the line explains a wait that the counts do not', t => {
   t.is(
     progressText(group(2, 10, { waitsFor: 'baking' }), { names: '', isRoutine: false }),
-    'wave 2/3  delivered 10/10  applied 10/10  baking, until 10:42:39 UTC',
+    'wave 2/3  delivered 10/10  applied 10/10  baking (until 10:42:39 UTC)',
   )
   const paused = { ...group(2, 8, { reason: 'timed out' }), state: 'paused' } as const
   t.regex(progressText(paused, { names: 'web-4', isRoutine: true }), /paused: timed out {2}waiting for web-4/)

@@ -92,12 +92,12 @@ export function progressText(group: GroupView, awaited?: AwaitedNodes): string {
   // While healthy nodes are still working, `waitsFor` only repeats the counts.
   const waitsFor = isRoutine ? undefined : rollout.waitsFor
   const until =
-    isRoutine || rollout.deadlineAt === undefined ? undefined : `until ${timeOfDay(rollout.deadlineAt)}`
+    isRoutine || rollout.deadlineAt === undefined ? undefined : `(until ${timeOfDay(rollout.deadlineAt)})`
   return [
     ...countsOf(group, rollout),
     isPaused ? ['paused', why].filter(Boolean).join(': ') : why,
     awaited?.names && `waiting for ${awaited.names}`,
-    [waitsFor === why ? undefined : waitsFor, until].filter(Boolean).join(', '),
+    [waitsFor === why ? undefined : waitsFor, until].filter(Boolean).join(' '),
   ]
     .filter(Boolean)
     .join('  ')
