@@ -1,10 +1,10 @@
-# Three centrals and the three servers of their journal, all on one machine: to try out and to break. In a clone:
+# Three centrals and three NATS servers on one machine, for testing failover. Run in a clone:
 #
-#   npm pack                       # what the image is built from
+#   npm pack                       # creates the package for the image
 #   docker compose --file docs/guides/several-centrals.compose.yaml up --build --detach
 #   docker compose --file docs/guides/several-centrals.compose.yaml exec konor-1 konor centrals
 #
-# On three machines each one runs one of both, as the guide beside this file says, and REST has certificates.
+# This file uses no TLS and no NATS credentials. For production, see docs/guides/operate/high-availability.md.
 name: konor
 
 x-nats: &nats
@@ -26,7 +26,7 @@ services:
   nats-2: { <<: *nats, environment: { SERVER: nats-2 }, volumes: ['nats-2:/data'] }
   nats-3: { <<: *nats, environment: { SERVER: nats-3 }, volumes: ['nats-3:/data'] }
 
-  # Made once, and kept: who has it is a central of this cluster.
+  # Creates the cluster key at the first start. All three centrals share it.
   cluster-key:
     image: konorkestra-several
     build:

@@ -1,12 +1,12 @@
-# A central, the agent of this machine, and a program that gets its configuration. The agent needs a token once:
-# docs/guides/operate/install.md says how to start them.
+# Central, one agent, and a sample application. The agent needs a join token for its first start.
+# For the steps, see "Containers" in docs/guides/operate/install.md.
 services:
   central:
     image: konorkestra:0.3.0
     command:
       - up
       - --http=0.0.0.0:7600
-      - --insecure-http # API keys pass this machine alone: see `ports`
+      - --insecure-http # the API is published on loopback only: see `ports`
       - --link=0.0.0.0:7601
       - --gossip=0.0.0.0:7602
       - --advertise=central:7601

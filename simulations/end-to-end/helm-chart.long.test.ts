@@ -117,7 +117,7 @@ withCluster(
       ],
     }
     for (const [release, values] of Object.entries(variants)) {
-      t.regex(await install(t, 'restricted', release, ...values), /To a first rollout/)
+      t.regex(await install(t, 'restricted', release, ...values), /Run your first rollout/)
       await admitted('restricted', `statefulsets/${release}`)
     }
     const budget = (name: string) =>
@@ -153,7 +153,7 @@ withCluster('values that cannot work are refused with what is missing', async t 
     ['central.replica=3', /replica/],
     ['agents.dataDir=/var', /dataDir/],
     ['central.dataDir=/srv/restored', /dataDir/],
-    ['central.dataDir=/data/a,central.extraArgs={--data=/data/b}', /keep only central\.dataDir/],
+    ['central.dataDir=/data/a,central.extraArgs={--data=/data/b}', /set only central\.dataDir/],
   ] as const)
     await t.throwsAsync(install(t, 'restricted', 'wrong', values), { message })
 })

@@ -2,7 +2,7 @@ apiVersion: konorkestra/v1
 kind: Offer
 metadata: { name: cache }
 spec:
-  about: A Valkey cache with a password of its own. It keeps nothing on a disk.
+  about: A Valkey cache with a generated password and no persistence.
   form:
     properties:
       megabytes: { type: integer, minimum: 16, maximum: 4096, default: 64 }

@@ -1,9 +1,9 @@
 /**
- * A sample process: a checkout service that takes its limits from Konorkestra. It shows all a process needs:
- * connect, read synchronously, refuse what it cannot live with, follow changes, say goodbye.
+ * A sample checkout service that reads its limits from Konorkestra. It connects to the agent, reads values
+ * synchronously, rejects invalid revisions, applies changes, and closes the connection at shutdown.
  *
- * Run it beside an agent: `node build/docs/examples/checkout/checkout.js GROUP NAME`, with KONOR_SOCKET if
- * the agent's socket is not at its default place. It prints one JSON line for each thing that happens.
+ * Run it on a node with an agent: `node build/docs/examples/checkout/checkout.js GROUP NAME`. Set KONOR_SOCKET
+ * if the agent's socket is not at the default path. The service prints one JSON line for each event.
  */
 import process from 'node:process'
 import { connect } from '../../../agent/sdk/index.ts'
@@ -13,7 +13,7 @@ const [, , group = 'checkout', name = 'checkout'] = process.argv
 const konor = await connect({ group, process: name })
 say('started')
 
-// Asked before a change goes live. `strong` policies wait for this answer on every node.
+// Validates a revision before the agent activates it. The `strong` policy waits for this on every node.
 konor.onPrepare(({ next }) => {
   const limit = next.values['rate-limit']
   return typeof limit === 'number' && limit > 0
@@ -21,10 +21,10 @@ konor.onPrepare(({ next }) => {
     : { reject: `rate-limit ${String(limit)} is not positive` }
 })
 
-// Called after the snapshot was swapped. Throwing says "not applied": the rollout hears of it, and why.
+// Runs after the SDK swaps the snapshot. Throwing rejects the revision, with the message as the reason.
 konor.onChange(async ({ changes }) => {
   if (konor.get('payment-provider', 'acme') === 'broken') {
-    const reason = 'payment provider "broken" does not answer'
+    const reason = 'payment provider "broken" is unreachable'
     say('refused', { reason })
     throw new Error(reason)
   }

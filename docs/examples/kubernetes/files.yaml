@@ -1,5 +1,5 @@
-# A program that reads a file, in any image. Applied means: the file is written. Whether the program has read it, nobody
-# here knows.
+# An application that reads a configuration file. It works with any image.
+# A revision counts as applied when the file is written. Konorkestra cannot detect whether the application has read it.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: shop-files }
@@ -8,7 +8,7 @@ spec:
   selector: { matchLabels: { app: shop-files } }
   template:
     metadata:
-      # The network rules of the chart let pods with the second label reach central.
+      # The chart's NetworkPolicy allows pods with the label konorkestra/agent to reach central.
       labels: { app: shop-files, konorkestra/agent: 'true' }
     spec:
       automountServiceAccountToken: false
@@ -16,10 +16,10 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        fsGroup: 1000 # every container may use the socket and the files, whatever its user
+        fsGroup: 1000 # lets every container use the socket and the files, regardless of its user
         seccompProfile: { type: RuntimeDefault }
       initContainers:
-        # A sidecar: it starts before the program and ends after it.
+        # A native sidecar: it starts before the application and stops after it.
         - name: konor-agent
           image: konorkestra-agent:0.3.0
           restartPolicy: Always
@@ -33,7 +33,7 @@ spec:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-          # The program waits until the agent has its values.
+          # Delays the application until the agent has the configuration.
           startupProbe:
             httpGet: { path: /health/ready, port: 7603 }
             periodSeconds: 1
@@ -48,7 +48,7 @@ spec:
             - { name: konor-socket, mountPath: /run/konor }
             - { name: konor-token, mountPath: /etc/konor, readOnly: true }
             - { name: tmp, mountPath: /tmp }
-        # The program starts when the file is there.
+        # Writes the file before the application starts.
         - name: konor-first-files
           image: konorkestra-agent:0.3.0
           args: [run, --group=shop, --file=/config/shop.json, --once]
@@ -65,10 +65,10 @@ spec:
           volumeMounts: *files
       containers:
         - name: shop
-          image: busybox:1.37 # yours
+          image: busybox:1.37 # replace with your image
           command: [sh, -c, 'trap exit TERM; while cat /config/shop.json; do sleep 1; done']
           securityContext: *restricted
-          # The folder, without subPath: a change replaces the file.
+          # Mount the directory without subPath, because each change replaces the file.
           volumeMounts: [{ name: config, mountPath: /config, readOnly: true }]
       volumes:
         - { name: konor-data, emptyDir: {} }

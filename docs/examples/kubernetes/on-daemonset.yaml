@@ -1,5 +1,5 @@
-# A program that reads from the agent of its machine (agents.enabled of the chart). A hostPath needs Pod Security
-# "privileged", and the program can read every group of that machine.
+# An application that uses the DaemonSet agent on its host (agents.enabled in the chart). The hostPath volume requires
+# the Pod Security level "privileged". The application can read every group on that host.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: shop-on-daemonset }
@@ -14,11 +14,11 @@ spec:
       securityContext:
         runAsNonRoot: true
         runAsUser: 2000
-        supplementalGroups: [1000] # the group of the socket
+        supplementalGroups: [1000] # the group that owns the socket
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: shop
-          image: shop:1 # yours, with the package konorkestra in it
+          image: shop:1 # replace with your image, which must contain the npm package konorkestra
           command:
             - node
             - --input-type=module
@@ -37,5 +37,5 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts: [{ name: konor-socket, mountPath: /run/konor, readOnly: true }]
       volumes:
-        # The folder and not the socket, which is a new file after each start of the agent.
+        # Mount the directory, because the agent recreates the socket file at every start.
         - { name: konor-socket, hostPath: { path: /run/konor, type: Directory } }

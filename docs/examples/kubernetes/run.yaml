@@ -1,5 +1,5 @@
-# A program that knows nothing of Konorkestra: `konor run` gives it variables, and restarts it inside its container at a
-# change. Applied means: it has lived for a second with the new values.
+# An unmodified application. `konor run` passes the values as environment variables, and restarts the application inside
+# its container after each change. A revision counts as applied when the application has run with it for one second.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: shop-run }
@@ -8,7 +8,7 @@ spec:
   selector: { matchLabels: { app: shop-run } }
   template:
     metadata:
-      # The network rules of the chart let pods with the second label reach central.
+      # The chart's NetworkPolicy allows pods with the label konorkestra/agent to reach central.
       labels: { app: shop-run, konorkestra/agent: 'true' }
     spec:
       automountServiceAccountToken: false
@@ -16,10 +16,10 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        fsGroup: 1000 # every container may use the socket and the files, whatever its user
+        fsGroup: 1000 # lets every container use the socket and the files, regardless of its user
         seccompProfile: { type: RuntimeDefault }
       initContainers:
-        # A sidecar: it starts before the program and ends after it.
+        # A native sidecar: it starts before the application and stops after it.
         - name: konor-agent
           image: konorkestra-agent:0.3.0
           restartPolicy: Always
@@ -33,7 +33,7 @@ spec:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-          # The program waits until the agent has its values.
+          # Delays the application until the agent has the configuration.
           startupProbe:
             httpGet: { path: /health/ready, port: 7603 }
             periodSeconds: 1
@@ -48,7 +48,7 @@ spec:
             - { name: konor-socket, mountPath: /run/konor }
             - { name: konor-token, mountPath: /etc/konor, readOnly: true }
             - { name: tmp, mountPath: /tmp }
-        # Puts konor where the program's container finds it. That image needs glibc and libstdc++: not Alpine.
+        # Copies konor to a shared volume. The application's image needs glibc and libstdc++, so Alpine does not work.
         - name: konor-copy
           image: konorkestra-agent:0.3.0
           args: [agent, copy, /konor/konor]
@@ -58,7 +58,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
       containers:
         - name: shop
-          image: debian:stable-slim # yours
+          image: debian:stable-slim # replace with your image
           command: [/konor/konor, run, --group=shop, --process=shop, --]
           args: [sh, -c, 'echo "$GREETING"; exec sleep infinity']
           env: [{ name: KONOR_SOCKET, value: /run/konor/konor.sock }]

@@ -1,4 +1,5 @@
-# A program that reads by the SDK, with an agent beside it. Applied means: its listeners have taken the change.
+# An application that uses the SDK, with a sidecar agent.
+# A revision counts as applied when the application's change listeners have returned without an error.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: shop-sdk }
@@ -7,7 +8,7 @@ spec:
   selector: { matchLabels: { app: shop-sdk } }
   template:
     metadata:
-      # The network rules of the chart let pods with the second label reach central.
+      # The chart's NetworkPolicy allows pods with the label konorkestra/agent to reach central.
       labels: { app: shop-sdk, konorkestra/agent: 'true' }
     spec:
       automountServiceAccountToken: false
@@ -15,10 +16,10 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        fsGroup: 1000 # every container may use the socket and the files, whatever its user
+        fsGroup: 1000 # lets every container use the socket and the files, regardless of its user
         seccompProfile: { type: RuntimeDefault }
       initContainers:
-        # A sidecar: it starts before the program and ends after it.
+        # A native sidecar: it starts before the application and stops after it.
         - name: konor-agent
           image: konorkestra-agent:0.3.0
           restartPolicy: Always
@@ -32,7 +33,7 @@ spec:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-          # The program waits until the agent has its values.
+          # Delays the application until the agent has the configuration.
           startupProbe:
             httpGet: { path: /health/ready, port: 7603 }
             periodSeconds: 1
@@ -49,7 +50,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
       containers:
         - name: shop
-          image: shop:1 # yours, with the package konorkestra in it
+          image: shop:1 # replace with your image, which must contain the npm package konorkestra
           command:
             - node
             - --input-type=module

@@ -1,4 +1,4 @@
-# For `konor apply`, not for kubectl: the group that the programs in this folder read.
+# The ConfigSet and group that the examples in this directory read. Apply this file with `konor apply`, not kubectl.
 apiVersion: konorkestra/v1
 kind: ConfigSet
 metadata: { path: /shop }

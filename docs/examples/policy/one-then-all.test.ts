@@ -2,11 +2,11 @@ import test from 'ava'
 import { checkPolicy, testPolicy } from '../../../runtime/authoring/index.ts'
 import { oneThenAll } from './one-then-all.ts'
 
-test('the sample policy goes wrong in no story', async t => {
+test('the sample policy passes the policy check', async t => {
   t.like(await checkPolicy(oneThenAll), { verdict: 'proved' })
 })
 
-test('the sample policy waits for a person after the first node', async t => {
+test('the sample policy waits for a promotion after the first node', async t => {
   const played = testPolicy(oneThenAll, {
     name: 'a good value',
     given: 3,

@@ -1,6 +1,6 @@
 /**
- * A sample policy in TypeScript: one node tries a change, a person agrees, and everybody gets it. In your project the
- * import is from `konorkestra/policy`. Its tests stand beside it.
+ * A sample policy in TypeScript. It rolls a change out to one node, waits for a manual promotion, and then rolls it
+ * out to all nodes. In your project, import from `konorkestra/policy`. The tests are in one-then-all.test.ts.
  */
 import { type Action, definePolicy } from '../../../runtime/authoring/index.ts'
 
@@ -8,7 +8,7 @@ const back = (reason: string): Action => ({ type: 'rollback', params: { reason }
 
 export const oneThenAll = definePolicy({
   name: 'one-then-all',
-  with: { patience: '10m' },
+  with: { timeout: '10m' },
   machine: {
     id: 'rollout',
     initial: 'rolling',
@@ -24,10 +24,10 @@ export const oneThenAll = definePolicy({
               { guard: 'no-nodes', target: '#rollout.settled', actions: 'commit' },
               { guard: 'offered-applied', target: 'asking' },
             ],
-            after: { patience: { target: '#rollout.undone', actions: back('too slow') } },
+            after: { timeout: { target: '#rollout.undone', actions: back('too slow') } },
           },
           asking: {
-            description: 'a person promotes it',
+            description: 'waiting for manual promotion',
             on: { PROMOTE: { target: 'all', actions: 'resume' } },
           },
           all: {
@@ -37,7 +37,7 @@ export const oneThenAll = definePolicy({
               target: '#rollout.settled',
               actions: 'commit',
             },
-            after: { patience: { target: '#rollout.undone', actions: back('too slow') } },
+            after: { timeout: { target: '#rollout.undone', actions: back('too slow') } },
           },
         },
       },

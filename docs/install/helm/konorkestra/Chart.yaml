@@ -1,6 +1,6 @@
 apiVersion: v2
 name: konorkestra
-description: Rolls configuration out to every process on every node, safely, and proves it
+description: Progressive configuration rollouts with per-process acknowledgements and automatic rollback
 type: application
 version: 0.3.0
 appVersion: 0.3.0

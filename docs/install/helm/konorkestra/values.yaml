@@ -1,36 +1,39 @@
-# docs/guides/operate/kubernetes.md says how to get from here to a first rollout.
+# For the installation steps, see docs/guides/operate/kubernetes.md.
 
-# The images are those that docs/guides/operate/install.md builds: name them as your registry has them.
+# Build the images as described in docs/guides/operate/install.md, push them to your registry,
+# and set central.image.repository and agents.image.repository.
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
-# Set it where pods have IPv6 addresses first.
+# Set to true if the primary address of pods is IPv6.
 ipv6: false
 
 central:
   enabled: true
-  # The tag is the version of the chart, unless given.
+  # An empty tag means the chart's appVersion.
   image: { repository: konorkestra, tag: '' }
-  # More than one needs nats.url and clusterKeySecret.
+  # Use 3 for high availability. More than 1 requires nats.url and clusterKeySecret.
   replicas: 1
   nats:
-    # As in nats://nats-0.nats:4222,nats://nats-1.nats:4222,nats://nats-2.nats:4222. Empty: the journal is on the volume.
+    # Example: nats://nats-0.nats:4222,nats://nats-1.nats:4222,nats://nats-2.nats:4222
+    # If empty, central stores the journal on its volume.
     url: ''
-    # A Secret with the key nats.creds.
+    # Name of a Secret with the key nats.creds.
     credsSecret: ''
-    # A Secret with the key ca.crt; with it only TLS is spoken.
+    # Name of a Secret with the key ca.crt. If set, central requires TLS for NATS.
     caSecret: ''
-  # A Secret with the key cluster.key, as `konor cluster-key` prints it.
+  # Name of a Secret whose key cluster.key holds the output of `konor cluster-key`.
   clusterKeySecret: ''
-  # A Secret with tls.crt, tls.key and ca.crt. Without one, the API is plain HTTP inside the cluster.
+  # Name of a Secret with tls.crt, tls.key and ca.crt. If empty, the API uses plain HTTP.
   tlsSecret: ''
-  # HOST:PORT that tokens carry. Empty: the Service. Set it when agents outside the cluster join.
+  # The HOST:PORT in join tokens. Defaults to the Service. Set it if agents join from outside the cluster.
   advertise: ''
-  # Central's data directory on its volume. Empty: /data/central. A restore creates a new one, such as /data/restored.
+  # Central's data directory on its volume. Defaults to /data/central. A restore creates a new one, such as /data/restored.
   dataDir: ''
-  # An empty className needs a default StorageClass. Neither can be changed by `helm upgrade` alone: see the guide.
+  # An empty className requires a default StorageClass. `helm upgrade` cannot change either value.
+  # To expand the volume, see docs/guides/operate/kubernetes.md.
   storage: { size: 10Gi, className: '' }
   service: { type: ClusterIP, annotations: {} }
-  # More for `konor up`, as in --keep-history=400d or --public-url=https://konor.example.
+  # Additional flags for `konor up`, such as --keep-history=400d or --public-url=https://konor.example.
   extraArgs: []
   extraEnv: []
   extraVolumes: []
@@ -41,20 +44,21 @@ central:
   nodeSelector: {}
   tolerations: []
 
-# One agent on each machine, whose socket programs mount. It needs hostPath, which only Pod Security "privileged" allows.
-# An agent beside a program needs nothing of this: see docs/examples/kubernetes.
+# A DaemonSet that runs one agent on each Kubernetes node. Applications mount its socket.
+# It uses hostPath volumes, which require the Pod Security level "privileged".
+# Sidecar agents do not use these values. See docs/examples/kubernetes.
 agents:
   enabled: false
   image: { repository: konorkestra-agent, tag: '' }
-  # Any image with chown: the kubelet makes the two folders for root, and the agent is not root.
-  # A cluster without access to Docker Hub needs it in its own registry.
+  # Any image that has chown. The kubelet creates socketDir and dataDir as root, and the agent runs as user 1000.
+  # If the cluster cannot reach Docker Hub, mirror this image to your registry.
   chownImage: busybox:1.37
-  # A Secret with the key token.
+  # Name of a Secret whose key token holds a join token.
   tokenSecret: ''
-  # On each machine. Two releases need different ones.
+  # Directories on each host. Two releases must use different directories.
   socketDir: /run/konor
   dataDir: /var/lib/konor-agent
-  # More for `konor agent`.
+  # Additional flags for `konor agent`.
   extraArgs: []
   extraEnv: []
   resources: { requests: { cpu: 20m, memory: 96Mi } }
@@ -63,10 +67,12 @@ agents:
   nodeSelector: {}
   tolerations: []
 
-# Rules for what comes in. What goes out is not limited.
+# Ingress rules. The chart does not restrict egress.
 networkPolicy:
   enabled: true
-  # Who reaches link and gossip besides pods with the label konorkestra/agent: "true", as in [{ ipBlock: { cidr: 10.1.0.0/16 } }].
+  # Pods with the label konorkestra/agent: "true" can always reach the link and gossip ports.
+  # List other sources here, such as [{ ipBlock: { cidr: 10.1.0.0/16 } }].
   agentsFrom: []
-  # Who reaches the API and metrics. The default is every pod of this namespace: add your ingress and Prometheus.
+  # Sources that can reach the API and metrics. The default is every pod in this namespace.
+  # Add your ingress controller and Prometheus.
   apiFrom: [{ podSelector: {} }]

@@ -1,4 +1,4 @@
-{{- /* The password is made once: later upgrades find it in the cluster. */}}
+{{- /* Generate the password at the first install. Upgrades read it from the existing Secret. */}}
 {{- $found := lookup "v1" "Secret" .Release.Namespace .Release.Name }}
 apiVersion: v1
 kind: Secret

@@ -1,9 +1,9 @@
-{{/* Short enough for the suffixes that a StatefulSet puts into labels. */}}
+{{/* Truncated to leave room for the suffixes that a StatefulSet adds in labels. */}}
 {{- define "konor.name" -}}
 {{- .Release.Name | trunc 44 | trimSuffix "-" -}}
 {{- end -}}
 
-{{/* Takes (list $ "central") or (list $ "agent"). */}}
+{{/* Argument: (list $ "central") or (list $ "agent"). */}}
 {{- define "konor.selector" -}}
 app.kubernetes.io/name: konorkestra
 app.kubernetes.io/instance: {{ (index . 0).Release.Name | quote }}
@@ -20,7 +20,7 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- if .Values.central.tlsSecret }}https{{ else }}http{{ end -}}
 {{- end -}}
 
-{{/* The value of the last --data in a list of arguments; empty without one. */}}
+{{/* The value of the last --data in a list of arguments, or empty. */}}
 {{- define "konor.dataFlag" -}}
 {{- $dir := "" -}}
 {{- $previous := "" -}}
@@ -39,18 +39,18 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- if .Values.ipv6 }}[$(POD_IP)]{{ else }}$(POD_IP){{ end -}}
 {{- end -}}
 
-{{/* What the pods of central and of agents share. Takes (list $ .Values.central) or (list $ .Values.agents). */}}
+{{/* Pod settings shared by central and the agents. Argument: (list $ .Values.central) or (list $ .Values.agents). */}}
 {{- define "konor.pod" -}}
 {{- $values := index . 1 -}}
 automountServiceAccountToken: false
-# A Service whose name begins with konor would set variables KONOR_*.
+# A Service whose name starts with konor would otherwise inject KONOR_* variables.
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
   runAsUser: 1000
   runAsGroup: 1000
   fsGroup: 1000
-  # Otherwise each start makes the keys readable for the group, and central refuses such keys.
+  # By default, the kubelet makes the key files group-readable at every start, and central rejects such files.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
 {{- with (index . 0).Values.imagePullSecrets }}

@@ -69,12 +69,12 @@ spec:
             - { name: token, mountPath: /etc/konor/token, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
-        # On the machine, so that a new pod serves the last good values also while central is away.
+        # A hostPath lets a new agent pod serve the last good revision while central is unreachable.
         - { name: data, hostPath: { path: {{ quote $agents.dataDir }}, type: DirectoryOrCreate } }
         - { name: socket, hostPath: { path: {{ quote $agents.socketDir }}, type: DirectoryOrCreate } }
         - name: token
           secret:
-            secretName: {{ required "agents.enabled needs agents.tokenSecret: a Secret with the key token, from `konor token create --ephemeral`" $agents.tokenSecret | quote }}
+            secretName: {{ required "agents.enabled needs agents.tokenSecret: create a Secret whose key `token` holds the output of `konor token create --ephemeral`" $agents.tokenSecret | quote }}
             defaultMode: 288 # 0440
         - { name: tmp, emptyDir: {} }
 {{- end }}

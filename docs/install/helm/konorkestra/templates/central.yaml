@@ -4,13 +4,13 @@
 {{- $scheme := include "konor.scheme" . }}
 {{- $secrets := dict "cluster" $central.clusterKeySecret "nats" $central.nats.credsSecret "nats-ca" $central.nats.caSecret "tls" $central.tlsSecret }}
 {{- if and (gt (int $central.replicas) 1) (not $central.nats.url) }}
-{{- fail "central.replicas above 1 needs central.nats.url: several centrals keep their journal on NATS JetStream" }}
+{{- fail "central.replicas above 1 needs central.nats.url: a high availability cluster stores its journal in NATS JetStream" }}
 {{- end }}
 {{- if and $central.nats.url (not $central.clusterKeySecret) }}
-{{- fail "central.nats.url needs central.clusterKeySecret: konor cluster-key | kubectl create secret generic NAME --from-file=cluster.key=/dev/stdin" }}
+{{- fail "central.nats.url needs central.clusterKeySecret. Create the Secret with: konor cluster-key | kubectl create secret generic NAME --from-file=cluster.key=/dev/stdin" }}
 {{- end }}
 {{- if and (not $central.nats.url) (or $central.clusterKeySecret $central.nats.credsSecret $central.nats.caSecret) }}
-{{- fail "central.clusterKeySecret and the Secrets of central.nats need central.nats.url: one central alone keeps its key on its volume" }}
+{{- fail "central.clusterKeySecret and the Secrets of central.nats need central.nats.url: a single central stores its key on its volume" }}
 {{- end }}
 {{- $extraEnv := dict }}
 {{- range $central.extraEnv }}
@@ -18,13 +18,13 @@
 {{- end }}
 {{- $givenDir := include "konor.dataFlag" $central.extraArgs }}
 {{- if and $central.dataDir (or $givenDir (hasKey $extraEnv "KONOR_DATA")) }}
-{{- fail "central.dataDir conflicts with --data in central.extraArgs or KONOR_DATA in central.extraEnv: keep only central.dataDir" }}
+{{- fail "central.dataDir conflicts with --data in central.extraArgs or KONOR_DATA in central.extraEnv: set only central.dataDir" }}
 {{- end }}
-{{- /* The default is below the root of the volume, because the kubelet sets the mode of the root. */}}
+{{- /* The default is a subdirectory, because the kubelet sets the mode of the volume's root. */}}
 {{- $dataDir := $central.dataDir | default $givenDir | default "/data/central" }}
 {{- $dirInUse := dig "metadata" "annotations" "konorkestra/data-dir" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
 {{- if and $dirInUse (ne $dirInUse $dataDir) (not $central.dataDir) }}
-{{- fail (printf "central runs on %s, and this upgrade would switch it to other data: set central.dataDir=%s" $dirInUse $dirInUse) }}
+{{- fail (printf "this upgrade would change central's data directory from %s: set central.dataDir=%s" $dirInUse $dirInUse) }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -38,7 +38,7 @@ metadata:
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ $central.replicas }}
-  # A central is not ready without a leader, so one must not wait for another to start.
+  # A central is not ready until a leader exists, so the pods must start in parallel.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "konor.selector" (list . "central") | nindent 6 }}
@@ -64,7 +64,7 @@ spec:
             - up
             - --http={{ include "konor.anyHost" . }}:7600
             - --link={{ include "konor.anyHost" . }}:7601
-            # Tokens carry the Service, which outlives the pod. Gossip goes from pod to pod: agents learn that address on the link.
+            # Join tokens contain the Service address, which outlives the pod. Gossip uses pod IPs, which agents receive over the link.
             - --advertise={{ $central.advertise | default (printf "%s.%s.svc:7601" $name .Release.Namespace) }}
             - --gossip={{ include "konor.podHost" . }}:7602
             {{- if $central.tlsSecret }}
@@ -90,7 +90,7 @@ spec:
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            # `kubectl exec … -- konor` needs these, too: it finds the first key in the data directory.
+            # `kubectl exec … -- konor` also uses these variables. It reads the root key from the data directory.
             {{- if not (hasKey $extraEnv "KONOR_DATA") }}
             - { name: KONOR_DATA, value: {{ quote $dataDir }} }
             {{- end }}
@@ -108,7 +108,7 @@ spec:
             - { name: link, containerPort: 7601 }
             - { name: gossip-tcp, containerPort: 7602 }
             - { name: gossip-udp, containerPort: 7602, protocol: UDP }
-          # A long journal takes a while to read: ten minutes.
+          # Allow ten minutes to load a large journal.
           startupProbe:
             httpGet: { path: /health, port: api, scheme: {{ upper $scheme }} }
             periodSeconds: 2
@@ -142,7 +142,7 @@ spec:
         {{- range $central.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
-  # Claims outlive `helm uninstall`. Nothing here may carry the version: these templates cannot be changed later.
+  # `helm uninstall` does not delete claims. These templates are immutable, so they must not contain the version.
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
@@ -153,7 +153,7 @@ spec:
         {{- end }}
 {{- if gt (int $central.replicas) 1 }}
 ---
-# None for one central alone: it would either allow everything or keep its machine from ever being drained.
+# A single central has no budget, because it would either allow every eviction or block every node drain.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -162,7 +162,7 @@ metadata:
   labels: {{- include "konor.labels" (list . "central") | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # While NATS is away no central is ready, and that must not block a drain.
+  # No central is ready while NATS is unreachable. That must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "konor.selector" (list . "central") | nindent 6 }}

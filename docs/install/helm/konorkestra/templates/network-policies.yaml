@@ -20,7 +20,7 @@ spec:
         - podSelector:
             matchLabels: {{- include "konor.selector" (list . "central") | nindent 14 }}
       ports: [{ port: 7600, protocol: TCP }, { port: 7601, protocol: TCP }]
-    {{- /* A rule with an empty `from` would let everybody in. */}}
+    {{- /* A rule with an empty `from` would allow all sources. */}}
     {{- with $rules.apiFrom }}
     - from: {{ toJson . }}
       ports: [{ port: 7600, protocol: TCP }]
@@ -41,7 +41,7 @@ spec:
   ingress:
     - from: {{ toJson $agents }}
       ports: [{ port: 7602, protocol: TCP }, { port: 7602, protocol: UDP }]
-    # Central may be of another release and namespace.
+    # Central may belong to another release or namespace.
     - from:
         - namespaceSelector: {}
           podSelector:

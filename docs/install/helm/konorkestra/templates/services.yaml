@@ -13,7 +13,7 @@ spec:
     - { name: api, port: 7600, targetPort: api }
     - { name: link, port: 7601, targetPort: link }
 ---
-# A name for each central, also while it is not ready: they pass writes and links on to the leader by it.
+# A DNS name for each central, even while it is not ready. Followers use it to forward writes and links to the leader.
 apiVersion: v1
 kind: Service
 metadata:
