@@ -12,7 +12,7 @@ test('the sample policy waits for a promotion after the first node', async t => 
     given: 3,
     steps: [
       { when: '1 node applies it', then: '1 node is offered it' },
-      { when: 'somebody promotes', then: '3 nodes are offered it' },
+      { when: 'a user promotes', then: '3 nodes are offered it' },
       { when: 'all nodes apply it', then: 'it commits' },
     ],
   })
