@@ -127,7 +127,7 @@ test('JSON and .properties say which line is wrong, and what to write', t =>
   judge(t, [
     ['a.json', '{ "a": 1,\n"b": NaN }', [2, /false or null/]],
     ['a.json', '{"a": 1}\n{"b": 2}', [2, /second value/]],
-    ['a.json', '{ "a": { "b": 1,\n "b": 2 } }', [2, /twice/]],
+    ['a.json', '{ "a": { "b": 1,\n "b": 2 } }', [2, /duplicate key/]],
     ['a.json', '{ "a": 12345678901234567890 }', { a: '12345678901234567890' }, 'a'],
     ['a.properties', 'a=1\nb=C:\\users\n', [2, /write \\\\/]],
     ['a.properties', 'a=1\n#---\na=2\n', [2, /second document/]],

@@ -16,7 +16,7 @@ const DOCUMENTS = [
 /** What is wrong with a command line, or undefined. */
 function objection(line: string): string | undefined {
   const program = createKonor()
-  const words = line.split(/\s+/).slice(1)
+  const words = (line.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []).slice(1)
   let command: Command = program
   let values = 0
   for (const word of words) {
@@ -40,6 +40,7 @@ function objection(line: string): string | undefined {
 
 test('the check itself finds what is wrong', t => {
   t.is(objection('konor rollout undo payments --to 12 -o json'), undefined)
+  t.is(objection("konor run --group web --check 'nginx -t'"), undefined)
   t.is(objection('konor rollout und payments'), 'und is no verb of it')
   t.is(objection('konor apply --fast'), '--fast is no flag of it')
 })
