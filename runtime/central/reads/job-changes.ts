@@ -1,6 +1,6 @@
 // The changes of a job, one for each resource. Texts name paths, keys and resources, and never a value.
 
-import type { JobContext, JobDocument } from '../../../actors/job/context.ts'
+import { type JobContext, type JobDocument, outcomeIn } from '../../../actors/job/context.ts'
 import {
   type Address,
   addressNamed,
@@ -75,7 +75,10 @@ function groupChanges(groups: readonly string[], text: (group: string) => string
 function rollbackText(view: StateView, job: JobContext, group: string): string {
   const { restore } = job as { readonly restore?: { readonly revision?: number } | null }
   const revisions = contextAt(view, groupAddress(group))?.revisions ?? []
-  const revision = restore?.revision ?? revisions.find(one => one.job === job.id)?.restores
+  // During a rollout, the new revision belongs to the job that is rolled back.
+  const created = outcomeIn(job.outcomes, group)?.revision
+  const revision =
+    restore?.revision ?? revisions.find(one => one.job === job.id || one.revision === created)?.restores
   return revision === undefined ? `rolled back ${group}` : `rolled back ${group} to revision ${revision}`
 }
 

@@ -2,6 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import { type Answer, type Ask, manifests } from '../../governance/central.test.kit.ts'
 import { rolesOf, scriptOffer, twoTeams } from '../../governance/two-teams.test.kit.ts'
 import { KEYS_COMPARED_MAX } from './changed-keys.ts'
+import { TestCluster } from './cluster.test.kit.ts'
 import { SUMMARY_CHARACTERS_MAX } from './job-summaries.ts'
 
 const WAIT = { prefer: 'wait=30' }
@@ -36,14 +37,28 @@ test('a summary names the changed keys, and no value', async t => {
   t.is(await written('PUT', 'config/edge/token', { value: 'hunter2' }), '/edge: set token')
   t.is(await written('DELETE', 'config/edge/token'), '/edge: removed token')
   t.is(await written('POST', 'groups/checkout/rollback', {}), 'rolled back checkout to revision 3')
-  t.is(
-    await written('POST', 'groups/checkout/rollback', { to: 1 }),
-    'rolled back checkout to revision 1',
-  )
+  t.is(await written('POST', 'groups/checkout/rollback', { to: 1 }), 'rolled back checkout to revision 1')
   t.is(await written('POST', 'groups/checkout/rollout/retry'), 'retried the rollout of checkout')
   t.is(await written('DELETE', 'groups/checkout'), 'deleted group checkout')
   t.is(await written('DELETE', 'config/edge/'), '/edge: deleted')
   t.notRegex(JSON.stringify((await first('GET', 'jobs')).body), /hunter2/)
+})
+
+test('a rollback during a rollout names the revision that it restores', async t => {
+  const cluster = new TestCluster()
+  await cluster.bootstrap()
+  await cluster.declareSet('/a', { x: 1 })
+  await cluster.declareGroup('web', ['/a'])
+  await cluster.join('n1', 'web')
+  await cluster.apply('web')
+  await cluster.report('n1', 'web', 1, 'staged')
+  await cluster.report('n1', 'web', 1, 'applied')
+  await cluster.declareSet('/a', { x: 2 })
+  await cluster.apply('web')
+  await cluster.report('n1', 'web', 2, 'staged', 1)
+  const id = await cluster.rollback('web')
+  await cluster.report('n1', 'web', 3, 'applied')
+  t.is(await cluster.reads.jobSummary(id), 'rolled back web to revision 1')
 })
 
 test('a summary names policies, documents and deployments', async t => {

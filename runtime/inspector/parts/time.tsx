@@ -9,7 +9,7 @@ export function Time({ at }: { readonly at: string | undefined }) {
   if (at === undefined) return <span class="quiet">never</span>
   const ms = now - Date.parse(at)
   // What a page of the past awaited may be over by now: only the time of day is true of it.
-  const distance = ms >= 0 ? `${span(ms)} ago` : seq === undefined ? `in ${span(ms)}` : ''
+  const distance = ms >= 0 ? `(${span(ms)} ago)` : seq === undefined ? `(in ${span(ms)})` : ''
   return (
     <time dateTime={at} title={fullText(at)}>
       {clockTime(at)} <span class="quiet">{distance}</span>

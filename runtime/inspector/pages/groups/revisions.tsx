@@ -52,7 +52,7 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
                   cell: one => (one.job ? <a href={`/jobs/${one.job}`}>{changeOf(one)}</a> : changeOf(one)),
                 },
                 { title: 'Outcome', cell: ({ outcome = 'pending' }) => <Status is={outcome} /> },
-                { title: 'Reason', cell: whyOf },
+                { title: 'Reason', cell: one => whyOf(one) !== one.outcome && whyOf(one) },
                 { title: 'By', cell: ({ by }) => by },
                 { title: 'When', cell: ({ at }) => <Age at={at} /> },
               ]}

@@ -15,7 +15,7 @@ interface RolloutCardProps {
 
 /** A rollout at a glance: how far it is, what it waits for, and until when. */
 export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
-  const { name, rollout, candidate, counts } = group
+  const { name, rollout, counts } = group
   if (rollout === undefined) return null
   const { wave, policy, waitsFor, until, reason, revision } = rollout
   const { done, of, words } = spreadOf(group)
@@ -28,7 +28,9 @@ export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
       {!isBare && (
         <header>
           <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>
-          <span class="quiet">revision {revision}</span>
+          <span class="quiet">
+            revision {revision}, policy {policy}
+          </span>
           <Status is={stateWord(group)} />
         </header>
       )}
@@ -47,8 +49,7 @@ export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
           <span class="quiet">no process reads this group</span>
         )}{' '}
         {failed > 0 && <strong class="bad">failed {failed.toLocaleString()}</strong>}{' '}
-        {applied < reached && <WaitingFor group={name} revision={revision} />}{' '}
-        {candidate !== undefined && <span class="quiet">policy {policy}</span>}
+        {applied < reached && <WaitingFor group={name} revision={revision} />}
       </p>
       {(reason ?? waitsFor) !== undefined && (
         <p class="why">
@@ -111,8 +112,8 @@ function Until({ at }: { readonly at: string }) {
   const ms = Date.parse(at) - useNow(1_000)
   return (
     <p class="quiet">
-      Until {clockTime(at)}
-      {ms > 0 ? ` (${span(ms)} left)` : ''}
+      Next deadline: {clockTime(at)}
+      {ms > 0 ? ` (in ${span(ms)})` : ''}
     </p>
   )
 }

@@ -1,10 +1,12 @@
 import type { GroupView, JobView } from '../../../control/views.ts'
+import { canKeepRunning } from '../../../kinds/group/held.ts'
 import { useResource } from '../../data/resource.ts'
 import { Shape } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { RevisionChanges } from './revision-changes.tsx'
 import { RolloutActions } from './rollout-actions.tsx'
 import { RolloutCard } from './rollout-card.tsx'
+import { Held } from './truths.tsx'
 
 /** Changed keys that the top of the page shows. The job's page shows all. */
 const KEYS_MAX = 8
@@ -17,13 +19,18 @@ export function RolloutNow({ group }: { readonly group: GroupView }) {
   return (
     <div class={`rollout-now ${isAsking ? 'asks' : rollout === undefined ? 'rests' : 'moves'}`}>
       <div>
+        {canKeepRunning(group) && (
+          <div class="note warn">
+            <Held held={group.held} />
+          </div>
+        )}
         {rollout !== undefined && (
           <>
             <h2>
               <Shape tone={isAsking ? 'waits' : 'busy'} /> Revision {rollout.revision} {statusText(group)}
             </h2>
             <RevisionChanges group={name} revision={rollout.revision} keysMax={KEYS_MAX} />
-            <Author job={rollout.job} />
+            <Author job={rollout.job} policy={rollout.policy} />
             <RolloutCard group={group} isBare />
           </>
         )}
@@ -39,7 +46,7 @@ function statusText({ state, rollout, frozen }: GroupView): string {
   return frozen === undefined ? 'is waiting for promotion' : 'is frozen'
 }
 
-function Author({ job }: { readonly job: string }) {
+function Author({ job, policy }: { readonly job: string; readonly policy: string }) {
   const { data } = useResource<JobView>(job === '' ? undefined : `/jobs/${encodeURIComponent(job)}`)
   if (data === undefined) return null
   return (
@@ -50,7 +57,7 @@ function Author({ job }: { readonly job: string }) {
           : <q>{data.message}</q>
         </>
       )}{' '}
-      · <a href={`/jobs/${job}`}>View job</a>
+      · policy {policy} · <a href={`/jobs/${job}`}>View job</a>
     </p>
   )
 }

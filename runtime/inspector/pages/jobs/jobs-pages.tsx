@@ -59,7 +59,7 @@ export function JobsPage() {
               {
                 title: 'ID',
                 cell: ({ id }) => (
-                  <code class="quiet" title={id}>
+                  <code class="quiet unbroken" title={id}>
                     …{id.slice(-ID_CHARACTERS)}
                   </code>
                 ),
@@ -146,7 +146,7 @@ export function JobPage({ id }: { readonly id: string }) {
                       isNumber: true,
                     },
                     { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
-                    { title: 'Reason', cell: ({ reason }) => reason },
+                    { title: 'Reason', cell: ({ reason, outcome }) => reason !== outcome && reason },
                   ]}
                 />
               </Panel>
@@ -307,7 +307,7 @@ function PlanPanel({ path, steps }: { readonly path: string; readonly steps: rea
             <PlanGraph plan={body as unknown as Plan} steps={steps} />
             <details>
               <summary>
-                <code>{digest.slice(0, 12)}</code>
+                Full plan <code>{digest.slice(0, 12)}</code>
               </summary>
               <JsonView value={body} />
             </details>

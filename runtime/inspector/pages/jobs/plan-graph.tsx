@@ -36,9 +36,7 @@ export function PlanGraph({ plan: { heads, groups }, steps }: PlanGraphProps) {
         aria-label={label}
       >
         {edges.map(({ from, to }) => (
-          <g key={`${from} ${to}`} class="transition">
-            <path d={curve(from, to)} />
-          </g>
+          <path key={`${from} ${to}`} class="way" d={curve(from, to)} />
         ))}
         {sets.map(({ path, version, digest }, row) => (
           <Box

@@ -43,7 +43,14 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
       rows={rows}
       whole={nodes.length > 0 && <NodeMap />}
       columns={[
-        { title: 'Node', cell: ({ name }) => <a href={`/nodes/${encodeURIComponent(name)}`}>{name}</a> },
+        {
+          title: 'Node',
+          cell: ({ name }) => (
+            <a class="unbroken" href={`/nodes/${encodeURIComponent(name)}`}>
+              {name}
+            </a>
+          ),
+        },
         { title: 'Liveness', cell: ({ liveness }) => <Status is={liveness} /> },
         { title: 'Lifecycle', cell: ({ lifecycle }) => <Status is={lifecycle} /> },
         { title: 'Problem', cell: ({ processes }) => <span class="bad">{troubleOf(processes)}</span> },
