@@ -34,7 +34,6 @@ export interface GroupOutcome {
 export interface JobView {
   readonly id: string
   readonly kind: string
-  /** What it changed, in one line. Only `GET /jobs` and `GET /jobs/ID` set it. */
   readonly summary?: string
   readonly state: JobState
   readonly reason?: string
