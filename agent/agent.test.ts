@@ -196,7 +196,7 @@ test('what is no bundle, or another one than was named, is refused with its reas
       const report = central.reports.get('web')?.progress
       return report?.revision === committed.revision && report.phase === 'rejected' && report
     })
-    t.regex(progress.reason ?? '', /^cannot be fetched: KONOR_/)
+    t.regex(progress.reason ?? '', /^cannot fetch the bundle: KONOR_/)
   }
   t.is(agent.groups.state('web'), undefined)
 })

@@ -114,7 +114,7 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
   if (!isName(name))
     throw new KonorError(
       'KONOR_AGENT_BAD_NAME',
-      `${JSON.stringify(name)} is no node name: choose one with --name`,
+      `${JSON.stringify(name)} is not a valid node name: set one with --name`,
     )
   if (options.gossip !== undefined) parseGossipAddress(options.gossip)
   const dataDir = resolve(options.dataDir)
@@ -321,7 +321,7 @@ class Agent implements RunningAgent {
         this.#linkDown()
         return this.#central.start()
       } catch (error) {
-        logger.error({ err: error }, 'cannot write the agent state: serving what is known, trying again')
+        logger.error({ err: error }, 'cannot write the agent state; serving the current state and retrying')
         await new Promise<void>(next => clock.startTimer(START_RETRY_MS, next))
       }
     }
@@ -347,14 +347,14 @@ async function claim(host: AgentHost, dataDir: string): Promise<ReleaseDirectory
   try {
     release = await host.claim(dataDir)
   } catch (cause) {
-    throw new KonorError('KONOR_AGENT_DISK', `cannot make ${dataDir}: check the path and permissions`, {
+    throw new KonorError('KONOR_AGENT_DISK', `cannot create ${dataDir}: check the path and permissions`, {
       cause,
     })
   }
   if (release !== undefined) return release
   throw new KonorError(
     'KONOR_AGENT_LOCKED',
-    `another agent uses ${dataDir}: stop it, or choose another --data`,
+    `another agent is using ${dataDir}: stop it, or use a different --data`,
   )
 }
 

@@ -37,7 +37,9 @@ export function enginesNamed(
   const engines = names.map((given): [EngineName, Engine] => {
     const name = ENGINES.find(one => one === given)
     if (name !== undefined && argoRules.length > 0 && name !== 'helm' && name !== 'kubernetes')
-      machineFor(name).refuse('it could create any Application past --argocd-allow; run it on another agent')
+      machineFor(name).refuse(
+        'it could create Applications that bypass --argocd-allow. Run this engine on another agent',
+      )
     if (name !== undefined) return [name, makers[name](machineFor(name))]
     const message = `--engine: expected one of ${ENGINES.join(', ')}, got ${JSON.stringify(given)}`
     throw new KonorError('KONOR_CLI_USAGE', message)
@@ -57,5 +59,7 @@ function inPackage(make: EngineMaker): EngineMaker {
   return machine =>
     hasApplyProgram()
       ? make(machine)
-      : machine.refuse('the single file lacks this engine; use the package or the image konorkestra')
+      : machine.refuse(
+          'the single-file binary does not include this engine. Use the konorkestra package or container image',
+        )
 }

@@ -77,17 +77,17 @@ test('what is wrong with a token is named as just that', t => {
   const text = encodeToken(token)
   const newer = `konor1.${Buffer.from(encodeCanonical({ ...token, v: 3 })).toString('base64url')}`
   for (let length = 1; length < text.length; length++)
-    t.throws(() => decodeToken(text.slice(0, length)), { message: /^the token is cut/ })
+    t.throws(() => decodeToken(text.slice(0, length)), { message: /^the token is truncated/ })
   const named: readonly (readonly [string, RegExp])[] = [
     ['""', /is empty/],
-    [`${text.slice(0, 60)}…`, /is cut/],
-    [text.slice(20), /its beginning is cut off/],
+    [`${text.slice(0, 60)}…`, /is truncated/],
+    [text.slice(20), /it may be truncated, or/],
     [text.replace('konor1', 'konor2'), /newer version/],
     [newer, /newer version/],
     ['konor_abc', /is an API key/],
     [`${text}\n${text}`, /several tokens/],
     [`KONOR_TOKEN=${text}`, /other text before/],
-    [`${text}\nRegards`, /other text after/],
+    [`${text}\nRegards`, /followed by other text/],
   ]
   for (const [wrong, message] of named) t.throws(() => decodeToken(wrong), { message })
 })

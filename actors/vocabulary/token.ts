@@ -32,10 +32,10 @@ const VERSION = 1
 const VERSION_WITHOUT_GROUP = 2
 const KEY_BYTES = 32
 const TEXT_LENGTH_MAX = 256
-const CUT = 'is cut: a part of it is missing. Copy it whole, with all its lines'
-const ALTERED = 'is altered, or a part of it is missing: copy it again as it was printed'
-const FOLLOWED = 'has other text after its end: give the token alone'
-const NEWER = 'is of a newer version of Konorkestra than this agent: upgrade the agent'
+const CUT = 'is truncated: copy the whole token, including all its lines'
+const ALTERED = 'is corrupt or incomplete: copy it again exactly as it was printed'
+const FOLLOWED = 'is followed by other text: pass only the token'
+const NEWER = 'comes from a newer version of Konorkestra: upgrade the agent'
 
 /** The token as one word of text: `konor1.` and the base64url of its canonical CBOR map. */
 export function encodeToken(token: Token): string {
@@ -101,20 +101,20 @@ function lifeOf({ ephemeral }: { readonly ephemeral?: unknown }): Pick<Token, 'e
 }
 
 function faultOfWord(word: string): string | undefined {
-  if (word === '') return 'is empty: look whether the command or the variable that should give it did'
+  if (word === '') return 'is empty: check the command or variable that provides it'
   if (PREFIX.startsWith(word)) return CUT
   if (word.startsWith('konor_'))
-    return 'is an API key: an agent joins with a token from "konor token create GROUP"'
+    return 'is an API key, not a join token: create one with "konor token create GROUP"'
   if (Number(/^konor(\d+)\./.exec(word)?.[1]) > VERSION) return NEWER
-  if (word.split(PREFIX).length > 2) return 'is several tokens: give each a --token or a file of its own'
-  if (word.indexOf(PREFIX) > 0) return `has other text before ${PREFIX}: give the token alone`
+  if (word.split(PREFIX).length > 2) return 'contains several tokens: use a separate --token or file for each'
+  if (word.indexOf(PREFIX) > 0) return `has other text before ${PREFIX}: pass only the token`
   if (!word.startsWith(PREFIX))
-    return `does not begin with ${PREFIX}: its beginning is cut off, or it is an id or the name of a file`
+    return `does not start with ${PREFIX}: it may be truncated, or it may be a token ID or a file name`
   if (word.length > TOKEN_LENGTH_MAX) return FOLLOWED
   if (/(…|\.\.\.)/.test(word)) return CUT
   return /^[\w-]+$/.test(word.slice(PREFIX.length))
     ? undefined
-    : 'holds characters that no token has: give the token alone, as it was printed'
+    : 'contains invalid characters: pass only the token, exactly as it was printed'
 }
 
 function readFields(encoded: string): Readonly<Record<string, CborValue | undefined>> | string {
@@ -124,7 +124,7 @@ function readFields(encoded: string): Readonly<Record<string, CborValue | undefi
   } catch (cause) {
     // The cause is not kept: it may quote what it read, and that must not get into a log.
     const { message } = cause as Error
-    if (/cut short|longer than its bytes/.test(message)) return CUT
+    if (/truncated|longer than its bytes/.test(message)) return CUT
     return message.includes('bytes after the item') ? FOLLOWED : ALTERED
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array)

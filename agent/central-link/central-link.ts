@@ -81,10 +81,7 @@ export class CentralLink {
     const { store, transport, clock, random } = this.#options
     const { cluster } = store.state
     if (cluster === null)
-      throw new KonorError(
-        'KONOR_AGENT_NOT_JOINED',
-        'this agent was never given a token: start it with --token',
-      )
+      throw new KonorError('KONOR_AGENT_NOT_JOINED', 'this agent has no join token: start it with --token')
     this.#kept = keepLinked({
       transport,
       clock,
@@ -183,7 +180,7 @@ export class CentralLink {
     const boot = Math.floor(seq / SEQS_PER_BOOT) + 1
     logger.warn(
       { from: store.state.boot, to: boot },
-      'the data directory is of an earlier day: starts are counted on',
+      'data directory was restored from an older copy; advancing the boot counter',
     )
     await store.update(state => ({ ...state, boot: Math.max(state.boot, boot) }))
   }
@@ -209,7 +206,7 @@ export class CentralLink {
       if (taken) faults.hit('agent.after-report')
       return taken
     } catch (error) {
-      logger.error({ err: error, seq: message.seq }, 'a report could not be sent; it is said again')
+      logger.error({ err: error, seq: message.seq }, 'cannot send a report to central; retrying')
       return true
     }
   }

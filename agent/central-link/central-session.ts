@@ -181,7 +181,7 @@ export class CentralSession implements LinkHandler {
     if (protocol < LINK_PROTOCOL.min || protocol > LINK_PROTOCOL.max) {
       const range = `${LINK_PROTOCOL.min} to ${LINK_PROTOCOL.max}`
       link.close(
-        new KonorError('KONOR_LINK_MALFORMED', `central chose protocol ${protocol}, this agent has ${range}`),
+        new KonorError('KONOR_LINK_MALFORMED', `central chose protocol ${protocol}, agent supports ${range}`),
       )
       return
     }
@@ -192,7 +192,7 @@ export class CentralSession implements LinkHandler {
     if (orphaned.length > 0)
       this.#options.logger.warn(
         { groups: orphaned },
-        'central took over from data that lacks these groups of this node: they stay stale until it joins them with new tokens',
+        "central was restored from data that lacks this node's subscription to these groups; they stay stale until the node rejoins them with new tokens",
       )
     await this.#options.speakAbove(welcome.reportSeq ?? 0)
     if (this.#ended) return
@@ -216,7 +216,7 @@ export class CentralSession implements LinkHandler {
     this.#bundles = createBlobServer({
       getBlob: digest =>
         (last = last?.digest === digest ? last : { digest, bytes: store.generations.get(digest) }).bytes,
-      onError: (err, digest) => logger.warn({ err, digest }, 'a bundle that central asks for cannot be read'),
+      onError: (err, digest) => logger.warn({ err, digest }, 'cannot read a bundle that central requested'),
     })
     for (const message of history.runs()) this.#send(message)
   }
@@ -227,7 +227,7 @@ export class CentralSession implements LinkHandler {
     const known = withCentrals(store.state, addresses, address).cluster?.centrals
     if (store.state.cluster?.centrals?.join() === known?.join()) return
     await store.update(state => withCentrals(state, addresses, address))
-    this.#options.logger.info({ addresses }, 'keeps where central may be found')
+    this.#options.logger.info({ addresses }, 'stored the addresses of central')
   }
 
   async #desired({ desire, traceparent, proof, history, bundle }: DesireMessage): Promise<void> {
@@ -243,7 +243,7 @@ export class CentralSession implements LinkHandler {
       committed: committed?.revision,
       candidate: candidateRevision,
     }
-    this.#options.logger.debug({ ...fields, activate: candidate?.activate, traceparent }, 'central desires')
+    this.#options.logger.debug({ ...fields, activate: candidate?.activate, traceparent }, 'desired state')
     await this.#fenced(() => this.#options.groups.desired(desire, traceparent, proof))
     if (removed && !this.#ended) this.#options.membership.removedFrom(group)
   }
@@ -254,7 +254,7 @@ export class CentralSession implements LinkHandler {
       await take()
     } catch (error) {
       if (!isKonorError(error, 'KONOR_AGENT_FENCED')) throw error
-      this.#options.logger.warn({ err: error, code: error.code }, 'refused a central of an older epoch')
+      this.#options.logger.warn({ err: error, code: error.code }, 'rejected a central with an older epoch')
       this.#options.link.close(error)
     }
   }
@@ -264,7 +264,7 @@ export class CentralSession implements LinkHandler {
     const { apps } = this.#options
     try {
       if (apps === undefined)
-        throw new KonorError('KONOR_APPS_UNKNOWN', 'this agent keeps no applications: start it with --apps')
+        throw new KonorError('KONOR_APPS_UNKNOWN', 'this agent manages no applications: start it with --apps')
       await apps.steer(asked)
       if (!this.#ended) this.#send({ t: 'steered', n })
     } catch (thrown) {
@@ -284,12 +284,12 @@ export class CentralSession implements LinkHandler {
     if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') await this.#rejectedAsUnknown()
     if (code === 'KONOR_LINK_DUPLICATE') membership.displaced()
     if (about === undefined || !this.#unsettled.has(about)) {
-      if (!final) return logger.error(fields, 'central refused')
+      if (!final) return logger.error(fields, 'central rejected this agent')
       // Why the link ends is told with the outage: once, then ever more rarely. It may be tried for days.
-      logger.debug(fields, 'central refused')
+      logger.debug(fields, 'central rejected this agent')
       return this.#options.link.close(refusalOf(message))
     }
-    logger.error(fields, 'central refused')
+    logger.error(fields, 'central rejected this agent')
     if (mayBeGrantedLater(code) || admission.waitsForName(message))
       return this.#options.link.close(refusalOf(message))
     await store.update(state => withTokenSettled(state, about, 'refused', message.message))
@@ -306,20 +306,20 @@ export class CentralSession implements LinkHandler {
     const refused = admission.refusedToken(store.state)
     if (refused !== undefined) {
       const { id, refusal = 'create a new one' } = refused
-      const message = `central has removed this node and refused token ${id}: ${refusal}`
+      const message = `central removed this node and rejected token ${id}: ${refusal}`
       return onHopeless(new KonorError('KONOR_AGENT_BAD_TOKEN', message, { details: { token: id } }))
     }
-    logger.info({}, 'central has forgotten this ephemeral node: it joins again')
+    logger.info({}, 'central removed this ephemeral node; rejoining')
     await store.update(state => withTokensAgain(state, admission.tokens))
   }
 
   #giveUpWithoutGroups({ code, about, message }: Refused): void {
     const { tokens } = this.#options.store.state
     if (tokens.some(token => token.state !== 'refused')) return
-    const error = new KonorError('KONOR_AGENT_BAD_TOKEN', `central refused token ${about}: ${message}`, {
+    const error = new KonorError('KONOR_AGENT_BAD_TOKEN', `central rejected token ${about}: ${message}`, {
       details: { code, token: about },
       ...(code === 'KONOR_ENGINE_NAME_TAKEN'
-        ? { help: 'Start it with `--name NAME`; the token is good.' }
+        ? { help: 'The token is valid. Start the agent with `--name NAME`.' }
         : {}),
     })
     this.#options.onHopeless(error)
@@ -375,7 +375,7 @@ export class CentralSession implements LinkHandler {
   #send(message: AgentMessage): void {
     const { link } = this.#options
     if (!link.send(encodeAgentMessage(message)))
-      link.close(new KonorError('KONOR_LINK_BUSY', `the link to central is too full for a ${message.t}`))
+      link.close(new KonorError('KONOR_LINK_BUSY', `cannot send ${message.t}: link buffer is full`))
   }
 }
 

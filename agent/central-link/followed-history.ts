@@ -81,7 +81,7 @@ export class FollowedHistory {
     if (this.#mark?.seq === this.#store.state.history?.seq) return
     await this.#store
       .update(state => state)
-      .catch((err: unknown) => this.#logger.debug({ err }, 'how far central was heard is not stored'))
+      .catch((err: unknown) => this.#logger.debug({ err }, 'cannot store the last known journal position'))
   }
 
   /** The central that welcomes the node next hears of this one. */

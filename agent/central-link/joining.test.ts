@@ -131,7 +131,7 @@ test('a new name is refused by an agent that serves on, and taken by a node that
   t.deepEqual(errors, [])
   const misnamed = await start({ name: 'n2', logger })
   t.is(misnamed.node, 'n1')
-  t.regex(errors[0] ?? '', /--name n2 is refused.*joined as n1.*konor node remove n1/)
+  t.regex(errors[0] ?? '', /ignoring --name n2.*joined as n1.*konor node remove n1/)
   await misnamed.stop()
   const joined = await start({ name: 'n2', tokens: [central.token('web', 'token-of-web-2')] })
   t.is(joined.node, 'n2')

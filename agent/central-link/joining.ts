@@ -39,8 +39,8 @@ export function mustHaveToken({ cluster, tokens }: NodeState): void {
   const last = tokens.at(-1)
   const message =
     last === undefined
-      ? 'this agent was never given a token: start it with --token'
-      : `this agent has no token left. Central refused token ${last.id}: ${last.refusal ?? 'create a new one'}`
+      ? 'this agent has no join token: start it with --token'
+      : `this agent has no valid token left. Central rejected token ${last.id}: ${last.refusal ?? 'create a new one'}`
   throw new KonorError('KONOR_AGENT_NOT_JOINED', message)
 }
 
@@ -49,7 +49,7 @@ function withToken(state: NodeState, token: Token): NodeState {
   if (state.cluster !== null && !isSameCluster(state.cluster, token))
     throw new KonorError(
       'KONOR_AGENT_OTHER_CLUSTER',
-      `token ${id} is of cluster ${token.cluster}, but this data directory belongs to ${state.cluster.id}`,
+      `token ${id} is for cluster ${token.cluster}, but this data directory belongs to cluster ${state.cluster.id}`,
     )
   const held: HeldToken = { id, ...(group !== undefined && { group }), secret, state: 'pending' }
   const before = state.tokens.find(one => one.id === id)
@@ -85,7 +85,10 @@ function withRoom({ groups }: NodeState, tokens: readonly HeldToken[]): readonly
       state === 'refused' || (state === 'redeemed' && group !== undefined && left.has(group)),
   )
   if (oldest >= 0) return tokens.toSpliced(oldest, 1)
-  throw new KonorError('KONOR_AGENT_TOO_MANY_GROUPS', `this agent holds ${TOKENS_MAX} tokens already`)
+  throw new KonorError(
+    'KONOR_AGENT_TOO_MANY_GROUPS',
+    `this agent already has the maximum of ${TOKENS_MAX} tokens`,
+  )
 }
 
 /** The key of its group that a token brings; the next welcome says which groups, and so which keys, the node has. */
@@ -136,7 +139,7 @@ export function tellRefusedName(logger: Logger, chosen: string | undefined, name
   if (chosen === undefined || chosen === name) return
   logger.error(
     { code: 'KONOR_AGENT_BAD_NAME', node: name, wish: chosen },
-    `--name ${chosen} is refused: this node has joined as ${name}, and goes on under that name. Start the agent without ` +
+    `ignoring --name ${chosen}: this node joined as ${name} and keeps that name. Start the agent without ` +
       `--name, or run "konor node remove ${name}" and start it with --name ${chosen} and a new token`,
   )
 }
@@ -156,20 +159,22 @@ export function whyUnserved(
   const isNew = state.epoch === 0
   if (isMember && !isNew) return undefined
   if (tokens.some(token => token.state === 'pending' || (isNew && token.state === 'redeemed'))) {
-    const waits = isNew ? 'central has not welcomed this agent yet' : 'central has not taken its token yet'
-    const why = trouble?.message ?? 'no answer has come so far'
-    return `${waits}: ${why}. The agent goes on trying`
+    const waits = isNew
+      ? 'the agent has not connected to central yet'
+      : 'central has not accepted the token yet'
+    const why = trouble?.message ?? 'no response so far'
+    return `${waits}: ${why}. The agent is retrying`
   }
   const newest = tokens.at(-1)
   if (newest?.state !== 'refused') return undefined
-  return `central refused token ${newest.id}: ${newest.refusal ?? 'create a new one'}`
+  return `central rejected token ${newest.id}: ${newest.refusal ?? 'create a new one'}`
 }
 
 /** A link knows only that the key is wrong. To the operator that means: this central is of another cluster. */
 export function inWordsOfJoining(reason: Error | undefined, { cluster }: NodeState): Error | undefined {
   if (cluster === null || !isKonorError(reason, 'KONOR_LINK_WRONG_PEER')) return reason
   const message =
-    `the token is of cluster ${cluster.id}, and what answers at ${cluster.address} has not its key: it is of another ` +
-    'cluster, or was set up anew since, and needs a token of its own'
+    `the token is for cluster ${cluster.id}, but the central at ${cluster.address} has a different key. That central belongs to another ` +
+    'cluster or was reinitialized. Create a new token on it'
   return new KonorError(reason.code, message, { cause: reason })
 }

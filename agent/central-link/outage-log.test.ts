@@ -20,7 +20,7 @@ function setUp() {
   const logger: Logger = {
     ...silentLogger,
     child: () => logger,
-    debug: (fields, message) => void (message === 'will try central again' && attempts.push(fields)),
+    debug: (fields, message) => void (message === 'reconnect to central scheduled' && attempts.push(fields)),
     info: (fields, message) => void lines.push({ level: 'info', fields, message }),
     warn: (fields, message) => void lines.push({ level: 'warn', fields, message }),
   }
@@ -39,7 +39,7 @@ test('a week without central is a handful of warnings, and every attempt a debug
   }
   t.is(attempts.length, weekMs / everyMs)
   const [first, ...reminders] = lines
-  t.is(first?.message, 'cannot reach central: serves what it has, and goes on trying')
+  t.is(first?.message, 'cannot reach central; serving stored revisions and retrying')
   t.deepEqual(first?.fields, { code: 'KONOR_LINK_UNREACHABLE', reason: 'no connection' })
   t.true(reminders.every(({ message }) => message === first?.message))
   t.like(reminders[0]?.fields, { repeated: REMINDERS.minMs / everyMs })

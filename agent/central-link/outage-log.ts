@@ -12,7 +12,7 @@ export interface LinkDown {
 }
 
 const REFUSALS: Readonly<Record<string, string>> = {
-  KONOR_ENGINE_UNKNOWN_IDENTITY: 'central does not know this node: it needs a new token',
+  KONOR_ENGINE_UNKNOWN_IDENTITY: 'central does not know this node; rejoin with a new token',
   KONOR_ENGINE_NAME_TAKEN: 'another node has this name; waiting until central removes that node',
 }
 
@@ -46,9 +46,9 @@ export class OutageLog {
     outage.attempts += 1
     const code = isKonorError(reason) ? reason.code : (reason?.name ?? 'closed')
     const fields = { code, reason: reason?.message ?? 'the link was closed' }
-    const what = wasUp ? 'the link to central is down' : 'cannot reach central'
-    outage.logger.warn(fields, REFUSALS[code] ?? `${what}: serves what it has, and goes on trying`)
-    this.#logger.debug({ err: reason, retryInMs: Math.round(retryInMs) }, 'will try central again')
+    const what = wasUp ? 'link to central is down' : 'cannot reach central'
+    outage.logger.warn(fields, REFUSALS[code] ?? `${what}; serving stored revisions and retrying`)
+    this.#logger.debug({ err: reason, retryInMs: Math.round(retryInMs) }, 'reconnect to central scheduled')
   }
 
   welcomed(central: string): void {

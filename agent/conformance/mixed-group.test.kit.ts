@@ -7,8 +7,8 @@ import { LANGUAGES, type Language } from './languages.test.kit.ts'
 /** What one of the processes is told to do with a change, and what the admin then reads of it. */
 const MISDEEDS = {
   refuse: 'was told to refuse',
-  hang: 'did not answer in time',
-  die: 'went away and did not come back in time',
+  hang: 'did not acknowledge in time',
+  die: 'disconnected and did not reconnect in time',
 }
 
 /** One node with a process of each language, a real central and a real agent. */

@@ -60,7 +60,7 @@ test('a file that a run wrote stays, also on another runner, and a file that the
   )
   t.deepEqual(await listed({ files: { ...files, 'db/old/file': Buffer.from('') } }), ['old'])
   const { kept, log } = await apply()
-  t.regex(log.join('\n'), /only this runner keeps them: large$/)
+  t.regex(log.join('\n'), /exist only on this runner: large$/)
   t.deepEqual(await listed({ kept }), ['large', 'made'])
   move()
   t.deepEqual(await listed({ kept, lease: 2 }), ['made'])

@@ -60,7 +60,7 @@ export class ModuleTree {
   async layOut(): Promise<void> {
     const { lease, module, files, modes = {}, engine, offerDigest } = this.#task
     if (isAbsolute(module) && !existsSync(module))
-      throw new EngineFailure([{ summary: `this runner has no folder ${module}` }])
+      throw new EngineFailure([{ summary: `folder ${module} not found on this runner` }])
     const before = await this.#layout()
     if (before === undefined || this.#engine.keeps === undefined) await remove(this.#top)
     else await this.#removeUnkept(before)
@@ -131,7 +131,9 @@ export class ModuleTree {
     if (kept === undefined) return
     const opened = openPart(stateKeys, 'kept', kept)
     if (opened === undefined)
-      throw new EngineFailure([{ summary: 'central no longer has the key that sealed the kept files' }])
+      throw new EngineFailure([
+        { summary: 'central no longer has the key that encrypted the retained files' },
+      ])
     for (const [path, mode, bytes] of decodeCanonical(opened) as unknown as readonly KeptFile[])
       await this.#write(join(this.#top, join('/', path)), bytes, mode)
   }

@@ -58,7 +58,7 @@ export class Runner {
   linked(link: LongMessages): void {
     this.#link = link
     this.#swept ??= this.#sweep().catch((err: unknown) =>
-      this.#options.logger.warn({ err }, 'old folders stay'),
+      this.#options.logger.warn({ err }, 'cannot remove old work directories'),
     )
     for (const working of this.#sites.values()) {
       working.sentState = undefined
@@ -93,7 +93,7 @@ export class Runner {
     for (const { task, stop, last } of all)
       if (task.do !== 'apply') stop.abort()
       else if (last?.result === undefined)
-        this.#options.logger.warn({ path: task.path }, 'waits for an apply to end')
+        this.#options.logger.warn({ path: task.path }, 'waiting for an apply to finish')
     await Promise.all(all.map(({ ended }) => ended))
   }
 
@@ -112,7 +112,9 @@ export class Runner {
     // Central bounds the looks, and stops them for other work. One that is slow to end must not hold a turn meanwhile.
     working.ended = Promise.resolve(before?.ended ?? this.#swept)
       .then(() => (task.isLook ? work() : this.#inTurn(work)))
-      .catch((err: unknown) => this.#options.logger.error({ err, path: task.path }, 'a task has broken off'))
+      .catch((err: unknown) =>
+        this.#options.logger.error({ err, path: task.path }, 'task failed unexpectedly'),
+      )
   }
 
   async #work(name: string, task: Task, working: Working): Promise<void> {
@@ -128,10 +130,10 @@ export class Runner {
       working.last = last
       this.#send(working)
     }
-    const what = task.isLook ? 'look' : task.do
-    logger.info(about, `${what} begins`)
+    const what = task.isLook ? 'drift check' : task.do
+    logger.info(about, `${what} started`)
     await new TaskWork({ task, engine, site, stop: working.stop.signal, report }).run()
-    logger.info({ ...about, result: working.last?.result?.is }, `${what} has ended`)
+    logger.info({ ...about, result: working.last?.result?.is }, `${what} finished`)
     // What an apply came to is on the disk, and its report holds a whole state.
     if (task.do !== 'plan' && this.#sites.get(name) === working) this.#sites.delete(name)
     if (task.do === 'preview') await rm(site.folder, { recursive: true, force: true })
@@ -174,7 +176,7 @@ export class Runner {
       if (/^preview-[0-9a-z]{26}$/.test(name))
         endPlansIn(site)
           .then(remove)
-          .catch((err: unknown) => logger.warn({ err, site }, 'an old folder stays'))
+          .catch((err: unknown) => logger.warn({ err, site }, 'cannot remove an old work directory'))
       else if (isGone && isOld && name !== SHARED_FOLDER) await remove()
     }
   }

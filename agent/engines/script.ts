@@ -11,7 +11,8 @@ const PROGRESS = '> '
 const SIGNALLED = 128
 
 /**
- * Four programs in a folder; docs/guides/platform/offers.md has what each gets and says. Nothing tells how far a program came
+ * Four programs in a folder; docs/guides/platform/offers.md has what each gets and says.
+ * Nothing tells how far a program came
  * that was killed, so every change of its plan is unknown then.
  */
 export const scriptEngine: Engine = {
@@ -19,7 +20,7 @@ export const scriptEngine: Engine = {
     const missing = SCRIPT_PROGRAMS.filter(name => !existsSync(join(place.module, name)))
     if (missing.length > 0)
       throw new EngineFailure([
-        { summary: `the folder of the offer lacks the programs ${missing.join(', ')}` },
+        { summary: `the offer's folder is missing the programs ${missing.join(', ')}` },
       ])
     const text = isDestroy ? `destroy ${basename(place.path)}` : (await run(place, 'plan')).trim()
     const changes = text === '' ? [] : text.split(/\r?\n/).flatMap(changeIn)
@@ -35,7 +36,7 @@ export const scriptEngine: Engine = {
   isOrderlyEnd: code => code < SIGNALLED,
   diagnostics: (_, lines, code) => [
     lastWords(
-      `the program ended with code ${code}`,
+      `the program exited with code ${code}`,
       lines.filter(line => !line.startsWith(PROGRESS)).join('\n'),
     ),
   ],
@@ -63,7 +64,7 @@ function program({ module, path, stateFile, valuesFile, values }: Workplace, nam
 async function run(place: Workplace, name: string): Promise<string> {
   const { code, stdout, stderr } = await place.run(program(place, name))
   if (code === 0) return stdout
-  throw new EngineFailure([{ ...lastWords(`the program ended with code ${code}`, stderr), file: name }])
+  throw new EngineFailure([{ ...lastWords(`the program exited with code ${code}`, stderr), file: name }])
 }
 
 /** A line that is no change is an error: passed over, a misspelt `replace` would go through the gate unseen. */
@@ -74,7 +75,7 @@ function changeIn(line: string, index: number): readonly ResourceChange[] {
   if (action !== undefined && address !== undefined) return [{ address, action, ...(why && { why }) }]
   const expected = `expected ${CHANGE_ACTIONS.join('|')} NAME [WHY], or # before a comment`
   throw new EngineFailure([
-    { file: 'plan', summary: `line ${index + 1} of its output is no change: ${expected}` },
+    { file: 'plan', summary: `line ${index + 1} of its output is not a valid change: ${expected}` },
   ])
 }
 

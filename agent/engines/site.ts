@@ -69,8 +69,8 @@ export class Site {
       .map(name => join(sites, name, basename(this.stateFile)))
       .find(file => existsSync(file))
     if (found === undefined) return
-    const summary = `this runner has a state of an earlier ${this.#task.path}, which central does not know`
-    const detail = `If those resources still exist, order again with --state ${found}. Otherwise remove that file`
+    const summary = `this runner has state from an earlier deployment at ${this.#task.path} that central does not know`
+    const detail = `If those resources still exist, deploy again with --state ${found}. Otherwise remove that file`
     throw new EngineFailure([{ summary, detail }])
   }
 
@@ -120,9 +120,7 @@ export class Site {
     if (state === null) return undefined
     const opened = openPart(stateKeys, 'state', state)
     if (opened !== undefined) return opened
-    throw new EngineFailure([
-      { summary: 'the state that central keeps was sealed with a key that it has no more' },
-    ])
+    throw new EngineFailure([{ summary: 'central no longer has the key that encrypted the stored state' }])
   }
 
   /** Writes module and values anew, for a plan. */

@@ -43,7 +43,7 @@ test('an output with a secret inside is sealed whole, and one that is no value i
   }
   const nested = await resultOf(`{ "db": { "password": { "value": "${PASSWORD}", "sensitive": true } } }`)
   t.true(nested?.is === 'done' && !Buffer.from(nested.outputs).includes(PASSWORD))
-  t.regex(JSON.stringify(await resultOf('{ "big": 1e999 }')), /"failed".*its output big/)
+  t.regex(JSON.stringify(await resultOf('{ "big": 1e999 }')), /"failed".*but output big/)
 })
 
 test('a state that is too large for central neither hides a killed apply nor prevents a destroy', async t => {
@@ -56,7 +56,7 @@ while :; do sleep 1; done`,
   const applying = apply()
   process.kill((await world.inEffect()).engine, 'SIGKILL')
   t.like(await applying, { result: { is: 'cut-off', unknown: [{ address: 'db' }] } })
-  t.regex((await plan({}, { isDestroy: true })).log.join(), /warning: its state is too large/)
+  t.regex((await plan({}, { isDestroy: true })).log.join(), /warning: the state is too large/)
   t.like(await apply(), { result: { is: 'done' } })
 })
 
@@ -64,12 +64,15 @@ test('what a restored central has forgotten is not made a second time', async t 
   const { plan, apply, world } = withScripts(t, {})
   await plan()
   await apply()
-  t.regex(JSON.stringify((await plan({}, { born: 'second' })).result), /"failed".*a state of an earlier \/db/)
+  t.regex(
+    JSON.stringify((await plan({}, { born: 'second' })).result),
+    /"failed".*state from an earlier deployment at \/db/,
+  )
   t.deepEqual(world.effects(), ['made'])
 })
 
 withTerraform('a module cannot take its state away by an override file', async t => {
   const own = { 'db/zzz_override.tf': 'terraform {\n  backend "local" { path = "mine" }\n}\n' }
   const { plan } = runnerOf(t, 'terraform', terraformEngine(terraform ?? ''), own)
-  t.regex(JSON.stringify((await plan()).result), /"failed".*a backend of its own/)
+  t.regex(JSON.stringify((await plan()).result), /"failed".*its own backend/)
 })

@@ -31,7 +31,7 @@ const WATCH_MS = 250
 const WATCHED_BYTES_MAX = 4 * 1024 * 1024
 /** And so much, from its end, when it is over. */
 const READ_BYTES_MAX = 64 * 1024 * 1024
-const HELD = 'what its programs print follows at the end, when the secrets in it are known'
+const HELD = 'output is withheld until the end, so that secrets in it can be redacted'
 
 export type Report = Pick<Progress, 'log' | 'state' | 'isStateTooLarge' | 'kept' | 'delivery' | 'result'>
 
@@ -129,7 +129,7 @@ export class TaskWork {
       return fromStored(applied.result)
     }
     if (lease !== task.lease || planned?.task !== task.planTask)
-      return this.#unknown('this runner has the plan no more, and cannot tell how far it came')
+      return this.#unknown('this runner no longer has the plan, so the progress of the apply is unknown')
     await site.note({ ...record, applied: { task: task.id } })
     const result = await this.#carryOut(planned.plan).catch((thrown: unknown) => {
       if (thrown instanceof EngineFailure) return this.#failed(thrown)
@@ -168,7 +168,7 @@ export class TaskWork {
     if (isThrough) return this.#done(place)
     if (end.is === 'exited' && engine.isOrderlyEnd(end.code, lines))
       throw new EngineFailure(engine.diagnostics(place, lines, end.code))
-    this.#say([`${task.engine} was ended before it was through`])
+    this.#say([`${task.engine} was stopped before it finished`])
     const unknown = isWhole ? await engine.unknownAfter(place, lines, plan) : plan.changes
     return { is: 'cut-off', unknown: this.#covered(unknown) }
   }
@@ -215,11 +215,7 @@ export class TaskWork {
     const kept =
       all.length <= LOG_LINES_MAX
         ? all
-        : [
-            ...all.slice(0, half),
-            `(${all.length - LOG_LINES_MAX + 1} lines are left out)`,
-            ...all.slice(1 - half),
-          ]
+        : [...all.slice(0, half), `(${all.length - LOG_LINES_MAX + 1} lines omitted)`, ...all.slice(1 - half)]
     this.#log = kept.map(line => clipText(this.#secrets.cover(line), LOG_LINE_LENGTH_MAX))
   }
 
@@ -231,7 +227,7 @@ export class TaskWork {
     this.#isStateTooLarge = sealed.length > STATE_LENGTH_MAX
     if (this.#isStateTooLarge)
       throw new EngineFailure([
-        { summary: `its state is too large for central, and is in ${site.stateFile} alone` },
+        { summary: `the state is too large for central and is stored only in ${site.stateFile}` },
       ])
     this.#state = sealed
     this.#stateDigest = digestOfBytes(state)
@@ -242,7 +238,7 @@ export class TaskWork {
     this.#kept = sealed
     if (leftOut.length > 0)
       this.#say([
-        `warning: central has no copy of these files, so only this runner keeps them: ${leftOut.join(', ')}`,
+        `warning: central has no copy of these files, so they exist only on this runner: ${leftOut.join(', ')}`,
       ])
   }
 
@@ -277,7 +273,7 @@ export class TaskWork {
     const outputs = encodeCanonical(Object.fromEntries(entries))
     if (outputs.length <= OUTPUTS_BYTES_MAX) return { is: 'done', outputs }
     throw new EngineFailure([
-      { summary: `it is made, but its outputs have more than ${OUTPUTS_BYTES_MAX} bytes` },
+      { summary: `the apply succeeded, but its outputs exceed ${OUTPUTS_BYTES_MAX} bytes` },
     ])
   }
 
@@ -292,8 +288,7 @@ export class TaskWork {
 
   #failed(thrown: unknown): TaskResult {
     const { name, message } = thrown as Error
-    const summary =
-      name === 'TimeoutError' ? `it did not answer within ${PLAN_TIMEOUT_MS / 60_000} minutes` : message
+    const summary = name === 'TimeoutError' ? `timed out after ${PLAN_TIMEOUT_MS / 60_000} minutes` : message
     const all: readonly Diagnostic[] = thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary }]
     const diagnostics = this.#covered(all.slice(0, DIAGNOSTICS_MAX))
     this.#say(diagnostics.map(one => `error: ${diagnosticText(one)}`))
@@ -326,7 +321,7 @@ function refuseUnfit(name: string, value: CborValue): void {
   try {
     encodeCanonical({ [name]: value })
   } catch {
-    const summary = `it is made, but its output ${name} is no configuration value: give very large numbers as text`
+    const summary = `the apply succeeded, but output ${name} is not a valid configuration value: return very large numbers as strings`
     throw new EngineFailure([{ summary }])
   }
 }

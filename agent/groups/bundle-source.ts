@@ -69,7 +69,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     try {
       await inTurn(() => store.generations.fileCarried())
     } catch (error) {
-      logger.warn({ err: error }, 'cannot write a generation to its file: it stays in the agent state')
+      logger.warn({ err: error }, 'cannot write a bundle file; the bundle stays in the agent state')
     }
   }
 
@@ -79,10 +79,10 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     nextCollection = undefined
     try {
       const removed = await store.collect(isNeeded)
-      if (removed.length > 0) logger.debug({ removed }, 'collected generations')
+      if (removed.length > 0) logger.debug({ removed }, 'removed unused bundles')
     } catch (error) {
       // What could not be removed is tried again with the next collection; it takes only room.
-      logger.warn({ err: error }, 'cannot collect generations')
+      logger.warn({ err: error }, 'cannot remove unused bundles')
     }
   }
 
@@ -90,7 +90,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     try {
       return await store.generations.get(digest)
     } catch (error) {
-      logger.error({ err: error, digest }, 'a stored generation cannot be read and is not used')
+      logger.error({ err: error, digest }, 'cannot read a stored bundle; ignoring it')
       // Damaged bytes never get better; removed, they are fetched anew.
       if (isKonorError(error, 'KONOR_AGENT_GENERATION_CORRUPT')) await store.generations.remove(digest)
       return undefined
@@ -114,11 +114,11 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
         const stored = await readStored(generation.digest)
         if (store.generations.isCarried(generation.digest)) fileLater()
         if (stored !== undefined) return stored
-        if (localOnly) return { kind: 'offline', reason: 'not readable in the store' }
+        if (localOnly) return { kind: 'offline', reason: 'cannot read it from the local store' }
         return await fetchAndStore(group, generation)
       } catch (error) {
         const { digest, revision } = generation
-        logger.warn({ err: error, digest, revision }, 'cannot get a generation')
+        logger.warn({ err: error, digest, revision }, 'cannot fetch a bundle')
         return failureOf(error)
       }
     },
@@ -142,7 +142,7 @@ function verify(generation: Generation, bytes: Uint8Array): void {
     return
   throw new KonorError(
     'KONOR_AGENT_BAD_BUNDLE',
-    `what was fetched for revision ${revision} is not its bundle`,
+    `the bundle fetched for revision ${revision} does not match its digest`,
     {
       details: { digest },
     },
@@ -212,9 +212,9 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
       const found = isSealed(value) ? key && openValue(key, entry, value) : value
       if (found === undefined) {
         const { revision } = generation
-        logger.warn({ group, revision, entry, hasKey: key !== undefined }, 'a sealed value cannot be opened')
-        const why = isAway ? 'central could not be asked for its key' : 'central gave no key for it'
-        const reason = `the sealed value of ${entry} cannot be opened: ${why}`
+        logger.warn({ group, revision, entry, hasKey: key !== undefined }, 'cannot decrypt a sealed value')
+        const why = isAway ? 'cannot request its key from central' : 'central returned no key for it'
+        const reason = `cannot decrypt the sealed value of ${entry}: ${why}`
         // Tried again with the next link: a central that is away has refused nothing.
         return { kind: isAway ? 'offline' : 'passing', reason }
       }
@@ -249,8 +249,8 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
       try {
         return await open(group, generation, bytes, localOnly)
       } catch (error) {
-        logger.error({ err: error, group, revision: generation.revision }, 'a bundle cannot be opened')
-        return { kind: 'passing', reason: 'its sealed values cannot be opened' }
+        logger.error({ err: error, group, revision: generation.revision }, 'cannot decrypt a bundle')
+        return { kind: 'passing', reason: 'cannot decrypt its sealed values' }
       }
     },
     collect: isNeeded => source.collect(isNeeded),

@@ -76,7 +76,7 @@ test('a refused or silent preparation is a rejection, and nothing is activated',
     driver.desire({ committed: one, candidate: candidate(two, true) })
     if (refuse) driver.acknowledge(billing, { phase: 'prepare', outcome: 'rejected', reason: 'bad port' })
     else driver.pass(PREPARE_TIMEOUT_MS)
-    const reason = refuse ? 'billing: bad port' : 'billing did not answer in time'
+    const reason = refuse ? 'billing: bad port' : 'billing did not acknowledge in time'
     t.deepEqual(driver.report.progress, { revision: 2, phase: 'rejected', reason })
     t.is(driver.served?.revision, 1)
   }
@@ -121,7 +121,7 @@ test('a rejection and silence are reported, and the node waits for the word of c
     driver.desire({ committed: one, candidate: candidate(two, true) })
     if (silent) driver.pass(APPLY_TIMEOUT_MS)
     else driver.acknowledge(process('billing'), { outcome: 'rejected', reason: 'no' })
-    const reason = silent ? 'billing did not answer in time' : 'billing: no'
+    const reason = silent ? 'billing did not acknowledge in time' : 'billing: no'
     t.deepEqual(driver.report.progress, { revision: 2, phase: 'rejected', reason })
     t.is(driver.served?.revision, 2)
     driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -173,7 +173,7 @@ test('a process that dies on the candidate and stays away is no applied', t => {
   t.deepEqual(driver.report.progress, {
     revision: 2,
     phase: 'rejected',
-    reason: 'billing went away and did not come back in time',
+    reason: 'billing disconnected and did not reconnect in time',
   })
 })
 
@@ -351,7 +351,7 @@ test('a fetch is tried again, a bounded number of times, then refused until a re
   t.deepEqual(driver.report.progress, {
     revision: 2,
     phase: 'rejected',
-    reason: 'cannot be fetched: no such blob',
+    reason: 'cannot fetch the bundle: no such blob',
   })
   t.is(wakeAtMs(driver.state), undefined)
   t.like(driver.served, { revision: 1, stale: true })

@@ -87,7 +87,7 @@ export class GroupHost implements GroupService {
       const { revision, activation } = active ?? {}
       // Told at each start: somebody who reads the log of this life alone must learn why the group is behind.
       if (fallback !== null)
-        logger.info({ group, revision, activation, fallback }, 'serves what it went back to')
+        logger.info({ group, revision, activation, fallback }, 'serving a fallback revision')
     }
     for (const { state, group } of store.state.tokens)
       if (state === 'redeemed' && group !== undefined) this.joined(group)
@@ -113,9 +113,9 @@ export class GroupHost implements GroupService {
     // Refusing the one group, and not the link that named it, keeps all the others served.
     const error = new KonorError(
       'KONOR_AGENT_TOO_MANY_GROUPS',
-      `this node serves ${GROUPS_MAX} groups already`,
+      `this node already serves the maximum of ${GROUPS_MAX} groups`,
     )
-    this.#options.logger.error({ err: error, code: error.code, group }, 'a group is not served')
+    this.#options.logger.error({ err: error, code: error.code, group }, 'cannot serve a group')
     return false
   }
 
@@ -228,7 +228,7 @@ export class GroupHost implements GroupService {
     if (registrations.size >= REGISTRATIONS_MAX && !registrations.has(key))
       throw new KonorError(
         'KONOR_AGENT_TOO_MANY_PROCESSES',
-        `${REGISTRATIONS_MAX} processes are registered for ${registration.group}`,
+        `${registration.group} already has the maximum of ${REGISTRATIONS_MAX} registered processes`,
       )
     cell.listen(registration, notify)
     cell.take({ type: 'REGISTERED', registration, heldActivation })
@@ -245,7 +245,7 @@ export class GroupHost implements GroupService {
     if (!isAwaited || !registrations.has(instanceKey(registration)))
       throw new KonorError(
         'KONOR_SOCKET_STALE_ACK',
-        `nothing of activation ${activation} is awaited of this process`,
+        `the agent does not expect this process to acknowledge activation ${activation}`,
       )
     const { reason } = acknowledgement
     const cleaned = reason === undefined ? {} : { reason: this.#cells.withoutSecrets(reason) }
@@ -292,7 +292,7 @@ export class GroupHost implements GroupService {
   #member(group: string): GroupCell {
     const cell = this.#cells.get(group)
     if (cell?.state.record.member === true) return cell
-    throw new KonorError('KONOR_AGENT_UNKNOWN_GROUP', `the node does not belong to the group ${group}`)
+    throw new KonorError('KONOR_AGENT_UNKNOWN_GROUP', `this node is not subscribed to group ${group}`)
   }
 
   /**
@@ -303,7 +303,10 @@ export class GroupHost implements GroupService {
     try {
       return readProof(this.#options.store.state.cluster, desire, signature, cell.state.record.proof)
     } catch (error) {
-      this.#options.logger.error({ err: error, group: desire.group }, 'a proof of central does not verify')
+      this.#options.logger.error(
+        { err: error, group: desire.group },
+        'cannot verify a signed revision from central',
+      )
       return undefined
     }
   }
@@ -354,11 +357,11 @@ export class GroupHost implements GroupService {
     const fields = { group, cause, revision, activation, fallback, traceparent }
     // Bookkeeping changes nothing that a process sees.
     const level = ['reserve', 'staged', 'proved', 'programs'].includes(cause) ? 'debug' : 'info'
-    logger[level](fields, 'the state of a group changed')
+    logger[level](fields, 'group state changed')
     try {
       if (cause === 'activate') faults.hit('agent.after-activate')
     } catch (error) {
-      logger.error({ err: error, group }, 'a fault after an activation was durable')
+      logger.error({ err: error, group }, 'fault after a durable activation')
     }
     cell.take({ type: 'PERSISTED' })
     this.#onProgress()
@@ -372,7 +375,7 @@ export class GroupHost implements GroupService {
       if (against < 0)
         throw new KonorError(
           'KONOR_AGENT_FENCED',
-          `refused a command of timeline ${timeline}, epoch ${epoch}: ${this.#order.timeline}, ${this.#order.epoch} was accepted`,
+          `rejected a stale command from timeline ${timeline}, epoch ${epoch}: already accepted timeline ${this.#order.timeline}, epoch ${this.#order.epoch}`,
         )
       if (against > 0) {
         const change = this.#writes.untilWritten(() =>

@@ -33,7 +33,7 @@ test('a program that was silent for too long may still say that it has applied',
   const driver = changed()
   driver.acknowledge(web)
   driver.pass(60_000)
-  t.regex(driver.report.progress?.reason ?? '', /billing did not answer in time/)
+  t.regex(driver.report.progress?.reason ?? '', /billing did not acknowledge in time/)
   t.is(wakeAtMs(driver.state), undefined)
   driver.acknowledge(billing)
   t.deepEqual(driver.report.progress, applied)

@@ -152,7 +152,7 @@ test('a program that dies at its start again and again has refused what is serve
     driver.pass(5_000)
   }
   t.like(driver.report.progress, { phase: 'rejected' })
-  t.regex(driver.report.progress?.reason ?? '', /^shop: ended 3 times/)
+  t.regex(driver.report.progress?.reason ?? '', /^shop: exited at startup 3 times/)
   driver.desire({ committed: three })
   driver.acknowledge(billing)
   driver.pass(60_000)

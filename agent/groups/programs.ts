@@ -132,7 +132,7 @@ export function withBrokenOff(programs: Programs, one: Instance, now: Now): Prog
   const said = (status?.state === 'failed' ? status.said : undefined) ?? before?.said
   const known = { process, instance, revision, said, unheardEnds, sinceMs: now.wallMs }
   if (before?.state === 'refused' || unheardEnds >= UNHEARD_ENDS_MAX) {
-    const words = said ?? `ended ${unheardEnds} times in a row at its start`
+    const words = said ?? `exited at startup ${unheardEnds} times in a row`
     const dueMs = now.monotonicMs + PROGRAM_FORGOTTEN_MS
     const sinceMs = before?.state === 'refused' ? before.sinceMs : now.wallMs
     return {

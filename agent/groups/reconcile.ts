@@ -113,7 +113,7 @@ function guardAgainstLoops(draft: Draft): void {
   const isHere = (process: string): boolean => hasInstance(programs.here, process)
   const process = loopingProcess(guard, draft.now.monotonicMs, isHere)
   if (process === undefined) return
-  const words = lastWords(programs, process) ?? 'ended again and again after the change'
+  const words = lastWords(programs, process) ?? 'exited repeatedly after the change'
   quarantine(draft, record.active, 'crash-loop', `${process}: ${words}`)
 }
 
@@ -285,7 +285,7 @@ export function obtainFailed(draft: Draft, digest: Digest, failure: ObtainFailur
   const hopeless = failure.kind === 'wrong' || failures >= OBTAIN_TRIES_MAX
   const pauseMs = backoffMs(RETRIES, failures, 1)
   const retryAtMs = hopeless || failure.kind === 'offline' ? Infinity : now.monotonicMs + pauseMs
-  const refusal = hopeless ? `cannot be fetched: ${failure.reason}` : null
+  const refusal = hopeless ? `cannot fetch the bundle: ${failure.reason}` : null
   bundles.set(digest, { at: 'waiting', failures, retryAtMs, refusal })
   change(draft, { bundles })
   missLocally(draft, digest)

@@ -141,10 +141,12 @@ export function ticked(
   const isOver = nowMs >= before.deadlineMs
   const round = finished({ ...before, away: isOver ? [] : stillAway(before.away, nowMs) })
   if (round.result !== null || !isOver) return round
-  const silent = [...new Set(round.owing.values())].map(process => `${process} did not answer in time`)
+  const silent = [...new Set(round.owing.values())].map(process => `${process} did not acknowledge in time`)
   const gone = ownerless(round).map(process => {
     const words = lastWords(process)
-    return words === undefined ? `${process} went away and did not come back in time` : `${process}: ${words}`
+    return words === undefined
+      ? `${process} disconnected and did not reconnect in time`
+      : `${process}: ${words}`
   })
   const all = [...silent, ...gone]
   const more = all.length > NAMED_MAX ? [`and ${all.length - NAMED_MAX} more`] : []

@@ -96,7 +96,7 @@ function refusesConflict(draft: Draft, desire: Desire): boolean {
   const conflicting = conflictOf(draft, desire)
   if (conflicting === undefined) return false
   const fields = { group: desire.group, revision: conflicting.revision, digest: conflicting.digest }
-  const message = `revision ${conflicting.revision} was announced with another content before: refused`
+  const message = `rejected revision ${conflicting.revision}: it was announced earlier with different content`
   draft.actions.push({ do: 'warn', code: 'KONOR_AGENT_REVISION_CONFLICT', message, fields })
   return true
 }

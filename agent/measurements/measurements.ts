@@ -46,7 +46,7 @@ export class Measurements {
     }))
     const further = entries.filter(({ key }) => !this.#sums.has(key)).length
     if (this.#sums.size + further > LINK_MEASURED_MEANS_MAX) {
-      const message = `the processes of this node measure more than ${LINK_MEASURED_MEANS_MAX} different things`
+      const message = `the processes on this node report more than ${LINK_MEASURED_MEANS_MAX} different metrics`
       throw new KonorError('KONOR_SOCKET_REPORT_REFUSED', message)
     }
     if (this.#sums.size === 0) this.#beganMs = this.#options.clock.monotonicMs()

@@ -53,13 +53,13 @@ export async function startMember(plan: MemberPlan): Promise<GossipHost> {
   const { bindings, clusterId, identity, clock, random, logger, onEvent, invitation, epoch } = plan
   const [first, ...others] = invitation.keys
   if (first === undefined)
-    throw new KonorError('KONOR_GOSSIP_KEY_INVALID', 'central named no gossip key: look at its log')
+    throw new KonorError('KONOR_GOSSIP_KEY_INVALID', 'central sent no gossip key: check its log')
   const described = {
     epoch,
     metaHash: plan.metaHash,
     ...(plan.heartbeat === undefined ? {} : { heartbeat: plan.heartbeat }),
   }
-  let refusal: unknown = new KonorError('KONOR_GOSSIP_BIND', 'no address to bind is known yet')
+  let refusal: unknown = new KonorError('KONOR_GOSSIP_BIND', 'no bind address is known yet')
   for (const binding of bindings) {
     try {
       return await plan.startHost({
@@ -82,7 +82,7 @@ export async function startMember(plan: MemberPlan): Promise<GossipHost> {
       })
     } catch (error) {
       if (!isKonorError(error, 'KONOR_GOSSIP_BIND')) throw error
-      logger.debug({ err: error, bind: binding.bind }, 'a place for gossip is taken')
+      logger.debug({ err: error, bind: binding.bind }, 'gossip address is in use')
       refusal = error
     }
   }

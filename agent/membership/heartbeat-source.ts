@@ -54,6 +54,6 @@ export class HeartbeatSource {
   #complain(fields: object): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    this.#options.logger.error(fields, 'the statistics of this node cannot be told')
+    this.#options.logger.error(fields, 'cannot report node statistics')
   }
 }

@@ -23,21 +23,21 @@ export class MembershipLog {
       case 'MEMBER_DEAD':
       case 'MEMBER_LEFT': {
         const { id, epoch, address } = event.member
-        return logger.debug({ event: event.type, member: id, epoch, address }, 'gossip tells of a member')
+        return logger.debug({ event: event.type, member: id, epoch, address }, 'gossip member event')
       }
       case 'MEMBER_CONFLICT': {
         const { id, reason, address } = event
         return logger.warn({ member: id, reason, address }, adviceOn(reason))
       }
       case 'SELF_WELCOMED':
-        return logger.info({ by: event.by }, 'a member let this node into the gossip')
+        return logger.info({ by: event.by }, 'joined gossip through a member')
       case 'SELF_REFUTED': {
         const fields = { incarnation: event.incarnation, refutations: ++this.#refutations }
-        return logger.warn(fields, 'others missed this node, which objected')
+        return logger.warn(fields, 'refuted a suspicion about this node')
       }
       case 'SELF_STALLED': {
         const fields = { lagMs: Math.round(event.lagMs), stalls: ++this.#stalls }
-        const text = 'this process stood still and blames nobody for it'
+        const text = 'this process stalled; not suspecting members for probes missed during the stall'
         return event.lagMs < STALL_WORTH_TELLING_MS ? logger.debug(fields, text) : logger.warn(fields, text)
       }
       default:
@@ -48,13 +48,13 @@ export class MembershipLog {
 function adviceOn(reason: Extract<MemberEvent, { type: 'MEMBER_CONFLICT' }>['reason']): string {
   switch (reason) {
     case 'own-id-in-use':
-      return 'another process runs with the key of this node: a data directory must not be copied'
+      return 'another process uses the key of this node; do not copy data directories'
     case 'own-epoch-behind':
-      return 'others know a later start of this node: its data directory was restored, or is in use elsewhere'
+      return 'members know a later boot of this node; its data directory was restored or is in use elsewhere'
     case 'address-differs':
     case 'address-reused':
-      return 'a member is not where it says that it is'
+      return "a member's address differs from the one it advertises"
     case 'forged':
-      return 'a member passed on what its subject never signed'
+      return 'a member relayed an update with an invalid signature'
   }
 }

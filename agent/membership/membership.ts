@@ -151,7 +151,7 @@ export class Membership {
     const code = 'KONOR_GOSSIP_KEY_INVALID'
     this.#options.logger.warn(
       { code },
-      'central invited to gossip without a key: what it said before holds on',
+      'central sent a gossip invitation without a key; using the previous invitation',
     )
   }
 
@@ -220,7 +220,7 @@ export class Membership {
         // It asks nobody but its own machine: there is no crowd to spread.
         const retryInMs = backoffMs(RETRIES, ++this.#failures, 1)
         const fields = { err: error, code, retryInMs }
-        this.#options.logger.warn(fields, 'the node cannot take part in gossip: central sees it by its link')
+        this.#options.logger.warn(fields, 'cannot join gossip; central monitors this node through its link')
         this.#retryIn(retryInMs)
       }
     }
@@ -277,7 +277,7 @@ export class Membership {
     await store.update(state => this.#kept(state))
     const { gossip, bundleKeys } = store.state
     const fields = { address: gossip?.address, members: gossip?.members.length, groups: bundleKeys.length }
-    this.#options.logger.debug(fields, 'what is known of gossip is kept')
+    this.#options.logger.debug(fields, 'stored gossip state')
   }
 
   #kept(state: NodeState): NodeState {
@@ -312,7 +312,7 @@ export class Membership {
     this.#isOutlived = false
     this.#host = host
     for (const listener of this.#hostListeners) listener(host)
-    logger.info({ gossip: host.address, member: this.#identity.id, epoch: boot }, 'takes part in gossip')
+    logger.info({ gossip: host.address, member: this.#identity.id, epoch: boot }, 'gossip started')
     return host
   }
 

@@ -22,11 +22,11 @@ export interface MissedKeysOptions {
 
 const OBSTACLES = {
   silence:
-    'this node meets no member of the gossip: none answers at the addresses that it knows. They are down, ' +
-    'have moved, are of an older version, or UDP is blocked. It serves what it has until central or a member is back',
+    'no gossip member responds at the known addresses. The members are down, ' +
+    'have moved or run an older version, or UDP is blocked. Serving stored revisions until central or a member is reachable',
   'other-key':
-    'this node is kept out of the gossip: members answer, but use another key and keep no newer one for this node. ' +
-    'It was removed, or central left them none. It serves what it has until central lets it in',
+    'this node is locked out of gossip: members use a different key and have no key envelope for this node. ' +
+    'The node was removed, or central issued no envelope. Serving stored revisions until central sends the key',
 } as const
 
 /**
@@ -98,7 +98,7 @@ export class MissedKeys {
     const opened = post && openKeyParcel(post.key, bytes)
     // Only forward: an old parcel may hold a key that a removed node knows.
     if (post === undefined || opened === undefined || !isLaterIssue(opened.issue, post.issue)) return
-    logger.info({ from }, 'a member handed over the gossip keys that this node missed while it was away')
+    logger.info({ from }, 'received gossip keys from a member that this node missed while offline')
     membership.invited({ ...invitation, keys: opened.keys, post: { ...post, issue: opened.issue } })
     this.#asked.clear()
   }

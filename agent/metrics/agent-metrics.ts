@@ -5,41 +5,44 @@ import type { RunningAgent } from '../agent.ts'
 
 /** The one declaration of an agent's metrics: they and `docs/reference/metrics.md` are made from it. */
 export const AGENT_GAUGES = {
-  konor_agent_info: { help: 'Always 1; the labels say which agent this is.', labels: ['node', 'version'] },
-  konor_agent_link_up: { help: '1 while the agent has a link that central has welcomed.', labels: [] },
+  konor_agent_info: { help: 'Always 1. The labels identify the agent.', labels: ['node', 'version'] },
+  konor_agent_link_up: { help: '1 while the agent is connected to central.', labels: [] },
   konor_agent_group_served: {
-    help: '1 when the node has something to serve for a group.',
+    help: '1 if the node has a revision to serve for the group.',
     labels: ['group'],
   },
-  konor_agent_group_revision: { help: 'The revision that programs are served.', labels: ['group'] },
+  konor_agent_group_revision: { help: 'The revision that the agent serves to processes.', labels: ['group'] },
   konor_agent_group_wanted_revision: {
-    help: 'The newest revision that the node was told to run, and how far it has come here.',
+    help: 'The newest revision that central sent to the node. The phase label shows its progress.',
     labels: ['group', 'phase'],
   },
   konor_agent_group_stale: {
-    help: '1 while central is away, or the node serves something else than the group has committed.',
+    help: '1 while central is unreachable or the node does not serve the committed revision.',
     labels: ['group'],
   },
   konor_agent_group_stale_seconds: {
-    help: 'For how long it has been stale, at most since the agent started; 0 while it is not.',
+    help: 'Seconds that the group has been stale, counted from agent start at the earliest. 0 if it is not stale.',
     labels: ['group'],
   },
   konor_agent_group_fallback: {
-    help: '1 while the node has gone back to an older revision by itself.',
+    help: '1 while the node serves an older revision after an automatic fallback.',
     labels: ['group'],
   },
   konor_agent_programs: {
-    help: 'Instances of programs, by state: running, gone, refused or stale.',
+    help: 'Process instances by state: running, gone, refused or stale.',
     labels: ['group', 'program', 'state'],
   },
   konor_agent_program_revision: {
-    help: 'The lowest revision that an instance of a program, which is not gone, has said that it runs with.',
+    help: 'The lowest revision that an instance of the process reports, excluding instances in state gone.',
     labels: ['group', 'program'],
   },
-  konor_agent_disk_free_bytes: { help: 'Free on the disk of the data directory.', labels: [] },
-  konor_agent_disk_size_bytes: { help: 'Size of that disk.', labels: [] },
+  konor_agent_disk_free_bytes: { help: 'Free space on the disk that holds the data directory.', labels: [] },
+  konor_agent_disk_size_bytes: { help: 'Size of the disk that holds the data directory.', labels: [] },
   konor_agent_resident_memory_bytes: { help: 'Resident memory.', labels: [] },
-  konor_agent_start_time_seconds: { help: 'Start of the process, in seconds since 1970.', labels: [] },
+  konor_agent_start_time_seconds: {
+    help: 'Start time of the process, in seconds since the Unix epoch.',
+    labels: [],
+  },
 } as const
 
 type Name = keyof typeof AGENT_GAUGES

@@ -49,8 +49,8 @@ export async function serveMetrics(options: MetricsOptions): Promise<MetricsServ
     answer(request, agent, options).then(
       ([status, text]) => send(status, text),
       (err: unknown) => {
-        logger.error({ err }, 'the metrics could not be told')
-        send(500, 'the log of the agent says why\n')
+        logger.error({ err }, 'cannot collect metrics')
+        send(500, 'internal error: see the agent log\n')
       },
     )
   })
@@ -60,10 +60,10 @@ export async function serveMetrics(options: MetricsOptions): Promise<MetricsServ
   await once(server, 'listening').catch((cause: NodeJS.ErrnoException) => {
     throw new KonorError('KONOR_API_LISTEN_FAILED', `cannot serve metrics on ${address}: ${cause.code}`, {
       cause,
-      help: 'Give --metrics an address of this machine, with a port that no other program holds.',
+      help: 'Set --metrics to an address of this machine with a free port.',
     })
   })
-  server.on('error', err => logger.warn({ err }, 'a connection for metrics was not accepted'))
+  server.on('error', err => logger.warn({ err }, 'cannot accept a metrics connection'))
   const { address: host, port } = server.address() as AddressInfo
   return {
     url: `http://${formatLinkAddress({ host, port })}/metrics`,
@@ -78,7 +78,7 @@ async function answer(
 ): Promise<readonly [status: number, text: string]> {
   const [path = ''] = url.split('?', 1)
   if (!PATHS.includes(path) || (method !== 'GET' && method !== 'HEAD'))
-    return [404, `there is only GET ${PATHS.join(', ')}\n`]
+    return [404, `not found: use GET ${PATHS.join(', ')}\n`]
   if (path === '/health') return [200, 'alive\n']
   if (agent === undefined) return [503, 'the agent is starting\n']
   if (path === '/health/ready') return readiness(agent)
@@ -99,7 +99,7 @@ async function answer(
  */
 function readiness(agent: RunningAgent): readonly [status: number, text: string] {
   const { groups, link } = agent
-  if (agent.isUnknownToCentral) return [503, 'central does not know this node: it needs a new token\n']
+  if (agent.isUnknownToCentral) return [503, 'central does not know this node: rejoin with a new token\n']
   const served = [...groups.groups()].map(group => ({ group, state: groups.state(group) }))
   const lines = served.map(({ group, state }) =>
     state === undefined

@@ -42,7 +42,7 @@ export class KonorProvider implements Provider {
       this.#konor.onStale(stale => this.#aged(stale)),
     ]
     if (this.#konor.snapshot.activation === 0)
-      throw new ProviderNotReadyError('the agent did not answer yet: defaults are used until it does')
+      throw new ProviderNotReadyError('the agent has not responded yet: using defaults until it does')
     this.#isReady = true
   }
 
@@ -76,10 +76,10 @@ export class KonorProvider implements Provider {
   #resolve<T>(key: string, fallback: T, fits: (value: unknown) => boolean): ResolutionDetails<T> {
     const { activation, group, revision, stale, values } = this.#konor.snapshot
     if (activation === 0)
-      return failed(fallback, ErrorCode.PROVIDER_NOT_READY, 'the agent did not answer yet')
+      return failed(fallback, ErrorCode.PROVIDER_NOT_READY, 'the agent has not responded yet')
     const value: unknown = Object.getOwnPropertyDescriptor(values, key)?.value
     if (value === undefined) return failed(fallback, ErrorCode.FLAG_NOT_FOUND, `${group} has no key ${key}`)
-    if (!fits(value)) return failed(fallback, ErrorCode.TYPE_MISMATCH, `${key} has another type`)
+    if (!fits(value)) return failed(fallback, ErrorCode.TYPE_MISMATCH, `${key} has a different type`)
     const reason = stale ? StandardResolutionReasons.STALE : StandardResolutionReasons.STATIC
     return { value: value as T, reason, flagMetadata: { revision } }
   }
@@ -91,7 +91,7 @@ export class KonorProvider implements Provider {
   }
 
   #aged(stale: boolean): void {
-    if (stale) this.events.emit(ProviderEvents.Stale, { message: 'the values may be old' })
+    if (stale) this.events.emit(ProviderEvents.Stale, { message: 'the values may be out of date' })
     else this.#becomeReady()
   }
 

@@ -28,7 +28,7 @@ export async function askForProof(options: AskOptions): Promise<CommittedProof |
   const question = sealQuestion(groupKey, { ask: 'proof' }, random)
   let proof: CommittedProof | undefined
   for await (const piece of network.request(peer, PEER_REQUEST, question.payload)) {
-    if (proof !== undefined) throw badPeer('it sends more than one proof')
+    if (proof !== undefined) throw badPeer('it sent more than one signed revision')
     proof = decodeProof(openPiece(question, 0, piece))
   }
   return proof
@@ -49,14 +49,14 @@ export async function askForBundle(
   for await (const sealed of network.request(peer, PEER_REQUEST, question.payload)) {
     const piece = openPiece(question, pieces.length, sealed)
     receivedBytes += piece.length
-    if (receivedBytes > sizeBytes) throw badPeer('it sends more than the bundle is long')
+    if (receivedBytes > sizeBytes) throw badPeer('it sent more bytes than the bundle has')
     pieces.push(piece)
     if (!goesOn()) return undefined
   }
   if (pieces.length === 0) return undefined
   const bytes = Buffer.concat(pieces)
   if (bytes.length !== sizeBytes || digestOfBytes(bytes) !== digest)
-    throw badPeer('what it sent is not the bundle')
+    throw badPeer('the bundle does not match its digest')
   return Uint8Array.from(bytes)
 }
 
@@ -80,7 +80,7 @@ export function createMembershipNetwork(membership: Pick<Membership, 'host'>): P
 
     request(to, name, payload) {
       const answer = membership.host?.request(to, name, payload)
-      if (answer === undefined) throw streamFailed('this node takes no part in gossip')
+      if (answer === undefined) throw streamFailed('gossip is not running on this node')
       return answer
     },
   }

@@ -83,7 +83,8 @@ export class PeerLastGood {
   }
 
   linkUp(): void {
-    if (this.#isDue) this.#options.logger.info({ ...this.stats }, 'central is back; what peers did meanwhile')
+    if (this.#isDue)
+      this.#options.logger.info({ ...this.stats }, 'central reachable again; peer activity during the outage')
     this.#isAway = false
     this.#isDue = false
     this.#holders.clear()
@@ -176,7 +177,7 @@ export class PeerLastGood {
         this.#tally.counts.taken++
         const { timeline, epoch, revision, digest } = proof
         const fields = { group, timeline, epoch, revision, digest, peer }
-        logger.info(fields, 'central is away: follows what a peer has its signature for')
+        logger.info(fields, 'central unreachable; using a signed revision from a peer')
       }
       return true
     } catch (error) {
@@ -202,7 +203,7 @@ export class PeerLastGood {
         const bytes = await askForBundle(this.#askOptions(groupKey, peer), generation, goesOn)
         if (bytes === undefined) continue
         this.#tally.counts.fetched++
-        logger.info({ group, revision, digest, peer }, 'got a bundle from a peer')
+        logger.info({ group, revision, digest, peer }, 'received a bundle from a peer')
         return bytes
       } catch (error) {
         this.#refuse(error, group, peer)
@@ -220,8 +221,8 @@ export class PeerLastGood {
   #refuse(error: unknown, group: string, peer: string): void {
     const { logger } = this.#options
     const code = this.#tally.refuse(error)
-    if (isKonorError(error)) logger.warn({ code, group, peer, reason: error.message }, 'a peer was of no use')
-    else logger.error({ err: error, group, peer }, 'asking a peer failed')
+    if (isKonorError(error)) logger.warn({ code, group, peer, reason: error.message }, 'cannot use a peer')
+    else logger.error({ err: error, group, peer }, 'peer request failed')
   }
 }
 

@@ -130,7 +130,7 @@ export function sealPiece(of: SealedQuestion, index: number, bytes: Uint8Array, 
 /** Throws `KONOR_AGENT_BAD_PEER` for anything but the piece in its place, sealed by a member of the group. */
 export function openPiece(of: SealedQuestion, index: number, sealed: Uint8Array): Uint8Array {
   const opened = unseal(of.sealKey, aboutOf(of, index), sealed)
-  if (typeof opened === 'string') throw badPeer('its answer is not sealed with the key of the group')
+  if (typeof opened === 'string') throw badPeer('its response is not encrypted with the group key')
   return opened
 }
 
@@ -150,12 +150,12 @@ export function decodeProof(bytes: Uint8Array): CommittedProof {
     isDigest(digest) &&
     signature instanceof Uint8Array &&
     signature.length <= LINK_PROOF_BYTES_MAX
-  if (!isProof) throw badPeer('its answer is no proof')
+  if (!isProof) throw badPeer('its response is not a signed revision')
   return { timeline, epoch, revision, digest, sizeBytes, signature }
 }
 
 export function badPeer(why: string): KonorError {
-  return new KonorError('KONOR_AGENT_BAD_PEER', `a peer cannot be used: ${why}`)
+  return new KonorError('KONOR_AGENT_BAD_PEER', `cannot use a peer: ${why}`)
 }
 
 function aboutOf({ group, question }: SealedQuestion, index: number): string {

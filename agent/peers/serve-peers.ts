@@ -78,7 +78,7 @@ export function createPeerService(options: ServePeersOptions): PeerService {
     } catch (error) {
       // The peer can ask other nodes. The damage is mended when this node itself reads the bundle.
       if (!isKonorError(error)) throw error
-      logger.warn({ err: error, code: error.code, digest }, 'cannot give a bundle to a peer')
+      logger.warn({ err: error, code: error.code, digest }, 'cannot send a bundle to a peer')
       return undefined
     }
   }

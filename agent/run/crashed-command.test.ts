@@ -70,7 +70,7 @@ test('a service that crashed is started again, although it cannot be for a momen
   await until(() => run.lines().length === 1)
   await rename(program, `${program}.old`)
   crash(run.lines())
-  await until(() => told.some(line => line.includes('could not be started')))
+  await until(() => told.some(line => line.includes('cannot start')))
   await rename(`${program}.old`, program)
   await until(() => run.lines().length === 2)
   run.signals.emit('SIGTERM')
@@ -108,7 +108,7 @@ test('a service that gives up has been patient, and says why', async t => {
   t.is(await done, 4)
   t.is(run.lines().length, 1 + RESTARTS_MAX)
   t.true(pausedMs > 60_000, `a database that restarts is away for longer than ${pausedMs} ms`)
-  t.regex(told.at(-1) ?? '', /giving up after 10 restarts in a row .* ended with 4/)
+  t.regex(told.at(-1) ?? '', /giving up after 10 failed restarts in a row: .*exited with 4/)
 })
 
 test('changes that a service refused, each taken back, are no crashes in a row', async t => {

@@ -54,7 +54,7 @@ function keysByName(entries: Entries): ReadonlyMap<string, string> {
     if (other === undefined) keyOf.set(name, key)
     // `http_proxy` beside `HTTP_PROXY`: each has the name that it is spelled with.
     if (other === undefined || other === key || (other === name && keyOf.has(key))) continue
-    const message = `the keys ${other} and ${key} both become ${name}: rename one of them`
+    const message = `the keys ${other} and ${key} both map to ${name}: rename one of them`
     throw new KonorError('KONOR_RUN_ENV_COLLISION', message, { details: { name, keys: [other, key] } })
   }
   return keyOf
@@ -87,7 +87,7 @@ export function entriesAsEnvironment(entries: Entries): Record<string, string> {
     variables = variablesOf(inUpperCase(keyOf), entries)
   const totalBytes = bytesOfVariables(variables)
   if (totalBytes > ENVIRONMENT_MAX_BYTES)
-    throw invalid(`they take ${totalBytes} bytes of ${ENVIRONMENT_MAX_BYTES}`)
+    throw invalid(`they total ${totalBytes} bytes, and the limit is ${ENVIRONMENT_MAX_BYTES}`)
   return Object.fromEntries(variables)
 }
 
@@ -99,10 +99,10 @@ export function bytesOfVariables(variables: Iterable<readonly [name: string, tex
 }
 
 function misfitOf(name: string, text: string): string | undefined {
-  if (text.includes('\0')) return `${name} holds a NUL`
+  if (text.includes('\0')) return `${name} contains a NUL character`
   const sizeBytes = sizeOf(name, text)
   return sizeBytes > VARIABLE_MAX_BYTES
-    ? `${name} takes ${sizeBytes} bytes of ${VARIABLE_MAX_BYTES}`
+    ? `${name} is ${sizeBytes} bytes, and the limit is ${VARIABLE_MAX_BYTES}`
     : undefined
 }
 
@@ -112,7 +112,10 @@ function sizeOf(name: string, text: string): number {
 }
 
 function invalid(what: string): KonorError {
-  return new KonorError('KONOR_RUN_ENV_INVALID', `entries cannot be variables: ${what}; use --file`)
+  return new KonorError(
+    'KONOR_RUN_ENV_INVALID',
+    `cannot pass the entries as environment variables: ${what}. Use --file`,
+  )
 }
 
 /** By these a program and those that it starts are found and run: an entry called `path` is hardly meant for one. */

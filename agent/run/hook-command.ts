@@ -42,7 +42,7 @@ export async function runHook(
   if (exit?.code === 0) return undefined
   // A reload may have started the service, which has to survive a failure of the rest of the script.
   if (exit === undefined || hook !== 'reload') kill()
-  const how = exit === undefined ? `did not end within ${timeoutMs / 1_000} s` : await running.lastWords()
+  const how = exit === undefined ? `did not finish within ${timeoutMs / 1_000} s` : await running.lastWords()
   const { code, subject } = HOOKS[hook]
   const details = { exitCode: exit?.code ?? null, timedOut: exit === undefined }
   return new KonorError(code, `${subject} ${how}`, { details })

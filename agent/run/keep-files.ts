@@ -38,7 +38,7 @@ export async function keepFiles(options: KeepFilesOptions): Promise<void> {
   if (options.files.length === 0 && options.reload === undefined)
     throw new KonorError(
       'KONOR_RUN_USAGE',
-      'give a command after --, or --file or --reload to run without one',
+      'specify a command after --, or use --file or --reload to run without one',
     )
   await new FileKeeper(options).run()
 }
@@ -85,7 +85,7 @@ class FileKeeper {
     client.onStale(isStale => this.#say(stalenessText(isStale)))
     client.onChange(async ({ next }) => void (await this.#answer(client, next)))
     if (client.snapshot.activation === 0)
-      this.#say(`group ${group} holds nothing yet: waiting for its first revision`)
+      this.#say(`group ${group} has no revision yet: waiting for the first one`)
     // The SDK's timers keep no process alive, and while the agent restarts nothing else does.
     const alive = setInterval(() => {}, CONNECT_TIMEOUT_MS)
     const error = await ended
@@ -109,7 +109,7 @@ class FileKeeper {
       const isFatal =
         once || withdraws || (!this.#hasApplied && isKonorError(thrown, 'KONOR_RUN_FILE_FAILED'))
       if (isFatal) this.#end(thrown)
-      else this.#say(`revision ${snapshot.revision} is rejected: ${(thrown as Error).message}`)
+      else this.#say(`rejected revision ${snapshot.revision}: ${(thrown as Error).message}`)
       if (withdraws) return NO_WORD
       throw thrown
     }

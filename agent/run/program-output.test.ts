@@ -36,7 +36,7 @@ test('a program may open its standard streams again by their names, as nginx doe
 
 test('a program that says nothing on its standard error is quoted from its standard output', async t => {
   t.is((await ran(t, 'echo "port: expected a number"; exit 2')).said, 'exited 2: port: expected a number')
-  t.is((await ran(t, 'kill -9 $$')).said, 'ended by SIGKILL')
+  t.is((await ran(t, 'kill -9 $$')).said, 'was killed by SIGKILL')
 })
 
 test('the last lines are those that say something', t => {

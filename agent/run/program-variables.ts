@@ -25,7 +25,7 @@ export function programVariables(
   const reserved = keysOfTheSystem(values)
   const names = reserved.map(variableName).join(', ')
   if (reserved.length > 0)
-    warn(`${reserved.join(', ')} cannot be given as ${names}, which the system needs: rename the key`)
+    warn(`cannot pass ${reserved.join(', ')} as ${names}, which the system reserves: rename the key`)
   // An entry that has its own file is not also a variable.
   const apart = files.flatMap(file => ('key' in file ? [file.key] : []))
   const given = withoutKeys(values, [...reserved, ...apart, ...keysThatHideProperties(values, files)])
@@ -33,10 +33,12 @@ export function programVariables(
   if (whole === undefined) return entriesAsEnvironment(given)
   const beyond = keysBeyondVariables(given)
   if (beyond.length > 0)
-    warn(`no variable can hold the value of ${beyond.join(', ')}: it is only in ${whole.path}`)
+    warn(
+      `the value of ${beyond.join(', ')} does not fit in an environment variable: it is only in ${whole.path}`,
+    )
   const rest = withoutKeys(given, beyond)
   if (Buffer.byteLength(JSON.stringify(rest)) <= ENVIRONMENT_MAX_BYTES / 2) return entriesAsEnvironment(rest)
-  warn(`the entries are too large for variables: they are only in ${whole.path}`)
+  warn(`the entries are too large for environment variables: they are only in ${whole.path}`)
   return {}
 }
 

@@ -101,7 +101,7 @@ test('.properties has lists and empty values as Spring Boot binds them', t => {
     'routes[0].id=1',
     'routes[0].tags[0][0]=x',
   ])
-  t.throws(() => renderEntries({ a: [1], 'a[0]': 2 }, 'properties'), { message: /two entries become a\[0\]/ })
+  t.throws(() => renderEntries({ a: [1], 'a[0]': 2 }, 'properties'), { message: /two entries map to a\[0\]/ })
 })
 
 test('one entry is written as it is, a map in the order that it has', t => {

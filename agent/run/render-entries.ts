@@ -108,7 +108,7 @@ function withUniqueKeys(flat: readonly FlatEntry[]): readonly FlatEntry[] {
   const seen = new Set<string>()
   for (const [key] of flat) {
     if (seen.has(key))
-      throw new KonorError('KONOR_RUN_USAGE', `two entries become ${key}: take .json, or rename one`)
+      throw new KonorError('KONOR_RUN_USAGE', `two entries map to ${key}: use a .json file, or rename one`)
     seen.add(key)
   }
   return flat
@@ -183,7 +183,10 @@ function withoutNull(value: CborValue, at: string): CborValue {
   }
   if (!value.includes(null)) return value.map((item, place) => withoutNull(item, `${at}${place}.`))
   const list = at.slice(0, -1)
-  throw new KonorError('KONOR_RUN_USAGE', `TOML has no null, and the list ${list} holds one: take JSON`)
+  throw new KonorError(
+    'KONOR_RUN_USAGE',
+    `the list ${list} contains null, which TOML does not support: use JSON`,
+  )
 }
 
 /** The first line of a file with values that other readers would cut, or take the quotes of. */
@@ -215,7 +218,7 @@ function section(name: string, entries: Entries): string {
 }
 
 function unfit(key: string): KonorError {
-  const message = `a file .ini cannot hold the key ${JSON.stringify(key)}: take .json, or rename it`
+  const message = `an .ini file cannot contain the key ${JSON.stringify(key)}: use a .json file, or rename the key`
   return new KonorError('KONOR_RUN_USAGE', message)
 }
 

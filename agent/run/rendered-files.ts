@@ -24,7 +24,9 @@ export function renderFiles(
     const text = textOfGivenFile(file, 'format' in file && file.format === 'env' ? entries : values)
     const unsure = 'format' in file ? keysReadDifferently(entries, file.format) : []
     if (unsure.length > 0)
-      warn(`${file.path}: no way of writing ${unsure.join(', ')} suits every reader; all read .json alike`)
+      warn(
+        `${file.path}: parsers of this format may read ${unsure.join(', ')} differently. Use a .json file to avoid this`,
+      )
     return { path: file.path, text }
   })
 }
@@ -50,7 +52,7 @@ export async function replaceFiles(
   const changed: (readonly [path: string, restore: () => Promise<void>])[] = []
   const restore = async (): Promise<void> => {
     for (const [path, restoreOne] of changed.toReversed())
-      await restoreOne().catch((cause: unknown) => warn(`${path} was not restored: ${String(cause)}`))
+      await restoreOne().catch((cause: unknown) => warn(`could not restore ${path}: ${String(cause)}`))
   }
   try {
     for (const { path, text } of files) {

@@ -236,6 +236,6 @@ test('an unresolved secret reference is named once, without its target', async t
     await change(conf, { db: { password: { $secret: 'vault://kv/db#main' } } })
   t.deepEqual(
     notes.filter(line => line.includes('$secret')),
-    ['unresolved $secret in db.password: the program gets the reference, not the secret'],
+    ['unresolved $secret in db.password: the program receives the reference, not the secret'],
   )
 })

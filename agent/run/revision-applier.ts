@@ -121,7 +121,9 @@ export class RevisionApplier {
     const rendered = renderFiles(files, values, hasCommand, warn)
     const references = secretReferenceKeys(hasVariables ? values : entriesInFiles(values, files))
     if (references.length > 0)
-      warn(`unresolved $secret in ${listKeys(references)}: the program gets the reference, not the secret`)
+      warn(
+        `unresolved $secret in ${listKeys(references)}: the program receives the reference, not the secret`,
+      )
     return { revision, digest, values, variables, files: rendered }
   }
 

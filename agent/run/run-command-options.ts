@@ -92,11 +92,11 @@ export function parseOnChange(text: string): OnChange {
   if (signal !== undefined) return { does: 'signal', signal }
   // The text is not repeated: a command line may contain a password.
   const advice = isSignal
-    ? `${text} names no signal`
+    ? `${text} is not a known signal`
     : 'To run a command after each change, use --reload COMMAND'
   throw new KonorError(
     'KONOR_RUN_USAGE',
-    `--on-change takes restart, none or signal:NAME, such as signal:HUP. ${advice}`,
+    `--on-change accepts restart, none or signal:NAME, such as signal:HUP. ${advice}`,
   )
 }
 
@@ -105,7 +105,7 @@ function parseStopSignal(text: string): NodeJS.Signals {
   if (signal !== undefined && signal !== 'SIGSTOP') return signal
   throw new KonorError(
     'KONOR_RUN_USAGE',
-    `--stop-signal ${text}: expected a signal that ends a program, such as TERM, INT or QUIT`,
+    `--stop-signal ${text}: expected a signal that stops a program, such as TERM, INT or QUIT`,
   )
 }
 
@@ -138,7 +138,7 @@ export function parseGivenFile(text: string): GivenFile {
   const key = text.slice(0, Math.max(0, at))
   if (key !== '' && !key.includes('/')) {
     if (at + 1 < text.length) return { key, path: text.slice(at + 1) }
-    throw new KonorError('KONOR_RUN_USAGE', `--file ${text}: give a path after the =`)
+    throw new KonorError('KONOR_RUN_USAGE', `--file ${text}: specify a path after the =`)
   }
   return { path: text, format: formatOfFile(text) }
 }
@@ -149,7 +149,7 @@ export function formatOfFile(path: string): EntriesFormat {
   if (format !== undefined) return format
   throw new KonorError(
     'KONOR_RUN_USAGE',
-    `--file ${path}: the name must end with ${Object.keys(FORMATS).join(', ')}; KEY=PATH writes one entry as it is`,
+    `--file ${path}: the name must end with ${Object.keys(FORMATS).join(', ')}. To write one entry verbatim, use KEY=PATH`,
   )
 }
 
@@ -160,7 +160,7 @@ export function textOfGivenFile(file: GivenFile, entries: Entries): string {
   if (value === undefined)
     throw new KonorError(
       'KONOR_SOCKET_KEY_UNKNOWN',
-      `${file.path} is to hold the entry ${file.key}, which the group does not have`,
+      `cannot write ${file.path}: the group has no entry ${file.key}`,
     )
   const isTree = typeof value === 'object' && value !== null && !Array.isArray(value)
   const format = formatOf(file.path)

@@ -186,8 +186,8 @@ test('with none the command is left alone, and it is told what it cannot have', 
   await until(() => run.lines().length === 1)
   t.deepEqual(run.lines(), ['1'])
   const [atStart = '', later = '', ...more] = told.filter(line => line.includes('--file'))
-  t.regex(atStart, /^the program gets its variables only at startup/)
-  t.regex(later, /^rate-limit changed, but no --file has it/)
+  t.regex(atStart, /^the program reads environment variables only at startup/)
+  t.regex(later, /^rate-limit changed, but no --file contains it/)
   t.deepEqual(more, [])
   run.signals.emit('SIGTERM')
   await done
@@ -296,7 +296,7 @@ test('the command goes on while the agent is away, and that is said', async t =>
   await until(() => run.lines().length === 2)
   run.signals.emit('SIGTERM')
   t.is(await done, 128 + 15)
-  t.regex(said.join('\n'), /gets no changes[^]*gets changes again/)
+  t.regex(said.join('\n'), /updates are paused[^]*receiving updates again/)
 })
 
 test('an order to end does not wait for an agent that is away', async t => {

@@ -41,7 +41,7 @@ const TELL_OF_WAIT_MS = 1_000
  * old one left without `bye`. Throws `KONOR_RUN_…`, `KONOR_SOCKET_UNREACHABLE` and `KONOR_SOCKET_GROUP_UNKNOWN`.
  */
 export async function runCommand(options: RunCommandOptions): Promise<number> {
-  if (options.command.length === 0) throw new KonorError('KONOR_RUN_USAGE', 'give a command after --')
+  if (options.command.length === 0) throw new KonorError('KONOR_RUN_USAGE', 'specify a command after --')
   return new CommandRun(options).run()
 }
 
@@ -140,7 +140,7 @@ class CommandRun {
     try {
       return new ReportFile({ clock: this.#clock, report, warn: this.#say })
     } catch (cause) {
-      this.#say(`there is no KONOR_REPORT: ${String(cause)}; set TMPDIR to a folder that is writable`)
+      this.#say(`KONOR_REPORT is unavailable: ${String(cause)}. Set TMPDIR to a writable directory`)
       return undefined
     }
   }
@@ -156,7 +156,7 @@ class CommandRun {
     } catch (thrown) {
       const isAlone = !this.#finished && isKonorError(thrown, 'KONOR_SOCKET_UNREACHABLE')
       if (last === undefined || !isAlone) throw thrown
-      this.#say('no agent answers: starting with the values of the last run')
+      this.#say('agent unreachable: starting with the values from the last run')
       client = await this.#openClient(false, 0)
       isAway = true
     }
@@ -171,7 +171,7 @@ class CommandRun {
       if (this.#isOver) return
       // Values that were replaced while they waited, as by a rollback, are passed over: the newest follow at once.
       this.#hasTurn = client.snapshot.digest !== next.digest
-      if (this.#hasTurn) throw new Error('replaced before its turn came')
+      if (this.#hasTurn) throw new Error('superseded by a newer revision before it was applied')
       await this.#answer(client, next, true, 'change')
     })
     if (client.snapshot.activation > 0) return
@@ -230,10 +230,10 @@ class CommandRun {
 
   #awaitFirstRevision(): void {
     const { group, startTimeoutMs = 60_000 } = this.#options
-    this.#say(`group ${group} holds nothing yet: waiting for its first revision`)
+    this.#say(`group ${group} has no revision yet: waiting for the first one`)
     this.#cancelTimer = this.#clock.startTimer(startTimeoutMs, () =>
       this.#finish(
-        new KonorError('KONOR_RUN_NO_REVISION', `group ${group} held nothing for ${startTimeoutMs} ms`),
+        new KonorError('KONOR_RUN_NO_REVISION', `group ${group} had no revision after ${startTimeoutMs} ms`),
       ),
     )
   }
@@ -269,7 +269,7 @@ class CommandRun {
   }
 
   #failed(snapshot: Snapshot, error: KonorError): void {
-    if (this.#command.running) this.#say(`revision ${snapshot.revision} is rejected: ${error.message}`)
+    if (this.#command.running) this.#say(`rejected revision ${snapshot.revision}: ${error.message}`)
     if (!this.#command.runsWith(snapshot)) return this.#tryAgainLater(error)
     // There was no revision to restore. The program keeps running, because it may only be slow to start.
     this.#held = this.#given = snapshot
@@ -343,11 +343,11 @@ class CommandRun {
     this.#crashes++
     if (isDown && !this.#worked) return this.#finish(result)
     if (isDown && this.#crashes > RESTARTS_MAX) {
-      const last = result instanceof KonorError ? result.message : `it ended with ${String(result)}`
-      this.#say(`giving up after ${RESTARTS_MAX} restarts in a row that did not last: ${last}`)
+      const last = result instanceof KonorError ? result.message : `it exited with ${String(result)}`
+      this.#say(`giving up after ${RESTARTS_MAX} failed restarts in a row: ${last}`)
       return this.#finish(result)
     }
-    if (result instanceof KonorError) this.#say(`${result.message}: trying again`)
+    if (result instanceof KonorError) this.#say(`${result.message}: retrying`)
     // Half of the longest pause at least, or bad luck would use all restarts up in seconds.
     const delayMs = backoffMs(RESTARTS, this.#crashes, (1 + this.#random.fraction()) / 2)
     this.#cancelTimer()

@@ -71,7 +71,10 @@ async function firstRevision(
         break
       }
       if (waitedMs >= startTimeoutMs)
-        throw new KonorError('KONOR_RUN_NO_REVISION', `group ${group} held nothing for ${startTimeoutMs} ms`)
+        throw new KonorError(
+          'KONOR_RUN_NO_REVISION',
+          `group ${group} had no revision after ${startTimeoutMs} ms`,
+        )
     } catch (thrown) {
       const isTemporary =
         isKonorError(thrown) && thrown.spec.retryable && thrown.code.startsWith('KONOR_SOCKET')

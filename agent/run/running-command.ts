@@ -69,7 +69,7 @@ export class RunningCommand {
       return running
     } catch (cause) {
       const why = cause instanceof Error ? cause.message : String(cause)
-      throw new KonorError('KONOR_RUN_START_FAILED', `${program} could not be started: ${why}`, { cause })
+      throw new KonorError('KONOR_RUN_START_FAILED', `cannot start ${program}: ${why}`, { cause })
     } finally {
       output.handedOver()
       if (markFile !== undefined) closeSync(markFile)
@@ -199,7 +199,7 @@ export function exitCodeOf({ code, signal }: CommandExit): number {
 
 /** An exit in words, as the reason of a rejection. */
 export function exitText({ code, signal }: CommandExit): string {
-  return signal === null ? `exited ${code}` : `ended by ${signal}`
+  return signal === null ? `exited ${code}` : `was killed by ${signal}`
 }
 
 function signalProcess(pid: number, signal: NodeJS.Signals): void {
@@ -213,6 +213,6 @@ function signalProcess(pid: number, signal: NodeJS.Signals): void {
 /** What `konor run` says when nobody keeps its values fresh, and when that is over. */
 export function stalenessText(isStale: boolean): string {
   return isStale
-    ? 'keeps its values and gets no changes: the agent or central is away, or this node has lost the group'
-    : 'gets changes again'
+    ? 'values are stale and updates are paused: the agent or central is unreachable, or this node is no longer in the group'
+    : 'receiving updates again'
 }

@@ -189,7 +189,7 @@ export class SupervisedCommand {
     const unreachable = this.#keysOnlyInVariables(revision.values)
     if (unreachable.length > 0)
       warn(
-        `${listKeys(unreachable)} changed, but no --file has it: the program keeps the old value until it starts again`,
+        `${listKeys(unreachable)} changed, but no --file contains it: the program uses the old value until it restarts`,
       )
     if (onChange.does === 'signal') this.#running?.signal(onChange.signal)
     if (onChange.does === 'reload') await this.#applier.reload(revision)
@@ -201,7 +201,7 @@ export class SupervisedCommand {
     this.#startedWith = {}
     if (this.#keysOnlyInVariables(values).length > 0)
       this.#applier.warnOnce(
-        'the program gets its variables only at startup: a change of them needs a --file, or --on-change restart',
+        'the program reads environment variables only at startup: to change them, use --file or --on-change restart',
       )
     this.#startedWith = values
   }
@@ -233,7 +233,7 @@ export class SupervisedCommand {
     } = this.#options
     await running.stop({ graceMs, clock, signal: stopSignal })
     const killed = running.exceededGrace
-      ? `${command[0]} did not stop within ${graceMs / 1_000} s of ${stopSignal} and was killed with SIGKILL: raise --grace, or choose another --stop-signal`
+      ? `${command[0]} did not stop within ${graceMs / 1_000} s of ${stopSignal} and was killed with SIGKILL: increase --grace, or use a different --stop-signal`
       : undefined
     if (killed !== undefined) warn(killed)
     onStopped?.(killed)
@@ -286,7 +286,7 @@ export class SupervisedCommand {
     if (isReplacing && (daemon !== undefined || isUnverified)) return
     if (daemon !== undefined)
       this.#options.warn(
-        `${daemon}. No change will reach it. Run it in the foreground, or use --reload without a command.`,
+        `${daemon}. It will not receive changes. Run it in the foreground, or use --reload without a command.`,
       )
     this.#options.onEnded(exit)
   }

@@ -31,7 +31,7 @@ export async function writeEntriesFile(
     return true
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KonorError('KONOR_RUN_FILE_FAILED', `${path} could not be written: ${why}`, { cause })
+    throw new KonorError('KONOR_RUN_FILE_FAILED', `cannot write ${path}: ${why}`, { cause })
   }
 }
 
@@ -124,7 +124,7 @@ async function writeInPlace(path: string, text: string | Buffer): Promise<void> 
 async function behindLinks(path: string): Promise<string> {
   let target = path
   for (let followed = 0; (await unlessMissing(lstat(target)))?.isSymbolicLink(); followed++) {
-    if (followed > LINKS_MAX) throw new Error('its links lead in a circle')
+    if (followed > LINKS_MAX) throw new Error('too many levels of symbolic links')
     const next = await readlink(target)
     target = isAbsolute(next) ? next : join(dirname(target), next)
   }

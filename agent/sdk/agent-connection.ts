@@ -45,7 +45,7 @@ export function openAgentConnection(options: AgentConnectionOptions): Promise<Ag
     const { dial = dialUnixSocket } = options
     const socket = dial(options.path)
     const cancel = options.clock.startTimer(REQUEST_TIMEOUT_MS, () =>
-      socket.destroy(new Error('no answer in time')),
+      socket.destroy(new Error('connection timed out')),
     )
     const refuse = (cause: Error): void => {
       cancel()
@@ -96,7 +96,7 @@ export class AgentConnection {
   request(op: string, fields: Readonly<Record<string, CborValue>> = {}): Promise<Fields> {
     if (this.#closed !== undefined) return Promise.reject(this.#closed)
     if (this.#waiting.size >= REQUESTS_WAITING_MAX) {
-      const message = `${REQUESTS_WAITING_MAX} requests wait for their answers already`
+      const message = `too many pending requests: the limit is ${REQUESTS_WAITING_MAX}`
       return Promise.reject(new KonorError('KONOR_SOCKET_REQUESTS_FULL', message))
     }
     const id = this.#nextId++
@@ -107,7 +107,7 @@ export class AgentConnection {
         reject(
           new KonorError(
             'KONOR_SOCKET_REQUEST_TIMEOUT',
-            `no answer to ${op} within ${REQUEST_TIMEOUT_MS} ms`,
+            `no response to ${op} within ${REQUEST_TIMEOUT_MS} ms`,
           ),
         )
       })
@@ -166,7 +166,7 @@ export class AgentConnection {
     const reason =
       cause instanceof KonorError
         ? cause
-        : new KonorError('KONOR_SOCKET_DISCONNECTED', 'the connection to the agent broke', { cause })
+        : new KonorError('KONOR_SOCKET_DISCONNECTED', 'lost the connection to the agent', { cause })
     this.#closed = reason
     for (const waiting of this.#waiting.values()) {
       waiting.cancelTimeout()
@@ -180,17 +180,17 @@ export class AgentConnection {
 function errorOf(fields: Fields): KonorError {
   const error = fields['error']
   const { code, message } = (typeof error === 'object' && error !== null ? error : {}) as Fields
-  const text = typeof message === 'string' ? message : 'the agent refused'
+  const text = typeof message === 'string' ? message : 'the agent rejected the request'
   if (typeof code === 'string' && Object.hasOwn(errors, code)) return new KonorError(code as ErrorCode, text)
   return new KonorError('KONOR_SOCKET_INTERNAL', `${String(code)}: ${text}`)
 }
 
 function unreachable(path: string, cause: Error): KonorError {
   if ('code' in cause && (cause.code === 'EACCES' || cause.code === 'EPERM')) {
-    const denied = `permission denied: this user may not use the agent's socket ${path}`
+    const denied = `permission denied: this user cannot access the agent socket ${path}`
     return new KonorError('KONOR_SOCKET_DENIED', denied, { cause, details: { path } })
   }
-  const message = `no agent answers at ${path}: start "konor agent", or set KONOR_SOCKET to its socket`
+  const message = `no agent is listening at ${path}: start "konor agent", or set KONOR_SOCKET to its socket`
   return new KonorError('KONOR_SOCKET_UNREACHABLE', message, { cause, details: { path } })
 }
 
@@ -214,13 +214,13 @@ export async function fetchBundle(
     const { bytes } = piece
     last = piece['last'] === true
     if (!(bytes instanceof Uint8Array) || (bytes.length === 0 && !last))
-      throw mismatch('a piece without bytes')
+      throw mismatch('an empty bundle chunk')
     pieces.push(bytes)
     offset += bytes.length
     if (offset > BUNDLE_MAX_BYTES) throw mismatch(`more than ${BUNDLE_MAX_BYTES} bytes`)
   }
   const bundle = Buffer.concat(pieces)
-  if (digestOfBytes(bundle) !== digest) throw mismatch(`not the bundle ${digest}`)
+  if (digestOfBytes(bundle) !== digest) throw mismatch(`a bundle that does not match digest ${digest}`)
   return inWrittenOrder(decodeCbor(bundle) as Record<string, CborValue>)
 }
 

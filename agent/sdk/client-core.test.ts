@@ -49,5 +49,5 @@ test('a listener for staleness may fail in its own time, and hears nothing after
     core.setStale(true)
   })
   await warned
-  t.deepEqual(warnings, ['web: a listener for staleness failed: Error: no health page'])
+  t.deepEqual(warnings, ['web: a staleness listener failed: Error: no health page'])
 })

@@ -186,7 +186,7 @@ export class ClientCore {
     const previous = this.#snapshot
     const { activation } = next
     if (activation < previous.activation) {
-      const reason = `activation ${activation} comes after ${previous.activation}, which this process holds already`
+      const reason = `activation ${activation} is out of order: this process already has activation ${previous.activation}`
       return this.#conclude({ activation, phase: 'applied', outcome: 'rejected', reason })
     }
     if (activation === previous.activation) return owed ? this.#owe(activation) : undefined
@@ -269,7 +269,7 @@ export class ClientCore {
     try {
       await listener(stale)
     } catch (error) {
-      this.#options.warn(`${this.#snapshot.group}: a listener for staleness failed: ${String(error)}`)
+      this.#options.warn(`${this.#snapshot.group}: a staleness listener failed: ${String(error)}`)
     }
   }
 
@@ -299,7 +299,7 @@ export class ClientCore {
   #enqueueCrowded(job: Job): void {
     const { activation } = job.next
     if (job.kind === 'prepare') {
-      const reason = `${CHANGES_WAITING_MAX} changes wait for the listeners of this process`
+      const reason = `${CHANGES_WAITING_MAX} changes are already queued for the listeners of this process`
       return this.#conclude({ activation, phase: 'prepare', outcome: 'rejected', reason })
     }
     const at = this.#jobs.findLastIndex(waiting => waiting.kind === 'change' && !isLate(waiting))
@@ -323,7 +323,7 @@ export class ClientCore {
   /** A listener that came late and cannot take what is there already refuses it, too. */
   #refuseLate(job: Job, reason: string): void {
     const { activation, group } = job.next
-    this.#options.warn(`${group}: a listener failed on what changed before it came: ${reason}`)
+    this.#options.warn(`${group}: a listener failed on a change from before it was registered: ${reason}`)
     if (activation !== this.#snapshot.activation) return
     this.#cancelSettle()
     this.#conclude({ activation, phase: 'applied', outcome: 'rejected', reason })
@@ -356,7 +356,7 @@ export class ClientCore {
     if (this.#warned.has(key)) return
     this.#warned.add(key)
     this.#options.warn(
-      `${this.#snapshot.group}: ${key} is of type ${kindOf(value)}, the code expects ${kindOf(fallback)}: the default is used`,
+      `${this.#snapshot.group}: ${key} is of type ${kindOf(value)}, but the code expects ${kindOf(fallback)}: using the default`,
     )
   }
 }

@@ -112,7 +112,7 @@ test('a value of another type than the code expects gives the default', async t 
   const warned = once(process, 'warning')
   t.is(konor.get('rate-limit', 100), 100)
   const [warning] = (await warned) as [Error]
-  t.regex(warning.message, /rate-limit is of type string, the code expects number/)
+  t.regex(warning.message, /rate-limit is of type string, but the code expects number/)
   t.is(konor.get('rate-limit', undefined), '1000')
 })
 

@@ -203,7 +203,7 @@ function clientOf(
 }
 
 function warnOfAbsence({ message }: KonorError): void {
-  warnOfNoAgent(`going on with defaults until the agent answers: ${message}`)
+  warnOfNoAgent(`using defaults until the agent responds: ${message}`)
 }
 
 function nameOfThisProgram(): string {
@@ -212,7 +212,10 @@ function nameOfThisProgram(): string {
 }
 
 function noAnswer(): KonorError {
-  return new KonorError('KONOR_SOCKET_UNREACHABLE', 'the agent did not answer in time: look whether it runs')
+  return new KonorError(
+    'KONOR_SOCKET_UNREACHABLE',
+    'the agent did not respond in time: check that it is running',
+  )
 }
 
 /** What a client can still say when its process ends. */

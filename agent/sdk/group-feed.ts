@@ -143,8 +143,8 @@ export class GroupFeed {
       // A connection that broke, or an agent that is slow: the next second's mean says as much.
       if (!isKonorError(error) || !REPORT_REFUSALS.has(error.code)) return
       this.#takesNoReports = error.code === 'KONOR_SOCKET_OP_UNKNOWN'
-      const why = this.#takesNoReports ? 'the agent is older than this program' : error.message
-      if (!this.#hasWarned) warn(`${group}: measurements are not taken: ${why}`)
+      const why = this.#takesNoReports ? 'the agent is older than this SDK' : error.message
+      if (!this.#hasWarned) warn(`${group}: cannot report measurements: ${why}`)
       this.#hasWarned = true
     })
   }
@@ -343,7 +343,7 @@ function sinceOf({ since }: Fields): number | undefined {
 
 function asKonorError(thrown: unknown): KonorError {
   if (thrown instanceof KonorError) return thrown
-  return new KonorError('KONOR_SOCKET_DISCONNECTED', 'the conversation with the agent broke off', {
+  return new KonorError('KONOR_SOCKET_DISCONNECTED', 'the session with the agent was interrupted', {
     cause: thrown,
   })
 }

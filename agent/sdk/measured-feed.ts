@@ -44,9 +44,7 @@ export class MeasuredFeed {
     this.#revision = revision
     const { count, sum } = this.#sums.get(metric) ?? { count: 0, sum: 0 }
     if (count === 0 && this.#sums.size >= METRICS_PER_REPORT_MAX)
-      return this.#warnOnce(
-        `more than ${METRICS_PER_REPORT_MAX} different measurements: the rest is left out`,
-      )
+      return this.#warnOnce(`more than ${METRICS_PER_REPORT_MAX} different measurements: dropping the rest`)
     this.#sums.set(metric, { count: count + 1, sum: sum + value })
     this.#cancel ??= this.#options.clock.startTimer(MEASURED_SUM_MS, () => this.flush())
   }
@@ -76,7 +74,7 @@ export class MeasuredFeed {
 /** What is wrong with a measurement, for the developer; undefined when it can be taken. */
 export function measuredProblem(metric: unknown, value: unknown): string | undefined {
   if (typeof metric !== 'string' || !isMetricName(metric))
-    return `${JSON.stringify(metric)} is no name of a measurement: take one such as errorRate`
+    return `${JSON.stringify(metric)} is not a valid measurement name: use a name such as errorRate`
   if (isMeasurable(value)) return undefined
-  return `${metric} is reported as ${String(value)}: only finite numbers up to 2^53 are taken`
+  return `${metric} was reported as ${String(value)}: the value must be a finite number up to 2^53`
 }

@@ -48,7 +48,7 @@ test('an older agent, and one that is away, cost a program nothing', async t => 
   const warned = once(process, 'warning')
   konor.report('errorRate', 1)
   const [warning] = (await warned) as [Error]
-  t.regex(warning.message, /measurements are not taken: the agent is older than this program/)
+  t.regex(warning.message, /cannot report measurements: the agent is older than this SDK/)
   konor.report('errorRate', 1)
   server.close()
   await konor.close()

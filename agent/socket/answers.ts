@@ -29,7 +29,10 @@ export function answerGet(context: SessionContext, { id, group, key }: GetReques
   // The fields in canonical order, as in every frame; the maps in the value in their own.
   const body = encodeAsWritten({ id, ok: true, found, value: (found ? value : null) as CborValue, revision })
   if (body.length <= FRAME_BODY_MAX_BYTES) return body
-  throw new KonorError('KONOR_SOCKET_VALUE_TOO_LARGE', `the value of ${JSON.stringify(key)} needs snapshot`)
+  throw new KonorError(
+    'KONOR_SOCKET_VALUE_TOO_LARGE',
+    `the value of ${JSON.stringify(key)} is too large: fetch it with snapshot`,
+  )
 }
 
 type SnapshotRequest = Extract<SocketRequest, { op: 'snapshot' }>
@@ -53,7 +56,7 @@ export class SnapshotAnswers {
     const { state, bundle } = this.#generationFor(request)
     const size = bundle.length
     if (offset > size) {
-      const message = `offset ${offset} of a bundle of ${size} bytes`
+      const message = `offset ${offset} is out of range for a bundle of ${size} bytes`
       throw new KonorError('KONOR_SOCKET_OFFSET_INVALID', message, { details: { group, sizeBytes: size } })
     }
     const bytes = bundle.subarray(offset, offset + SNAPSHOT_PIECE_MAX_BYTES)
@@ -74,7 +77,7 @@ export class SnapshotAnswers {
     mustBelong(this.#context, group)
     const generation = this.#context.states.generation(group, activation)
     if (generation === undefined) {
-      const message = `activation ${activation ?? 'now'} of ${JSON.stringify(group)} is not held`
+      const message = `activation ${activation ?? 'now'} of ${JSON.stringify(group)} is not available`
       throw new KonorError('KONOR_SOCKET_ACTIVATION_UNKNOWN', message, { details: { group } })
     }
     if (activation === undefined) this.#fetching = { group, generation }
@@ -118,7 +121,7 @@ export class ReportAnswers {
       this.#inSecond = 0
     }
     if (++this.#inSecond <= REPORTS_PER_SECOND_MAX) return
-    const message = `more than ${REPORTS_PER_SECOND_MAX} reports in a second: sum up, and report once a second`
+    const message = `more than ${REPORTS_PER_SECOND_MAX} reports per second: aggregate them and report once per second`
     throw new KonorError('KONOR_SOCKET_REPORTS_FAST', message)
   }
 }
@@ -126,9 +129,10 @@ export class ReportAnswers {
 function checkedMetrics(metrics: Readonly<Record<string, CborValue>>): Record<string, number> {
   const entries = Object.entries(metrics)
   if (entries.length > METRICS_PER_REPORT_MAX)
-    throw refused(`${entries.length} measurements in one report: at most ${METRICS_PER_REPORT_MAX}`)
+    throw refused(`${entries.length} measurements in one report: the limit is ${METRICS_PER_REPORT_MAX}`)
   for (const [name, value] of entries) {
-    if (!isMetricName(name)) throw refused(`${JSON.stringify(name.slice(0, 80))} is no name of a measurement`)
+    if (!isMetricName(name))
+      throw refused(`${JSON.stringify(name.slice(0, 80))} is not a valid measurement name`)
     if (typeof value !== 'number') throw refused(`${name} must be a number`)
   }
   return Object.fromEntries(entries) as Record<string, number>
@@ -153,7 +157,7 @@ export function mustBelong(
   const { node } = service
   const message =
     why === undefined
-      ? `node ${node} does not belong to group ${JSON.stringify(group)}: let the group's spec.nodes select it, ` +
+      ? `node ${node} is not subscribed to group ${JSON.stringify(group)}: select it in the group's spec.nodes, ` +
         `or start its agent once with a token from "konor token create ${group}"`
       : `node ${node} has not joined group ${JSON.stringify(group)}: ${why}`
   throw new KonorError('KONOR_SOCKET_GROUP_UNKNOWN', message, { details: { node, group } })
@@ -173,6 +177,6 @@ export function mustServe({ service: { node }, serves }: SessionContext, group: 
   if (serves === undefined || serves(group)) return
   const message =
     `this socket of node ${node} does not serve group ${JSON.stringify(group)}: ` +
-    "connect to that group's socket, which the agent's --group-socket or --socket names"
+    "connect to the socket that the agent's --group-socket or --socket sets for that group"
   throw new KonorError('KONOR_SOCKET_GROUP_UNKNOWN', message, { details: { node, group } })
 }

@@ -52,7 +52,7 @@ export class FrameReader {
     const length = this.#bytes.readUInt32BE(this.#start)
     if (length > FRAME_BODY_MAX_BYTES) throw tooLarge(length)
     if (length === 0)
-      throw new KonorError('KONOR_SOCKET_MALFORMED', 'an empty frame: send one CBOR map in each')
+      throw new KonorError('KONOR_SOCKET_MALFORMED', 'empty frame: send one CBOR map in each frame')
     if (this.bufferedBytes < FRAME_HEADER_BYTES + length) return undefined
     const bodyStart = this.#start + FRAME_HEADER_BYTES
     this.#start = bodyStart + length
@@ -78,7 +78,7 @@ const EMPTY = Buffer.alloc(0)
 function tooLarge(lengthBytes: number): KonorError {
   return new KonorError(
     'KONOR_SOCKET_FRAME_TOO_LARGE',
-    `a frame of ${lengthBytes} bytes: the bound is ${FRAME_BODY_MAX_BYTES}; fetch large bundles with snapshot`,
+    `a frame of ${lengthBytes} bytes exceeds the limit of ${FRAME_BODY_MAX_BYTES}: fetch large bundles with snapshot`,
     { details: { lengthBytes, maxBytes: FRAME_BODY_MAX_BYTES } },
   )
 }

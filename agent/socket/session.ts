@@ -125,7 +125,7 @@ export class ProcessSession implements RegistrationHolder {
     }
     const begunMs = this.#frameBegunMs
     if (begunMs !== undefined && !this.congested && nowMs - begunMs >= FRAME_TIMEOUT_MS) {
-      const message = `a frame took more than ${FRAME_TIMEOUT_MS} ms: write frames whole`
+      const message = `a frame was incomplete after ${FRAME_TIMEOUT_MS} ms: write each frame at once`
       return this.#fail(new KonorError('KONOR_SOCKET_FRAME_TIMEOUT', message), null)
     }
     if (nowMs - Math.max(this.#heardMs, this.#pingedMs) < IDLE_PING_MS || this.#channel.queuedBytes > 0)
@@ -152,7 +152,7 @@ export class ProcessSession implements RegistrationHolder {
   stop(): void {
     if (this.closed) return
     this.#release(() => undefined)
-    const error = new KonorError('KONOR_SOCKET_CLOSING', 'the agent is stopping: connect again')
+    const error = new KonorError('KONOR_SOCKET_CLOSING', 'the agent is stopping: reconnect')
     this.#channel.abort(frameOf(errorBody(null, error)))
   }
 
@@ -160,7 +160,7 @@ export class ProcessSession implements RegistrationHolder {
   supersede(): void {
     if (this.closed) return
     this.#release(registration => this.#context.service.disconnected(registration))
-    const error = new KonorError('KONOR_SOCKET_SUPERSEDED', 'the same instance connected again elsewhere')
+    const error = new KonorError('KONOR_SOCKET_SUPERSEDED', 'the same instance opened a newer connection')
     this.#channel.abort(frameOf(errorBody(null, error)))
   }
 
@@ -180,7 +180,7 @@ export class ProcessSession implements RegistrationHolder {
 
   #answer(request: SocketRequest): void {
     if (request.op === 'hello') return this.#hello(request)
-    if (this.#state !== 'open') throw outOfOrder(`"${request.op}" before hello: say hello first`)
+    if (this.#state !== 'open') throw outOfOrder(`"${request.op}" before hello: send hello first`)
     if ('group' in request) mustServe(this.#context, request.group)
     switch (request.op) {
       case 'get':
@@ -201,7 +201,7 @@ export class ProcessSession implements RegistrationHolder {
         this.#release(registration => this.#context.service.bye(registration))
         return this.#channel.end()
       case 'unknown':
-        throw new KonorError('KONOR_SOCKET_OP_UNKNOWN', `no operation ${JSON.stringify(request.name)}`)
+        throw new KonorError('KONOR_SOCKET_OP_UNKNOWN', `unknown operation ${JSON.stringify(request.name)}`)
     }
   }
 
@@ -216,11 +216,12 @@ export class ProcessSession implements RegistrationHolder {
   #registrationOf(group: string): Registration {
     const registration = this.#registrations.get(group)
     if (registration !== undefined) return registration
-    throw new KonorError('KONOR_SOCKET_NOT_REGISTERED', `hello did not name group ${JSON.stringify(group)}`)
+    throw new KonorError('KONOR_SOCKET_NOT_REGISTERED', `hello did not list group ${JSON.stringify(group)}`)
   }
 
   #hello(hello: Hello): void {
-    if (this.#state !== 'awaiting-hello') throw outOfOrder('hello again: it is said once, first')
+    if (this.#state !== 'awaiting-hello')
+      throw outOfOrder('duplicate hello: send it only once, as the first request')
     this.#mustBeAcceptable(hello)
     this.#state = 'open'
     this.#early = []
@@ -237,11 +238,11 @@ export class ProcessSession implements RegistrationHolder {
   #mustBeAcceptable(hello: Hello): void {
     const [lowest, highest] = hello.protocol
     if (lowest > SOCKET_PROTOCOL || highest < SOCKET_PROTOCOL) {
-      const message = `this agent speaks protocol ${SOCKET_PROTOCOL}, the process ${lowest} to ${highest}`
+      const message = `this agent supports protocol ${SOCKET_PROTOCOL}, but the process supports ${lowest} to ${highest}`
       throw new KonorError('KONOR_SOCKET_PROTOCOL_UNSUPPORTED', message)
     }
     if (hello.groups.length > REGISTRATIONS_PER_CONNECTION_MAX) {
-      const message = `${hello.groups.length} groups in one hello: at most ${REGISTRATIONS_PER_CONNECTION_MAX}`
+      const message = `${hello.groups.length} groups in one hello: the limit is ${REGISTRATIONS_PER_CONNECTION_MAX}`
       throw new KonorError('KONOR_SOCKET_REGISTRATIONS_FULL', message)
     }
     for (const { group } of hello.groups) {
@@ -314,7 +315,7 @@ export class ProcessSession implements RegistrationHolder {
     this.#channel.send(frameOf(body))
     this.#count()
     if (this.#channel.queuedBytes <= OUTBOUND_MAX_BYTES) return
-    const message = `more than ${OUTBOUND_MAX_BYTES} bytes wait to be read by this process`
+    const message = `this process has more than ${OUTBOUND_MAX_BYTES} unread bytes`
     this.#fail(new KonorError('KONOR_SOCKET_SLOW_READER', message), null)
   }
 
@@ -326,7 +327,7 @@ export class ProcessSession implements RegistrationHolder {
     buffered.bytes += bytes - this.#countedBytes
     this.#countedBytes = bytes
     if (!grew || buffered.bytes <= BUFFERED_TOTAL_MAX_BYTES) return
-    this.#fail(new KonorError('KONOR_SOCKET_BUFFERS_FULL', 'too many bytes wait in all connections'), null)
+    this.#fail(new KonorError('KONOR_SOCKET_BUFFERS_FULL', "the agent's connection buffers are full"), null)
   }
 
   /** An event that cannot be delivered is this connection's fault and must not stop the group's other processes. */
@@ -340,8 +341,8 @@ export class ProcessSession implements RegistrationHolder {
 
   #operatingError(thrown: unknown): KonorError {
     if (thrown instanceof KonorError) return thrown
-    this.#context.logger.error({ err: thrown }, 'the socket could not answer a process')
-    return new KonorError('KONOR_SOCKET_INTERNAL', 'the agent failed to answer: see its log', {
+    this.#context.logger.error({ err: thrown }, 'cannot handle a request from a process')
+    return new KonorError('KONOR_SOCKET_INTERNAL', 'internal error in the agent: see its log', {
       cause: thrown,
     })
   }
@@ -349,7 +350,7 @@ export class ProcessSession implements RegistrationHolder {
   #fail(thrown: unknown, id: RequestId | null): void {
     if (this.closed) return
     const error = this.#operatingError(thrown)
-    this.#context.logger.warn({ code: error.code, reason: error.message }, 'closed a connection of a process')
+    this.#context.logger.warn({ code: error.code, reason: error.message }, 'closed a process connection')
     this.#release(registration => this.#context.service.disconnected(registration))
     this.#channel.abort(frameOf(errorBody(id, error)))
   }

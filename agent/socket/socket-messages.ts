@@ -156,7 +156,7 @@ function groupsOf(value: CborValue | undefined): HelloGroup[] {
   return value.map((item: CborValue) => {
     const fields = fieldsOf(item, 'an item of "groups"')
     const group = nameOf(fields, 'group')
-    if (named.has(group)) throw malformed(`"groups" names ${JSON.stringify(group)} twice`)
+    if (named.has(group)) throw malformed(`"groups" lists ${JSON.stringify(group)} twice`)
     named.add(group)
     return {
       group,

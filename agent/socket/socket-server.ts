@@ -128,7 +128,7 @@ class SocketHostServer implements SocketServer {
   #accept(socket: LocalStream): void {
     const { clock, connectionsMax = CONNECTIONS_MAX } = this.#options
     // A reset by the other side is an end like any other: 'close' follows.
-    socket.on('error', err => this.#context.logger.debug({ err }, 'a connection of a process broke'))
+    socket.on('error', err => this.#context.logger.debug({ err }, 'process connection failed'))
     if (this.#closing !== undefined || this.#sessions.size >= connectionsMax) return this.#refuse(socket)
     const outbox = new SocketOutbox(socket, clock, () => resume())
     const session = new ProcessSession(this.#context, outbox)
@@ -151,7 +151,7 @@ class SocketHostServer implements SocketServer {
   #refuse(socket: LocalStream): void {
     const error = new KonorError(
       this.#closing === undefined ? 'KONOR_SOCKET_CONNECTIONS_FULL' : 'KONOR_SOCKET_CLOSING',
-      'the agent takes no further connection now: connect again later',
+      'the agent is not accepting more connections: retry later',
     )
     const frame = frameOf(errorBody(null, error))
     if (this.#refused >= REFUSALS_LINGERING_MAX) {

@@ -38,7 +38,7 @@ export function unixSocketListener({ mode = SOCKET_MODE, gid }: SocketAccess): L
       if (gid !== undefined) chownSync(path, -1, gid)
     } catch (cause) {
       server.close()
-      throw pathInvalid(path, `cannot be given to the group ${gid}: the agent's user is not in it`, cause)
+      throw pathInvalid(path, `cannot be assigned to group ${gid}: the agent's user is not a member`, cause)
     }
     chmodSync(path, mode)
     server.on('error', onError)
@@ -68,7 +68,7 @@ function listenFailure(path: string, cause: NodeJS.ErrnoException): KonorError {
   if (cause.code === 'EADDRINUSE') return inUse(path, cause)
   return pathInvalid(
     path,
-    `cannot be a socket (${cause.code ?? cause.message}): choose another --socket`,
+    `cannot be used as a socket (${cause.code ?? cause.message}): use a different --socket`,
     cause,
   )
 }
@@ -84,7 +84,7 @@ const FOLDER_MODE = 0o755
  */
 async function claimSocketPath(path: string): Promise<void> {
   if (Buffer.byteLength(path) > PATH_MAX_BYTES) {
-    throw pathInvalid(path, `is longer than the ${PATH_MAX_BYTES} bytes that a socket path may have`)
+    throw pathInvalid(path, `exceeds the limit of ${PATH_MAX_BYTES} bytes for a socket path`)
   }
   if (path === defaultSocketPath(thisSocketHost())) makeFolder(path)
   const found = statOf(path)
@@ -96,7 +96,7 @@ async function claimSocketPath(path: string): Promise<void> {
 
 /** Refusal for a path that another agent serves. */
 export function inUse(path: string, cause?: unknown): KonorError {
-  const message = `another agent serves ${path}: stop it, or choose another --socket`
+  const message = `another agent is listening on ${path}: stop it, or use a different --socket`
   return new KonorError('KONOR_SOCKET_IN_USE', message, { cause, details: { path } })
 }
 
@@ -124,7 +124,7 @@ function makeFolder(path: string): void {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE })
   } catch (cause) {
-    throw pathInvalid(path, 'has a folder that cannot be made: give --socket another path', cause)
+    throw pathInvalid(path, 'is in a directory that cannot be created: use a different --socket', cause)
   }
 }
 
@@ -133,7 +133,7 @@ function statOf(path: string): Stats | undefined {
     return lstatSync(path)
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return undefined
-    throw pathInvalid(path, 'cannot be looked at', cause)
+    throw pathInvalid(path, 'cannot be accessed', cause)
   }
 }
 

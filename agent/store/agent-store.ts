@@ -182,7 +182,9 @@ async function coded<T>(verb: string, path: string, work: () => Promise<T>): Pro
 
 function diskError(verb: string, what: string, cause: unknown): KonorError {
   if (isKonorError(cause)) return cause
-  return new KonorError('KONOR_AGENT_DISK', `cannot ${verb} ${what}: check space and permissions`, { cause })
+  return new KonorError('KONOR_AGENT_DISK', `cannot ${verb} ${what}: check disk space and permissions`, {
+    cause,
+  })
 }
 
 /** Between two tries to write a record that the disk did not take. */
@@ -218,7 +220,7 @@ export class PatientWrites {
         await write()
         return true
       } catch (error) {
-        logger.error({ err: error }, 'cannot write the agent state: trying again')
+        logger.error({ err: error }, 'cannot write the agent state; retrying')
         this.#blocked++
         onBlocked()
         await new Promise<void>(resolve => clock.startTimer(WRITE_RETRY_MS, resolve))

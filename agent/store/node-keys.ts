@@ -28,7 +28,7 @@ export async function loadSealKey(
   if (sealKeyFile === undefined) return loadOrMake(disk, join(directory, 'seal.key'), SEAL_KEY_BYTES, random)
   const found = await loadKey(disk, sealKeyFile, SEAL_KEY_BYTES)
   if (found !== undefined) return found
-  throw new KonorError('KONOR_AGENT_KEY_INVALID', `there is no seal key at ${sealKeyFile}: put one there`)
+  throw new KonorError('KONOR_AGENT_KEY_INVALID', `seal key file ${sealKeyFile} not found: put the key there`)
 }
 
 /** The Ed25519 key pair (RFC 8032) of a 32-byte seed; the secret key is seed and public key, 64 bytes. */
@@ -53,12 +53,15 @@ async function loadKey(disk: Disk, path: string, sizeBytes: number): Promise<Uin
   if (bytes === undefined) return undefined
   const mode = (await disk.mode(path)) ?? 0
   if ((mode & OTHERS_MAY_READ) !== 0)
-    throw new KonorError('KONOR_AGENT_KEY_EXPOSED', `${path} can be read by others: run chmod 600 ${path}`)
+    throw new KonorError(
+      'KONOR_AGENT_KEY_EXPOSED',
+      `${path} is readable by other users: run chmod 600 ${path}`,
+    )
   const text = Buffer.from(bytes).toString('latin1').trim()
   if (text.length !== sizeBytes * 2 || !/^[0-9a-f]*$/i.test(text))
     throw new KonorError(
       'KONOR_AGENT_KEY_INVALID',
-      `${path} does not hold ${sizeBytes * 2} hexadecimal digits`,
+      `${path} must contain ${sizeBytes * 2} hexadecimal digits`,
     )
   return Uint8Array.from(Buffer.from(text, 'hex'))
 }

@@ -60,7 +60,7 @@ export function createStateFile(
     if (opened === 'key')
       throw new KonorError(
         'KONOR_AGENT_KEY_INVALID',
-        `${path} is sealed with another key: give the agent its seal key back`,
+        `${path} is encrypted with a different key: restore the agent's seal key`,
       )
     return opened
   }
@@ -84,7 +84,7 @@ export function createStateFile(
           return { counter: 0, state: emptyNodeState, recovered: false }
         throw new KonorError(
           'KONOR_AGENT_STATE_CORRUPT',
-          `no sound copy of the agent state in ${directory}: restore it, or remove it and join again`,
+          `no intact copy of the agent state in ${directory}: restore it, or remove it and join again`,
         )
       }
       // After the first write of all the other slot is still missing: that is no damage.
@@ -162,7 +162,7 @@ export function createGenerationFiles(
   return {
     async put(digest, bytes) {
       if (bytes.length > BUNDLE_BYTES_MAX || digestOfBytes(bytes) !== digest)
-        throw new KonorError('KONOR_AGENT_BAD_BUNDLE', `the bytes fetched for ${digest} are not that bundle`)
+        throw new KonorError('KONOR_AGENT_BAD_BUNDLE', `the fetched bundle does not match digest ${digest}`)
       const sealed = seal(sealKey, aboutOf(digest, bytes), bytes, random)
       const writing = disk.writeFileAtomic(join(directory, digest), sealed, 0o600)
       unsure.set(digest, writing)
@@ -179,7 +179,7 @@ export function createGenerationFiles(
       const plain = unseal(sealKey, digest, sealed)
       const bytes = plain === 'damaged' ? unseal(sealKey, `${digest}${WITH_SEALED}`, sealed) : plain
       if (typeof bytes === 'string' || digestOfBytes(bytes) !== digest)
-        throw new KonorError('KONOR_AGENT_GENERATION_CORRUPT', `the stored generation ${digest} is damaged`, {
+        throw new KonorError('KONOR_AGENT_GENERATION_CORRUPT', `stored bundle ${digest} is corrupt`, {
           details: { digest },
         })
       return bytes

@@ -42,10 +42,10 @@ withAnsible('a command is a change of a new order, and no drift of one that is a
     t,
     '- { name: migrate, shell: "echo ran >>{{ W }}/effects; test ! -e {{ W }}/fail" }',
   )
-  const unchecked = { address: 'here: migrate', why: 'check mode cannot tell what it does' }
+  const unchecked = { address: 'here: migrate', why: 'check mode cannot predict its effect' }
   const first = await plan()
   t.like(first, { result: { changes: [{ ...unchecked, action: 'add' }] } })
-  t.regex(first.log.join('\n'), /saves no plan/)
+  t.regex(first.log.join('\n'), /has no saved plans/)
   await apply()
   const again = await plan()
   t.like(again, { result: { counts: { add: 0, change: 0 } } })
@@ -64,7 +64,7 @@ withAnsible('a removal is a loss, and one that the gate has not seen stops the a
   const data = join(world.folder, 'data')
   t.like(await plan(), { result: { counts: { destroy: 0 } } })
   writeFileSync(data, '')
-  t.regex(failureOf(await apply()), /nothing was done.*did not name: here: drop/)
+  t.regex(failureOf(await apply()), /nothing was applied.*were not in the plan: here: drop/)
   t.true(existsSync(data))
   t.like(await plan(), { result: { changes: [{ address: 'here: drop', action: 'destroy' }] } })
   t.like(await apply(), { result: { is: 'done' } })
@@ -96,6 +96,6 @@ class ActionModule(ActionBase):
         raise AnsibleConnectionFailure('no route')
 `,
   })
-  t.regex(failureOf(await away.plan()), /here: visit: the host cannot be reached: .*no route/)
+  t.regex(failureOf(await away.plan()), /here: visit: host unreachable: .*no route/)
   t.regex(failureOf(await withTasks(t, '- no_such_module: {}').plan()), /no_such_module.*apply\.yml/)
 })

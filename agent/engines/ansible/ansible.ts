@@ -46,7 +46,7 @@ scratch=$1; shift
 KONOR_LOSSES=$scratch/losses-now KONOR_RESULT=$scratch/result "$@" --check >"$scratch/check" 2>&1 ||
   { grep -Ev '^[{]"is":"(begun|ok|skipped|changed|unchecked|words)' "$scratch/check"; exit 1; }
 if grep -vxFf "$scratch/losses" "$scratch/losses-now" >"$scratch/unseen"; then
-  echo "ERROR! nothing was done, since it may now destroy or replace what its plan did not name: $(cat "$scratch/unseen")"
+  echo "ERROR! nothing was applied, because the playbook may now destroy or replace resources that were not in the plan: $(cat "$scratch/unseen")"
   exit 1
 fi
 [ ! -e "$KONOR_RESULT" ] || mv "$scratch/under-way" "$KONOR_RESULT" || exit 1
@@ -66,7 +66,7 @@ interface Result {
 
 export const ansibleOn: EngineMaker = ({ need }) => ansibleEngine(need('ansible-playbook'))
 
-/** A folder with the playbooks `apply.yml` and `destroy.yml`; docs/guides/platform/pulumi-and-ansible.md has the rest. */
+/** A folder with the playbooks `apply.yml` and `destroy.yml`. See docs/guides/platform/pulumi-and-ansible.md. */
 export function ansibleEngine(file: string): Engine {
   return {
     plan: (place, isDestroy) => plan(file, place, isDestroy),
@@ -100,7 +100,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   const missing = ['apply', 'destroy'].filter(name => playbookOf(module, name) === undefined)
   if (missing.length > 0) {
     const names = missing.map(name => `${name}.yml`).join(' and ')
-    throw new EngineFailure([{ summary: `the folder of the offer lacks ${names}` }])
+    throw new EngineFailure([{ summary: `the offer's folder is missing ${names}` }])
   }
   const order = await digestOfOrder(place, place.offered)
   await mkdir(join(module, 'callback_plugins'), { recursive: true })
@@ -131,7 +131,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   await writeFile(join(scratch, 'under-way'), JSON.stringify(underWay), { mode: 0o600 })
   const after = shown.isEmpty ? applied : checked
   // A destroy goes through the gate even where its check finds nothing.
-  const whole = { address: basename(path), action: 'destroy', why: 'its check found nothing to do' } as const
+  const whole = { address: basename(path), action: 'destroy', why: 'check mode found no changes' } as const
   return {
     changes: isDestroy && changes.length === 0 ? [whole] : changes,
     ...shown,

@@ -63,7 +63,7 @@ from ansible.plugins.callback import CallbackBase
 
 ${TASK_RULES}
 
-HIDDEN = 'the task has no_log, so its words are hidden'
+HIDDEN = 'output hidden because the task has no_log'
 
 # Since ansible-core 2.19 each worker starts a session of its own, and its task would go on after a kill. A process
 # group serves Ansible as well, and stays in the session that the runner ends. Workers are forks of this process.
@@ -77,7 +77,7 @@ def guarded(method):
         try:
             method(self, *args, **named)
         except Exception as error:
-            self.fail('a result could not be read: %s in %s' % (type(error).__name__, method.__name__))
+            self.fail('cannot read a task result: %s in %s' % (type(error).__name__, method.__name__))
     return call
 
 
@@ -168,7 +168,7 @@ class CallbackModule(CallbackBase):
     def trouble(self, result):
         parts = [part for part in parts_of(result) if part.get('failed') or part.get('unreachable')]
         part = (parts or [result._result])[0]
-        summary = HIDDEN if 'censored' in part else str(part.get('msg') or 'it has failed')
+        summary = HIDDEN if 'censored' in part else str(part.get('msg') or 'task failed')
         # Older versions go on to quote the playbook, whose lines may hold a secret.
         summary = summary.split('The error appears to be in')[0].strip()
         detail = part.get('stderr') or part.get('module_stderr') or part.get('stdout') or ''
@@ -316,7 +316,7 @@ class CallbackModule(CallbackBase):
     @guarded
     def v2_runner_on_unreachable(self, result):
         trouble = self.trouble(result)
-        self.fail('the host cannot be reached: ' + trouble.pop('summary'), **trouble)
+        self.fail('host unreachable: ' + trouble.pop('summary'), **trouble)
 
     @guarded
     def keep(self, stats):

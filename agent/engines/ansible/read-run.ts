@@ -8,9 +8,9 @@ import type {
 import { type EnginePlan, lastWords, type LogLine } from '../engine.ts'
 import { type PlannedTask, type Said, saidIn } from './callback.ts'
 
-const UNCHECKED = 'check mode cannot tell what it does'
+const UNCHECKED = 'check mode cannot predict its effect'
 const NO_SAVED_PLAN =
-  'Ansible saves no plan: the apply runs the playbook anew, and may do more than its check found.'
+  'Ansible has no saved plans. The apply runs the playbook again and may change more than check mode found.'
 
 /** What a check is about. */
 export interface Checked {
@@ -114,7 +114,7 @@ export function diagnosticsIn(module: string, lines: readonly string[], code: nu
   return [
     error
       ? { summary: error.trim() }
-      : lastWords(`ansible-playbook ended with code ${code}`, words.join('\n')),
+      : lastWords(`ansible-playbook exited with code ${code}`, words.join('\n')),
   ]
 }
 

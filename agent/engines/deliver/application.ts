@@ -129,7 +129,7 @@ export function unsynced(application: Application, commit: string): Unsynced | u
   if (operation !== undefined)
     return last.phase === 'Running' || last.phase === 'Terminating'
       ? saying(`its sync is ${last.phase}`, last.message)
-      : saying('Argo CD has not begun its sync yet', unprocessedText(application))
+      : saying('Argo CD has not started its sync yet', unprocessedText(application))
   if (isUnprocessed(application)) return saying(unprocessedText(application))
   const isOfCommit = (last.operation?.sync?.revision ?? last.syncResult?.revision) === commit
   if (isOfCommit && (last.phase === 'Failed' || last.phase === 'Error')) {
@@ -140,7 +140,7 @@ export function unsynced(application: Application, commit: string): Unsynced | u
   }
   if (sync.revision !== commit)
     return saying(
-      `Argo CD speaks of ${sync.revision ? short(sync.revision) : 'no commit'}, not of ${short(commit)}`,
+      `Argo CD reports ${sync.revision ? short(sync.revision) : 'no commit'} instead of ${short(commit)}`,
     )
   if (sync.status !== 'Synced')
     return saying(
@@ -151,14 +151,14 @@ export function unsynced(application: Application, commit: string): Unsynced | u
   const ailing =
     application.unhealthy ?? resources.filter(one => (one.health?.status ?? 'Healthy') !== 'Healthy')
   const unnamed =
-    ailing.length === 0 && !health.message ? "only Argo CD's own UI names the object" : undefined
+    ailing.length === 0 && !health.message ? 'see the Argo CD UI for the affected object' : undefined
   const said = saying(`it is ${health.status ?? 'Unknown'}`, health.message, namesOf(ailing), unnamed)
   return { ...said, isPassing: health.status === 'Progressing' }
 }
 
 export function deletionText(application: Application): string {
   const isHeld = application.operation !== undefined && isBlockedByWindow(application)
-  const held = isHeld ? ['Argo CD ends its sync only when the sync window opens'] : []
+  const held = isHeld ? ['Argo CD finishes its sync only when the sync window opens'] : []
   return ['it is being deleted', ...held, ...errorsOf(application)].join(': ')
 }
 

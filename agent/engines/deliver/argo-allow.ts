@@ -42,8 +42,8 @@ export function refuseDisallowed(
   // The runner may create Applications, so a plain offer could contain one for any project.
   if (deliver === undefined)
     throw failure({
-      summary: 'this runner has --argocd-allow, and takes only offers with deliver',
-      detail: 'Give the offer another group of runners',
+      summary: 'this runner uses --argocd-allow, so it accepts only offers with deliver',
+      detail: 'Assign the offer to a different runner group',
     })
   const argo = argoOf(deliver)
   if (argo === undefined) return

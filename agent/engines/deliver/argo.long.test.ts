@@ -143,7 +143,7 @@ withCluster('a field that somebody adds to the Application is drift, and a retry
   const fields = /\.ignoreDifferences, \.spec\.source\.directory\.exclude, \.spec\.syncPolicy\.automated/
   await plan([mapOf('small')])
   t.regex(lastPlan().changes[0]?.why ?? '', fields)
-  t.regex(errorOf(await order([mapOf('large')])), /conflict: somebody has set/)
+  t.regex(errorOf(await order([mapOf('large')])), /conflict: another field manager set/)
   t.like(await plan([mapOf('large')], { isRepair: true }), { result: { counts: { replace: 1 } } })
   t.like(await apply(), DONE)
   t.notRegex(JSON.stringify((await argo.applications())[0]?.spec), /automated|ignoreDifferences|exclude/)

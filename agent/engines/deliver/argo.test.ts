@@ -51,8 +51,8 @@ test('a rule of the runner limits project, namespace, destination and path, also
 test('a runner with rules has no other way to create an Application', async t => {
   const rules = [parseArgoRule('project=shop')]
   const engine = delivering(kubernetesEngine('/nowhere'), '/nowhere', renderFolder, rules)
-  t.regex(errorOf(await runnerOf(t, 'kubernetes', engine).plan()), /takes only offers with deliver/)
-  t.throws(() => enginesNamed(['script'], ['project=shop']), { message: /past --argocd-allow/ })
+  t.regex(errorOf(await runnerOf(t, 'kubernetes', engine).plan()), /accepts only offers with deliver/)
+  t.throws(() => enginesNamed(['script'], ['project=shop']), { message: /bypass --argocd-allow/ })
 })
 
 test('--replace is refused, and not ignored', async t => {

@@ -24,11 +24,13 @@ test('one commit past a push of somebody else, none for the same again, and one 
 test('Secrets and documents of Konorkestra become no files', t => {
   const secret = { ...MAP, kind: 'Secret', stringData: { password: 'hunter2' } }
   t.throws(() => filesOf([secret], NAMES), {
-    message: /^Secret\/one: a Secret with data would stand in Git(?!.*hunter2)/,
+    message: /^Secret\/one: a Secret with data would be stored in Git(?!.*hunter2)/,
   })
   const list = { ...MAP, kind: 'SecretList', items: [secret] }
-  t.throws(() => filesOf([list], NAMES), { message: /it is a list/ })
-  t.throws(() => filesOf([{ ...MAP, apiVersion: 'konorkestra/v1' }], NAMES), { message: /are not delivered/ })
+  t.throws(() => filesOf([list], NAMES), { message: /lists are not supported/ })
+  t.throws(() => filesOf([{ ...MAP, apiVersion: 'konorkestra/v1' }], NAMES), {
+    message: /cannot be delivered/,
+  })
 })
 
 test('no name leaves the folder or takes the file of another, and texts stay texts', t => {

@@ -99,7 +99,7 @@ export class Deliver {
     { isSyncNeeded, isForced, foreignFields = [] }: ArgoWork,
     commit: string,
   ): Promise<void> {
-    const gone = { why: 'somebody has deleted it', isFinal: true }
+    const gone = { why: 'it was deleted outside Konorkestra', isFinal: true }
     if (isSyncNeeded) {
       await this.#until(argo, live => (live?.metadata.deletionTimestamp ? unsynced(live, commit) : undefined))
       await argo.removeFields(foreignFields)
@@ -113,7 +113,7 @@ export class Deliver {
       if (live === undefined) return gone
       const wait = unsynced(live, commit)
       const isOld = live.metadata.annotations?.[REFRESH_ANNOTATION] !== undefined
-      return isOld && wait?.isFinal !== true ? { why: 'Argo CD has not looked again yet' } : wait
+      return isOld && wait?.isFinal !== true ? { why: 'Argo CD has not refreshed it yet' } : wait
     })
     this.#waiting.say(`${argo.address} is Synced at ${short(commit)} and ready`)
   }
@@ -125,7 +125,7 @@ export class Deliver {
     if (live.operation !== undefined) {
       await argo.terminate(live)
       const blocked = isBlockedByWindow(live) ? ', and a sync window blocks it' : ''
-      return { why: `an earlier sync is being ended${blocked}` }
+      return { why: `an earlier sync is terminating${blocked}` }
     }
     return (await argo.sync(live, commit, step)) ? undefined : { why: 'it has just changed' }
   }
@@ -147,7 +147,7 @@ export class Deliver {
         if (thrown.message.includes('(Forbidden)')) return new Map<string, never>()
         throw thrown
       })
-      const why = 'it is still there, and its Application is gone: delete it by hand'
+      const why = 'it still exists, but its Application was deleted: delete it manually'
       return [...live.values()].flatMap(one =>
         owns(owner, one) ? { address: addressOf(one, owner.home), why } : [],
       )
@@ -166,13 +166,13 @@ export class Deliver {
       if (live === undefined || stepOf(live.operation) !== this.#step()) return undefined
       const isBlocked = isBlockedByWindow(live)
       summary = isBlocked
-        ? 'its sync was cancelled, and will not run when the sync window opens. Retry the order in an open window'
+        ? 'its sync was cancelled and will not run when the sync window opens. Retry the deployment while the window is open'
         : 'its sync was cancelled'
       // In a closed window the controller keeps this phase, and applies nothing more afterwards.
       const hasApplied = (live.status?.operationState?.syncResult?.resources ?? []).length > 0
       if (isBlocked && hasApplied && live.status?.operationState?.phase === 'Terminating') return undefined
       await argo.terminate(live)
-      return { why: 'its sync is being ended' }
+      return { why: 'its sync is terminating' }
     }
     await this.#until(argo, ended, waiting).catch(() => {
       summary = 'its sync could not be cancelled, and may still run'

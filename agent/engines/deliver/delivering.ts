@@ -39,7 +39,7 @@ export function delivering(
     async outputs(place) {
       if (place.options.deliver === undefined) return plain.outputs(place)
       const work = await readJson<Work>(workFileOf(place))
-      if (work === undefined) throw failure({ summary: 'outputs are known after a plan' })
+      if (work === undefined) throw failure({ summary: 'cannot read outputs without a plan' })
       const { outputs, lacking } = await look(new Cluster(kubectl, runIn(place)), { ...work, awaited: [] })
       if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
       return outputs

@@ -33,7 +33,7 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
   const address = addressOf(application, '')
   if ((await cluster.kindOf(application.kind, groupOf(application))) === undefined)
     throw failure({
-      summary: "the runner's cluster has no Argo CD: it lacks the kind Application of argoproj.io",
+      summary: "Argo CD is not installed in the runner's cluster: kind Application of argoproj.io not found",
     })
   refuseForeign(owner, live ? [live] : [])
   const wanted = [pinnedTo(application, commit ?? COMING_COMMIT)]
@@ -53,7 +53,7 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
     field => !field.includes(COMING_COMMIT),
   )
   if (edits.length + foreignFields.length > 0) {
-    const added = `somebody has set ${foreignFields.map(path => `.${path.join('.')}`).join(', ')}`
+    const added = `another field manager set ${foreignFields.map(path => `.${path.join('.')}`).join(', ')}`
     const why = [
       ...(edits.length > 0 ? [conflictsText(edits)] : []),
       ...(foreignFields.length > 0 ? [added] : []),
@@ -63,7 +63,7 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
           ...plan,
           isForced: true,
           foreignFields,
-          changes: [{ address, action: 'replace', why: `${why}; only that is set back`, fields }],
+          changes: [{ address, action: 'replace', why: `${why}; only these fields are reverted`, fields }],
         }
       : {
           ...plan,
@@ -80,7 +80,7 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
 }
 
 export function planRemoval({ owner, application, live }: ArgoPlanning): ArgoPlan {
-  const why = 'Argo CD deletes its objects with it'
+  const why = 'Argo CD also deletes its objects'
   const changes: ShownChange[] =
     live !== undefined && owns(owner, live) ? [{ address: addressOf(live, ''), action: 'destroy', why }] : []
   return { application, isSyncNeeded: false, isForced: false, changes, conflicts: [], waits: [] }

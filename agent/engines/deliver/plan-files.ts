@@ -95,7 +95,7 @@ async function compared(planning: FilePlanning, at: FolderAt): Promise<readonly 
       throw failure({
         file: `${ground.delivery.folder}/${name}`,
         summary:
-          'it belongs to another deployment, and is never overwritten: remove it, or order at another path',
+          'it belongs to another deployment and is never overwritten: remove it, or deploy at a different path',
       })
     const isLeftAlone = isDestroy && (isOthers || (noted === undefined && writer === undefined))
     if (!isLeftAlone) all.push({ name, now, want, own: noted?.ids ?? [null], text })
@@ -119,7 +119,7 @@ function changeOf(planning: FilePlanning, one: Compared, edit: string | undefine
   const edited = edit === undefined ? {} : { why: object === undefined ? edit : `${file}: ${edit}` }
   // A file that has left Git is still an object, until Argo CD has pruned it.
   if (want === null && (now !== null || state?.home.argoNamespace !== undefined)) {
-    const why = isDestroy ? 'the deployment is deleted' : 'the offer has it no more'
+    const why = isDestroy ? 'the deployment is deleted' : 'removed from the offer'
     return { address, action: 'destroy', why, ...edited }
   }
   if (now === want) return undefined

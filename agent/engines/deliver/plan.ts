@@ -45,7 +45,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
   const { path, target, options, stateFile } = place
   if (target === undefined)
     throw failure({
-      summary: `there is no source ${deliver.git} any more: declare it again`,
+      summary: `source ${deliver.git} no longer exists: declare it again`,
     })
   const state = await readJson<State>(stateFile)
   const home = homeOf(place, deliver, target, isDestroy, state)
@@ -165,14 +165,14 @@ function homeOf(
   const words = {
     folder: 'folder',
     namespace: 'namespace',
-    argoNamespace: 'namespace of Argo CD',
+    argoNamespace: 'Argo CD namespace',
     destination: 'destination',
   }
   for (const [field, word] of Object.entries(words) as [keyof typeof words, string][]) {
     const [before, now] = [state.home[field], home[field]].map(one => one && JSON.stringify(one))
     if (before !== undefined && before !== now)
       throw failure({
-        summary: `its ${word} is ${before || 'the default'}, and cannot become ${now || 'the default'}: delete it first`,
+        summary: `cannot change the ${word} from ${before || 'the default'} to ${now || 'the default'}: delete the deployment first`,
       })
   }
   return home
@@ -209,7 +209,7 @@ async function shownPlan(
   const now = await look(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
   const waits = changes.length === 0 ? now.waits.map(({ address, why }) => `wait for ${address}: ${why}`) : []
   const lines = [...changes.flatMap(changeLines), ...passing, ...waits]
-  const title = `in ${folder} on ${branch} of ${source}${work.argo ? '' : ', as files alone'}:`
+  const title = `in ${folder} on ${branch} of ${source}${work.argo ? '' : ' (files only)'}:`
   return {
     changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
     isEmpty: lines.length === 0,

@@ -33,7 +33,7 @@ export async function pushFiles(work: Work, { stop, author, say }: Pushing): Pro
     const onThisHead = lost.filter(({ head }) => head === at.head)
     if (onThisHead.length >= PUSHES_ON_ONE_HEAD_MAX || lost.length >= PUSHES_MAX) throw lost.at(-1)?.thrown
     if (lost.length > 0 && onThisHead.length === 0 && at.head !== undefined)
-      say(`somebody else has pushed ${short(at.head)}: tries again`)
+      say(`the branch moved to ${short(at.head)}: retrying`)
     try {
       const commit = await branch.push(at, texts, work.message, author)
       say(`committed ${short(commit)} to ${folder} of ${source}`)

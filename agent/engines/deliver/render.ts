@@ -41,8 +41,8 @@ export function renderChart(helm: string): Render {
     if (unsteady === undefined) return first
     throw failure({
       address: addressOf(unsteady, namespace),
-      summary: 'the chart renders it differently each time, so every plan would commit',
-      detail: 'Take random values and times out of the chart',
+      summary: 'the chart renders it differently each time, so every plan would create a commit',
+      detail: 'Remove random values and timestamps from the chart',
     })
   }
 }
@@ -68,7 +68,7 @@ export function filesOf(
     const object = isForArgo ? annotatedForArgo(plain) : plain
     const name = fileNameOf(object, names.namespace)
     if (files.has(name))
-      throw failure({ address: addressOf(object, names.namespace), summary: 'the offer has it twice' })
+      throw failure({ address: addressOf(object, names.namespace), summary: 'the offer contains it twice' })
     files.set(name, { object, text: deliveredText(names.path, manifestText(object)) })
   }
   return files
@@ -79,15 +79,15 @@ function refuseUnfit(object: KubeObject, home: string): void {
   if (isSecret(object) && Object.keys({ ...object.data, ...object.stringData }).length > 0)
     throw failure({
       address,
-      summary: 'a Secret with data would stand in Git in clear, and nothing is committed',
-      detail: 'Let a controller make it, as from an ExternalSecret or a SealedSecret',
+      summary: 'a Secret with data would be stored in Git in plain text, so nothing was committed',
+      detail: 'Have a controller create it, for example from an ExternalSecret or a SealedSecret',
     })
   // Argo CD would take its items for objects that no plan has shown.
   if (Array.isArray(Reflect.get(object, 'items')))
-    throw failure({ address, summary: 'it is a list: give its items as documents of their own' })
+    throw failure({ address, summary: 'lists are not supported: put each item in its own document' })
   // Whatever applies that branch with `konor apply` would declare it, past the rights of the offer's author.
   if (object.apiVersion.startsWith('konorkestra/'))
-    throw failure({ address, summary: 'documents of Konorkestra are not delivered' })
+    throw failure({ address, summary: 'Konorkestra manifests cannot be delivered' })
 }
 
 function fileNameOf(object: KubeObject, home: string): string {

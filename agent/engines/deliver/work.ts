@@ -120,12 +120,12 @@ export function branchOf({ copyFolder, delivery }: Ground, stop: AbortSignal): B
 /** Who has changed a file, in words. The history must be fetched. */
 export async function editText(branch: BranchFolder, at: FolderAt, name: string): Promise<string> {
   const last = await branch.lastChange(at, name)
-  const did = at.files.has(name) ? 'written' : 'removed'
+  const did = at.files.has(name) ? 'changed' : 'removed'
   if (at.head === undefined) return 'the repository is empty'
   if (last === undefined) return `it is missing at commit ${short(at.head)}`
   return last.isOldest
-    ? `it was ${did} in commit ${short(last.commit)} or before`
-    : `${last.author} has ${did} it in commit ${short(last.commit)}`
+    ? `it was ${did} in commit ${short(last.commit)} or earlier`
+    : `${last.author} ${did} it in commit ${short(last.commit)}`
 }
 
 export function conflictAt({ delivery }: Ground, name: string, edit: string): Diagnostic {

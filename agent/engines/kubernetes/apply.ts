@@ -132,7 +132,7 @@ export class Apply {
     if (conflicts.length === 0) return
     const summary = `conflict: ${conflictsText(conflicts)}`
     const detail =
-      'To keep that value, order it. To overwrite it, repeat the order with konor deploy --force-conflicts'
+      'To keep that value, deploy it. To overwrite it, run konor deploy again with --force-conflicts'
     throw failure({ address: this.#address(object), summary, detail })
   }
 
@@ -214,7 +214,7 @@ export class Apply {
     await this.#waiting.until(async () =>
       (await left()).map(one => ({
         address: this.#address(one),
-        why: `it is not gone yet${one.metadata.finalizers ? `, held by ${one.metadata.finalizers.join(', ')}` : ''}`,
+        why: `it still exists${one.metadata.finalizers ? `, blocked by the finalizers ${one.metadata.finalizers.join(', ')}` : ''}`,
       })),
     )
   }

@@ -176,7 +176,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
       t.regex(await reading('Secret/s#password'), /Secret\/s has no key password: Its keys are: key$/)
       await reading('Secret/s#key')
       t.deepEqual(lastPlan()?.outputNames, ['password'])
-      t.regex(notes().join(), /^warning The API server warns: .*deprecated/)
+      t.regex(notes().join(), /^warning API server warning: .*deprecated/)
     },
   )
 }

@@ -118,12 +118,12 @@ export function clusterEngine(
     isOrderlyEnd: code => code === 0 || code === 1,
     diagnostics(_, lines, code) {
       const found = lines.flatMap(line => applyLine(line).diagnostics ?? [])
-      return found.length > 0 ? found : [lastWords(`the apply ended with code ${code}`, lines.join('\n'))]
+      return found.length > 0 ? found : [lastWords(`the apply exited with code ${code}`, lines.join('\n'))]
     },
     unknownAfter: async () => [],
     async outputs(place) {
       const saved = await readIfThere(workFile(place))
-      if (saved === undefined) throw failure({ summary: 'outputs are known after a plan' })
+      if (saved === undefined) throw failure({ summary: 'cannot read outputs without a plan' })
       const work = JSON.parse(saved.toString()) as Work
       const { outputs, lacking } = await look(clusterOf(place), { ...work, awaited: [] })
       if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
@@ -187,7 +187,7 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
     ...checkSources(missing, [...planned.awaited.map(({ object }) => object), ...hooks], home),
     ...[...cluster.warnings].map(text => ({
       kind: 'warning' as const,
-      text: `The API server warns: ${text}`,
+      text: `API server warning: ${text}`,
     })),
   ]
   const all = [...lines, ...waits.map(({ address, why }) => `wait for ${address}: ${why}`)]

@@ -125,5 +125,5 @@ export function printed({ stdout }: Ran): readonly KubeObject[] {
 
 export function refusalOf(program: string, { code, stderr }: Ran, address?: string): EngineFailure {
   const words = withoutSecretData(stderr).replaceAll(/^(Warning: |[EWI]\d{4} |level=(WARN|INFO) ).*\n/gm, '')
-  return failure({ ...lastWords(`${program} ended with code ${code}`, words), ...(address && { address }) })
+  return failure({ ...lastWords(`${program} exited with code ${code}`, words), ...(address && { address }) })
 }

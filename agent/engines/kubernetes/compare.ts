@@ -8,8 +8,8 @@ import { deletesClaims } from './volume-claims.ts'
 const SHOWN_LENGTH_MAX = 120
 const NOT_COMPARED = /^\.(status|metadata\.(generation|resourceVersion|managedFields))$/
 const TAKES_ALONG: Readonly<Record<string, string>> = {
-  Namespace: ', and all that is in it goes with it',
-  CustomResourceDefinition: ', and all objects of its kind go with it',
+  Namespace: ', which also deletes everything in it',
+  CustomResourceDefinition: ', which also deletes all objects of its kind',
 }
 
 /** What is done to one object. */
@@ -48,7 +48,7 @@ export function owns({ annotations }: Owner, { metadata }: KubeObject): boolean 
 /** It does not say whose the object is: the reader may be of a team that must not know. */
 export function refuseForeign(owner: Owner, live: Iterable<KubeObject>): void {
   const foreign = [...live].filter(one => !owns(owner, one))
-  const summary = 'it exists, and does not belong to this deployment'
+  const summary = 'it already exists and does not belong to this deployment'
   const diagnostics = foreign.map(one => {
     const { name, namespace } = one.metadata
     const target = `${[one.kind, groupOf(one)].filter(Boolean).join('.')}/${name}`
@@ -61,7 +61,7 @@ export function refuseForeign(owner: Owner, live: Iterable<KubeObject>): void {
           .join(' '),
       ])
       .flatMap(([verb, marks]) => (marks ? [`kubectl ${verb} ${target}${flags} ${marks}`] : []))
-    const detail = `Remove it, or hand it over: ${commands.join(' && ')}`
+    const detail = `Delete it, or transfer it to this deployment: ${commands.join(' && ')}`
     return { address: addressOf(one, owner.home), summary, detail }
   })
   if (diagnostics.length > 0) throw failure(...diagnostics)
@@ -90,7 +90,7 @@ export async function placed(cluster: Cluster, owner: Owner, objects: readonly K
       annotations: { ...one.metadata.annotations, ...owner.annotations },
     }
     const made = { ...one, metadata }
-    if (all.has(idOf(made))) throw failure({ address, summary: 'the offer has it twice' })
+    if (all.has(idOf(made))) throw failure({ address, summary: 'the offer contains it twice' })
     all.set(idOf(made), made)
   }
   return [...all.values()]
@@ -156,7 +156,7 @@ export function destroying(live: KubeObject, why: string): Step {
 
 /** What is lost together with a deleted object, as the end of a sentence. */
 export function dependentsText(live: KubeObject): string {
-  return deletesClaims(live) ? ', and its volume claims go with it' : (TAKES_ALONG[live.kind] ?? '')
+  return deletesClaims(live) ? ', which also deletes its volume claims' : (TAKES_ALONG[live.kind] ?? '')
 }
 
 /** The step that the dry run of one object calls for. */

@@ -58,7 +58,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
       const { world, plan, apply } = await start(t, name, [map('a')])
       await plan()
       await api.call('POST', `${world.core}/configmaps`, { metadata: { name: 'a' } })
-      t.regex(await said(apply()), /^ConfigMap\/a: it exists, and does not belong to this deployment/)
+      t.regex(await said(apply()), /^ConfigMap\/a: it already exists and does not belong to this deployment/)
       t.regex(await said(plan()), /does not belong to this deployment|cannot be imported/)
       t.deepEqual(world.effects(), [])
     },
@@ -79,7 +79,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const { world, plan, apply, logged, having } = await start(t, name)
     world.set('hold')
     await plan({}, having([], { timeout: '1s' }))
-    t.regex(await said(apply()), /Database\/.*still so after the timeout of 1 s/)
+    t.regex(await said(apply()), /Database\/.*timed out after 1 s/)
     await plan()
     const again = said(apply())
     await logged(/waits for Database.*Ready is False/)
@@ -88,7 +88,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     world.set('hold')
     await plan({}, { isDestroy: true })
     const deleting = said(apply())
-    await logged(/not gone yet, held by .*test\.example\/data/)
+    await logged(/still exists, blocked by the finalizers .*test\.example\/data/)
     world.unset('hold')
     t.is(await deleting, 'done')
     t.is(await api.call('GET', `${world.own}/databases/${NAME}`), undefined)
@@ -180,11 +180,11 @@ withCluster('helm: a pending revision of somebody else is not touched, though it
   const labels = { ...first?.metadata.labels, version: '2', status: 'pending-upgrade' }
   await plan({ note: 'x' })
   await api.call('POST', `${world.core}/secrets`, { ...first, metadata: { name: name(2), labels } })
-  t.regex(await said(apply()), /has changed since the plan was made/)
+  t.regex(await said(apply()), /has changed since the plan was created/)
   for (const isDestroy of [false, true])
     t.regex(
       await said(plan({}, { isDestroy })),
-      /revision 2 is pending-upgrade, and was begun by somebody else/,
+      /revision 2 is pending-upgrade and was started outside Konorkestra/,
     )
 })
 
@@ -218,7 +218,7 @@ withCluster(
     t.is(await said(plan({}, having([], { timeout: '1s' }))), '')
     t.regex(
       await said(apply()),
-      /^Part\/disk: Synced is False: ReconcileError: no disk in eu-1: still so after/,
+      /^Part\/disk: Synced is False: ReconcileError: no disk in eu-1: timed out after/,
     )
     await logged(/waits for Part\/disk/)
     t.regex(await said(plan({}, having([map('a')]))), /expected one composite resource/)
@@ -241,7 +241,7 @@ withCluster('crossplane: the status of a part counts only for its newest generat
     spec: { resourceRefs: [{ ...ref, name: 'disk' }] },
   })
   await plan({}, having([], { timeout: '1s' }))
-  t.regex(await said(apply()), /^Part\/disk: its controller has not seen generation 2 yet/)
+  t.regex(await said(apply()), /^Part\/disk: its controller has not observed generation 2 yet/)
   await synced(2)
   await plan()
   t.is(await said(apply()), 'done')

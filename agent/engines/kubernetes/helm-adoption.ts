@@ -21,13 +21,13 @@ export function chooseRelease({ place, names, state, isDestroy }: Planning): Rel
   const adopt = isDestroy ? undefined : place.flags.adopt
   const known = state.release ?? names.name
   if (adopt !== undefined && !RELEASE_NAME.test(adopt))
-    throw failure({ summary: `--adopt ${adopt}: this is not a valid name of a Helm release` })
+    throw failure({ summary: `--adopt ${adopt}: not a valid Helm release name` })
   if (adopt !== undefined && adopt !== known && state.objects.length > 0)
     throw failure({ summary: `--adopt ${adopt}: the deployment already has the release ${known}` })
   const home = state.isAdopting === true ? names.namespace : (state.namespace ?? names.namespace)
   if (home !== names.namespace && !isDestroy)
     throw failure({
-      summary: `its release is in ${home}, and cannot move to ${names.namespace}: delete it first`,
+      summary: `cannot move the release from ${home} to ${names.namespace}: delete the deployment first`,
     })
   return { release: adopt ?? known, home, isAdopting: adopt !== undefined || state.isAdopting === true }
 }
@@ -49,7 +49,7 @@ export function refuseUnavailable(
     const detail = `Check the name with helm list --namespace=${home}. The offer's \`namespace\` selects the namespace`
     throw failure({
       address,
-      summary: `there is no such Helm release to adopt in the namespace ${home}`,
+      summary: `cannot adopt the Helm release: not found in the namespace ${home}`,
       detail,
     })
   }
@@ -59,12 +59,12 @@ export function refuseUnavailable(
     throw failure({ address, summary: 'another deployment manages this release', detail })
   }
   if (!isAdopting && manager !== deployment) {
-    const detail = `Uninstall it, or hand it over: ${label} --overwrite ${DEPLOYMENT_LABEL}=${deployment}`
-    throw failure({ address, summary: 'it exists, and does not belong to this deployment', detail })
+    const detail = `Uninstall it, or transfer it to this deployment: ${label} --overwrite ${DEPLOYMENT_LABEL}=${deployment}`
+    throw failure({ address, summary: 'it already exists and does not belong to this deployment', detail })
   }
   if (newest.status.startsWith('pending-') && newest.inputs === undefined) {
-    const summary = `revision ${newest.number} is ${newest.status}, and was begun by somebody else`
-    throw failure({ address, summary, detail: 'Retry when that has ended, or was rolled back' })
+    const summary = `revision ${newest.number} is ${newest.status} and was started outside Konorkestra`
+    throw failure({ address, summary, detail: 'Retry after it has finished or was rolled back' })
   }
 }
 

@@ -66,7 +66,7 @@ export class HelmApply {
         throw failure({
           address: addressOf(live, home),
           summary: STALE,
-          detail: 'Its resource policy is different',
+          detail: 'Its resource policy has changed',
         })
     return revisions[0]
   }
@@ -84,7 +84,7 @@ export class HelmApply {
     const { owner } = this.#work
     const [newest] = await revisionsOf(this.#cluster, release, owner.home)
     if (first === 'unlock' && newest !== undefined) {
-      this.#waiting.say(`note revision ${newest.number} of release/${release} as failed`)
+      this.#waiting.say(`mark revision ${newest.number} of release/${release} as failed`)
       await unlock(this.#cluster, newest)
     }
     if (first === 'uninstall' && newest !== undefined) await this.#uninstall(newest)

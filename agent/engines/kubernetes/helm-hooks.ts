@@ -62,7 +62,7 @@ export async function hookNotes(
     const [address, events] = [addressOf(hook, home), eventsOf(hook, operation)]
     const exists = live.has(idOf(hook))
     if (events.length === 0)
-      return exists ? [noteOn('forget', address, 'stays: Helm does not delete the objects of hooks')] : []
+      return exists ? [noteOn('forget', address, 'is kept: Helm does not delete hook objects')] : []
     const text = `Helm runs the hook ${address} (${events.join(', ')})`
     if (!exists) return [{ kind: 'hook', address, text }]
     const loss = `${text}, which can delete the existing object and its data`

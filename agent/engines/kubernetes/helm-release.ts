@@ -168,7 +168,7 @@ export async function spareOthers(
  */
 export async function unlock(cluster: Cluster, revision: Revision): Promise<void> {
   const release = releaseIn(revision)
-  const info = { ...release.info, status: 'failed', description: 'Killed before it was through' }
+  const info = { ...release.info, status: 'failed', description: 'Killed before it finished' }
   await rewrite(cluster, revision, { status: 'failed' }, { ...release, info })
 }
 

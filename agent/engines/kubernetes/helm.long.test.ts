@@ -90,8 +90,11 @@ withCluster(
 
 withCluster('an adoption that fails leaves the release alone, and a later order continues it', async t => {
   const { plan, apply, path, notes } = await installByHand(t, [NOTE])
-  t.regex(await plan('old', { flags: { adopt: 'other' } }), /^release\/other: there is no such Helm release/)
-  t.regex(await plan('old', { flags: { adopt: 'a,b' } }), /not a valid name/)
+  t.regex(
+    await plan('old', { flags: { adopt: 'other' } }),
+    /^release\/other: cannot adopt the Helm release: not found/,
+  )
+  t.regex(await plan('old', { flags: { adopt: 'a,b' } }), /not a valid Helm release name/)
   await api.call('PATCH', path, { data: { note: 'hotfix' } })
   t.is(await plan('old', ADOPT), 'change ConfigMap/legacy')
   t.regex(await said(apply()), /conflict: by-hand has set \.data\.note/)
@@ -126,7 +129,7 @@ withCluster('an uninstall spares what the live resource policy protects, as the 
   t.is(await said(plan({}, { ...order, isDestroy: true })), 'destroy ConfigMap/gone, destroy Secret/late')
   t.deepEqual(notes(), ['forget Secret/kept'])
   await api.call('PATCH', `${world.core}/secrets/late`, KEEP)
-  t.regex(await said(apply()), /^Secret\/late: it has changed since the plan was made/)
+  t.regex(await said(apply()), /^Secret\/late: it has changed since the plan was created/)
   await plan({}, { ...order, isDestroy: true })
   t.is(await said(apply()), 'done')
   t.is(await uid(), before)

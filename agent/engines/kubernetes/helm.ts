@@ -53,7 +53,7 @@ import type { HelmWork } from './work.ts'
 
 /** A label holds 63 characters. */
 const INPUTS_LENGTH = 40
-const CUT_OFF = 'its first install did not come to its end'
+const CUT_OFF = 'its first install did not finish'
 
 /** The release of a deployment as a plan finds it. */
 interface Found extends Planning, ReleaseChoice {
@@ -89,7 +89,7 @@ export function helmEngine(helm: string, kubectl: string): Engine {
       labels: { 'app.kubernetes.io/managed-by': 'Helm' },
     }
     if (isDestroy && choice.isAdopting) {
-      const notes = [noteOn('forget', `release/${release}`, 'stays: its adoption was never completed')]
+      const notes = [noteOn('forget', `release/${release}`, 'is kept: its adoption was never completed')]
       return { owner, steps: [], awaited: [], notes }
     }
     const revisions = await revisionsOf(cluster, release, home)
@@ -135,7 +135,7 @@ async function planOrder(found: Found): Promise<Planned> {
   const planned = await (stays ? planStored(order) : planUpgrade(order, next))
   const notes = [...(stored ? [adoptionNote(found, stored, next.release)] : []), ...planned.notes]
   if (!stays && files.some(([name]) => /(^|\/)crds\//.test(name)))
-    notes.push({ kind: 'warning', text: 'crds/ of the chart is not installed' })
+    notes.push({ kind: 'warning', text: "the chart's crds/ folder is not installed" })
   if (stored === undefined) return { ...planned, notes }
   const labels = {
     [DEPLOYMENT_LABEL]: names.name,
@@ -159,7 +159,7 @@ async function planStored(order: Order): Promise<Planned & { readonly helm: Helm
     isRepair,
     replace: [],
   })
-  const left = await leaving(order, before, 'the chart has it no more', false)
+  const left = await leaving(order, before, 'removed from the chart', false)
   return {
     ...joined(drift, left),
     ...expectations(order, before),
@@ -201,7 +201,7 @@ async function planUpgrade(order: Order, next: NextRevision): Promise<Planned & 
   const isReinstall = first === 'uninstall'
   const wanted = await placed(cluster, owner, objectsOf(release))
   const live = await liveOf(order, wanted)
-  const left = await leaving(order, wanted, 'the chart has it no more', isReinstall)
+  const left = await leaving(order, wanted, 'removed from the chart', isReinstall)
   const uninstalled = isReinstall ? [...live.values()].filter(one => !isKept(one, true)) : []
   const replace = (place.flags.replace ?? []).filter(address => address !== `release/${order.release}`)
   const made = await planSteps(order, {
@@ -310,7 +310,7 @@ async function leaving(
   refuseForeign(owner, going)
   const kept = left.filter(one => !going.includes(one)).map(refOf)
   const notes = kept.map(one =>
-    noteOn('forget', addressOf(one, owner.home), 'stays, as its resource policy says'),
+    noteOn('forget', addressOf(one, owner.home), 'is kept because of its resource policy'),
   )
   return {
     ...joined(await planDeletions(found, owner, going, why), { steps: [], notes }),
@@ -332,12 +332,12 @@ function releaseChanges(found: Found, first: HelmWork['first'], steps: readonly 
   const { number, status, inputs } = newest
   if (first === 'uninstall') return [{ address, action: 'replace', why: reinstallReason(found) }]
   if (first === 'unlock')
-    return [{ address, action: 'change', why: `revision ${number} was killed in ${status}` }]
+    return [{ address, action: 'change', why: `revision ${number} was interrupted in status ${status}` }]
   const why =
     inputs === undefined && !isAdopting
-      ? `revision ${number} was made by somebody else`
+      ? `revision ${number} was created outside Konorkestra`
       : status === 'deployed'
-        ? 'its chart or its values change'
+        ? 'its chart or values changed'
         : `revision ${number} is ${status}`
   return steps.length > 0 ? [] : [{ address, action: 'change', why }]
 }

@@ -51,7 +51,7 @@ test('YAML is read as Kubernetes reads it, and its errors quote nothing', t => {
     [420, '2024-01-02', '12:30', true],
   ])
   t.throws(() => documentsIn('a: 1\nkey: "hush\n', 'a.yaml'), {
-    message: /^a\.yaml:\d: this is no YAML: [a-z ]+$/,
+    message: /^a\.yaml:\d: invalid YAML: [a-z ]+$/,
   })
 })
 
@@ -110,7 +110,7 @@ test('the status of the order before does not make an object ready', t => {
   t.is(unready(object(pods, 'Deployment', 'apps/v1'), []), undefined)
   for (const less of [{ replicas: 3 }, { updatedReplicas: 1 }, { availableReplicas: 1 }])
     t.truthy(unready(object({ ...pods, ...less }, 'Deployment', 'apps/v1'), []))
-  t.throws(() => awaitedOf([object({})], ['Databse#Ready'], 'a'), { message: /makes no such object/ })
+  t.throws(() => awaitedOf([object({})], ['Databse#Ready'], 'a'), { message: /does not create that object/ })
 })
 
 const named = (kind: string, name: string): KubeObject => ({ apiVersion: 'v1', kind, metadata: { name } })

@@ -21,7 +21,7 @@ export function crossplaneEngine(kubectl: string): Engine {
     const planned = await planFolder(planning)
     const { length } = planned.awaited
     if (length > 1)
-      throw failure({ summary: `expected one composite resource, and the folder has ${length} objects` })
+      throw failure({ summary: `expected one composite resource, but the folder has ${length} objects` })
     const awaited = planned.awaited.map(one => ({
       ...one,
       conditions: ['Synced', 'Ready', ...one.conditions],
@@ -42,14 +42,14 @@ async function planFolder(planning: Planning): Promise<Planned> {
   }
   const given = isDestroy ? [] : manifestsOf(await filesIn(place.module), names, place.values)
   if (!isDestroy && given.length === 0)
-    throw failure({ summary: 'the folder of the offer has no object in a file *.yaml, *.yml or *.json' })
+    throw failure({ summary: "the offer's folder has no objects in *.yaml, *.yml or *.json files" })
   seen(given)
   const wanted = await placed(cluster, owner, given)
   const live = await cluster.get(wanted)
   refuseForeign(owner, live.values())
   seen(live.values())
   const leaving = await leftOver(cluster, state.objects, wanted)
-  const why = isDestroy ? 'the deployment is deleted' : 'the offer has it no more'
+  const why = isDestroy ? 'the deployment is deleted' : 'removed from the offer'
   const inputs = digestOf(JSON.stringify(wanted))
   const [previous, isRepair] = [state.applied ?? [], state.inputs === inputs]
   const replace = isDestroy ? [] : (place.flags.replace ?? [])
@@ -63,7 +63,7 @@ async function planFolder(planning: Planning): Promise<Planned> {
   const notes = leaving
     .filter(one => !owns(owner, one))
     .map(one =>
-      noteOn('forget', addressOf(one, owner.home), 'stays: it no longer belongs to this deployment'),
+      noteOn('forget', addressOf(one, owner.home), 'is kept: it no longer belongs to this deployment'),
     )
   const unchanged = new Set(previous.map(one => JSON.stringify(one)))
   const reapplied = wanted

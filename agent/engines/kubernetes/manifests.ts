@@ -62,7 +62,10 @@ function textOf(pattern: string, { file, names, values }: Filling): string {
   return pattern.replaceAll(/\{(name|namespace|path|with\.[^{}]+)\}/g, (whole, word: string) => {
     const value = word.startsWith('with.') ? chosen(values, word.slice(5)) : names[word as keyof Names]
     if (value !== undefined && typeof value !== 'object') return String(value)
-    throw failure({ file, summary: `${whole} in a $text needs a text, a number or a boolean in the order` })
+    throw failure({
+      file,
+      summary: `${whole} in a $text must be a string, number or boolean in the deployment's values`,
+    })
   })
 }
 

@@ -141,7 +141,7 @@ export function documentsIn(text: string, file: string): readonly unknown[] {
     const [error] = document.errors
     if (error === undefined) return [document.toJS() as unknown].filter(value => value !== null)
     const why = error.code.toLowerCase().replaceAll('_', ' ')
-    throw failure({ file, line: error.linePos?.[0].line ?? 1, summary: `this is no YAML: ${why}` })
+    throw failure({ file, line: error.linePos?.[0].line ?? 1, summary: `invalid YAML: ${why}` })
   })
 }
 
@@ -151,7 +151,10 @@ export function objectsIn(document: unknown, file: string): readonly KubeObject[
   if (kind === 'List' && Array.isArray(items)) return items.flatMap(item => objectsIn(item, file))
   if ([apiVersion, kind, Object(metadata).name].every(field => typeof field === 'string' && field !== ''))
     return [document as KubeObject]
-  throw failure({ file, summary: 'expected an object with apiVersion, kind and metadata.name as texts' })
+  throw failure({
+    file,
+    summary: 'expected an object with the string fields apiVersion, kind and metadata.name',
+  })
 }
 
 export function failure(...diagnostics: readonly Diagnostic[]): EngineFailure {

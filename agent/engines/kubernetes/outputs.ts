@@ -111,7 +111,7 @@ export function outputsOf(sources: readonly OutputSource[], live: Live, home: st
     if (value === undefined)
       waits.push({
         address: addressOf(object, home),
-        why: `${lack}, and the output ${name} needs that`,
+        why: `${lack}, which the output ${name} requires`,
         isAbsent: true,
       })
     else

@@ -64,7 +64,7 @@ export async function planSteps(planning: Planning, comparison: Comparison): Pro
       parts.push(await planConflicts(planning, comparison, object, step, conflicts))
     else if (step !== undefined) parts.push({ steps: [step], notes: [] })
     else if (comparison.rerunsJobs === true && ttlOf(object) !== undefined) {
-      const warning = 'runs again if its ttlSecondsAfterFinished ends before the upgrade'
+      const warning = 'runs again if its ttlSecondsAfterFinished expires before the upgrade'
       parts.push({ steps: [], notes: [noteOn('warning', addressOf(object, owner.home), warning)] })
     }
   }
@@ -81,7 +81,7 @@ export async function planDeletions(
   const notes: PlanNote[] = []
   for (const object of live.filter(one => !deletesClaims(one) && !isInNamespaceOf(one, live)))
     for (const { claim } of (await claimsOf(cluster, object)) ?? [])
-      notes.push(noteOn('forget', addressOf(claim, home), 'stays: a StatefulSet keeps its volume claims'))
+      notes.push(noteOn('forget', addressOf(claim, home), 'is kept: a StatefulSet retains its volume claims'))
   return { steps: live.map(one => destroying(one, why)), notes }
 }
 
@@ -155,7 +155,7 @@ async function planConflicts(
   const why = conflictsText(blocking)
   const warning = isForced
     ? `has a change by another field manager that the apply overwrites: ${why}`
-    : `has a conflict, so the apply fails unless the order has --force-conflicts: ${why}`
+    : `has a conflict, so the apply fails unless you deploy with --force-conflicts: ${why}`
   return {
     steps: [{ ...step, why }],
     notes: [noteOn('warning', addressOf(object, owner.home), warning)],

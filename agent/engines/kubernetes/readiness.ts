@@ -44,7 +44,7 @@ export function awaitedOf(objects: readonly KubeObject[], ready: readonly string
     )
     if (found.length > 0) return { condition, found }
     const detail = `Its objects are: ${listText(objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`))}`
-    throw failure({ summary: `ready has ${entry}, and the offer makes no such object`, detail })
+    throw failure({ summary: `ready lists ${entry}, but the offer does not create that object`, detail })
   })
   return objects.map(object => ({
     object,
@@ -102,7 +102,7 @@ function isBehind({ metadata }: KubeObject, observedGeneration: unknown): boolea
 }
 
 function behindText({ metadata }: KubeObject): string {
-  return `its controller has not seen generation ${metadata.generation} yet`
+  return `its controller has not observed generation ${metadata.generation} yet`
 }
 
 function isFatal({ kind }: KubeObject, { type, status, reason }: Condition): boolean {
@@ -117,11 +117,11 @@ function rollingOut(object: KubeObject): string | undefined {
   const isTrue = (type: string) =>
     conditionsOf(object).some(one => one.type === type && one.status === 'True')
   const pods = (wanted: number, updated: number, ready: number, all: number): string | undefined => {
-    if (status['observedGeneration'] === undefined) return 'its controller has not seen it yet'
+    if (status['observedGeneration'] === undefined) return 'its controller has not observed it yet'
     const strategy = Object(spec['updateStrategy'])
     const isByHand = strategy.type === 'OnDelete' || strategy.rollingUpdate?.partition > 0
     if (updated < wanted && !isByHand) return `${updated} of ${wanted} pods are up to date`
-    if (all > wanted) return `${all - wanted} old pods are still there`
+    if (all > wanted) return `${all - wanted} old pods still exist`
     return ready < wanted ? `${ready} of ${wanted} pods are available` : undefined
   }
   const daemons = count('desiredNumberScheduled')

@@ -64,7 +64,7 @@ export async function expansionOf(
 ): Promise<Expansion | undefined> {
   const refuse = (summary: string): never => {
     const detail =
-      'Order the value that the claim has. To start with an empty volume instead, delete the StatefulSet and ' +
+      "Deploy with the claim's current value. To start with an empty volume instead, delete the StatefulSet and " +
       'the claim with kubectl, then retry'
     throw failure({ address: addressOf(claim, home), summary, detail })
   }

@@ -36,7 +36,9 @@ export class Waiting {
     } catch (thrown) {
       const own =
         thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary: (thrown as Error).message }]
-      const all: readonly Diagnostic[] = this.#stop.aborted ? [{ summary: 'it was stopped half way' }] : own
+      const all: readonly Diagnostic[] = this.#stop.aborted
+        ? [{ summary: 'the apply was stopped before it finished' }]
+        : own
       const cover = (text: string): string => this.secrets.cover(text)
       const diagnostics = all.map(one => ({
         ...one,
@@ -59,7 +61,7 @@ export class Waiting {
       this.tell(waits)
       const final = waits.filter(({ isFinal }) => isFinal)
       if (final.length > 0) throw failure(...final.map(({ address, why }) => ({ address, summary: why })))
-      const detail = `still so after the timeout of ${this.#timeoutMs / 1_000} s`
+      const detail = `timed out after ${this.#timeoutMs / 1_000} s`
       if (this.leftMs() < 0)
         throw failure(...waits.map(({ address, why }) => ({ address, summary: why, detail })))
       await setTimeout(pauseMs, undefined, { signal: this.#stop })
@@ -68,7 +70,7 @@ export class Waiting {
 
   tell(waits: readonly Wait[]): void {
     for (const { address, why } of waits) {
-      if (this.#said.get(address) !== why) this.say(`waits for ${address}: ${why}`)
+      if (this.#said.get(address) !== why) this.say(`waiting for ${address}: ${why}`)
       this.#said.set(address, why)
     }
   }

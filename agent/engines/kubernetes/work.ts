@@ -8,7 +8,7 @@ import { type OutputSource, outputsOf } from './outputs.ts'
 import { type Awaited, waitsOf } from './readiness.ts'
 import type { Expansion } from './volume-claims.ts'
 
-export const STALE = 'it has changed since the plan was made: retry makes a new one'
+export const STALE = 'it has changed since the plan was created: retry to create a new plan'
 
 /** A plan as it is saved for the program that applies it. It holds secrets. */
 export interface Work {

@@ -57,7 +57,9 @@ export async function freeOwnLock(place: Workplace): Promise<void> {
     }
     if (`${pid} ${host}` !== ours) {
       const summary = `its stack is locked by process ${pid} on ${host}, which this runner did not start`
-      throw new EngineFailure([{ summary, detail: `If that has ended, remove ${file} on ${hostname()}` }])
+      throw new EngineFailure([
+        { summary, detail: `If that process has exited, remove ${file} on ${hostname()}` },
+      ])
     }
     await rm(file)
   }

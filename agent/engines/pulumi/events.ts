@@ -113,9 +113,9 @@ function noteOf(step: Step): PlanNote | undefined {
   if (!isInWorld(urn, (wanted ?? old)?.custom)) return undefined
   const address = addressOf(urn)
   if (op === 'import' || op === 'import-replacement')
-    return { kind: 'import', address, text: `${address} exists already, and is imported into the state.` }
+    return { kind: 'import', address, text: `${address} already exists and is imported into the state.` }
   if (isForgotten(step))
-    return { kind: 'forget', address, text: `${address} leaves the state, and is not deleted.` }
+    return { kind: 'forget', address, text: `${address} is removed from the state but not deleted.` }
   const before = old?.urn && addressOf(old.urn)
   return before && before !== address
     ? { kind: 'move', address, text: `${before} is renamed to ${address} in the state.` }
@@ -183,7 +183,7 @@ export function logLineOf(line: string): LogLine | undefined {
   if (step === undefined || ['same', 'refresh', 'replace'].includes(step.op)) return undefined
   if (!isInWorld(step.urn, (step.new ?? step.old)?.custom)) return undefined
   return {
-    text: `${addressOf(step.urn)}: ${step.op} ${begun ? 'begins' : done ? 'is done' : 'has failed'}`,
+    text: `${addressOf(step.urn)}: ${step.op} ${begun ? 'started' : done ? 'finished' : 'failed'}`,
     isFree: false,
   }
 }
@@ -211,7 +211,7 @@ export function diagnosticsIn(lines: readonly string[], verb: string, code: numb
     const read = logLineOf(line)
     return read?.isFree === true ? [read.text] : []
   })
-  return [lastWords(`pulumi ${verb} ended with code ${code}`, words.join('\n'))]
+  return [lastWords(`pulumi ${verb} exited with code ${code}`, words.join('\n'))]
 }
 
 function eventsIn(lines: readonly string[]): readonly EngineEvent[] {

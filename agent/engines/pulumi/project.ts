@@ -43,7 +43,7 @@ export async function projectIn(module: string): Promise<Project> {
       isYaml: (typeof runtime === 'string' ? runtime : runtime?.name) === 'yaml',
     }
   }
-  throw new EngineFailure([{ summary: 'the folder of the offer lacks Pulumi.yaml' }])
+  throw new EngineFailure([{ summary: "the offer's folder is missing Pulumi.yaml" }])
 }
 
 /** The form's fields as config of the project. None reaches the config of a provider, such as `aws:region`. */
@@ -53,7 +53,9 @@ export function configOf(
 ): readonly (readonly [string, unknown])[] {
   return Object.entries({ ...values, konor_path: path }).flatMap(([field, value]: [string, unknown]) => {
     if (field.includes(':'))
-      throw new EngineFailure([{ summary: `the field ${field} cannot be config of Pulumi: it has a colon` }])
+      throw new EngineFailure([
+        { summary: `the field ${field} cannot be a Pulumi config key: it contains a colon` },
+      ])
     return value === null ? [] : [[`${name}:${field}`, value] as const]
   })
 }

@@ -60,7 +60,7 @@ withPulumi('nothing is applied that the plan did not have, nor on another state'
   t.regex(failureOf(await apply()), /violates plan|not allowed by the plan/)
   await plan({}, { isDestroy: true })
   appendFileSync(stateFile, ' ')
-  t.regex(failureOf(await apply()), /its state has changed after the plan/)
+  t.regex(failureOf(await apply()), /the state changed after the plan/)
   t.deepEqual(world.effects(), ['made'])
 })
 
@@ -103,7 +103,7 @@ outputs: { text: "\${text}", count: "\${count}", isOn: "\${isOn}", zones: "\${zo
   t.like(outputs, { ...plain, path: '/db' })
   t.regex(JSON.stringify(outputs), /"both":\{"\$sealed"/)
   t.false(JSON.stringify([reports, outputs]).includes('open sesame'))
-  t.regex(failureOf(await plan({ 'aws:region': 'x' })), /aws:region cannot be config/)
+  t.regex(failureOf(await plan({ 'aws:region': 'x' })), /aws:region cannot be a Pulumi config key/)
 })
 
 withPulumi('a text stays text, also where it looks like a number, a truth or JSON', async t => {
@@ -175,7 +175,7 @@ withPulumi('--replace takes an address or a URN, and refuses one that matches no
   t.regex(failureOf(await replacing(DB)), /no resources yet/)
   await plan()
   await apply()
-  t.regex(failureOf(await replacing('db')), /names no resource.*Use one of: world:index:Database::db$/)
+  t.regex(failureOf(await replacing('db')), /matches no resource.*Use one of: world:index:Database::db$/)
   for (const address of [`urn:pulumi:${stackOf('/db')}::db::${DB}`, DB])
     t.like(await replacing(address), { result: { changes: [{ address: DB, action: 'replace' }] } })
   t.like(await apply(), { result: { is: 'done' } })

@@ -51,7 +51,7 @@ const STEADY = {
 const BEGIN = `
 state=$1 scratch=$2 applier=$3; shift 3
 if [ "$(cat "$state" 2>/dev/null | cksum)" != "$(cksum <"$scratch/found")" ]; then
-  echo "nothing was done, since its state has changed after the plan"
+  echo "nothing was applied, because the state changed after the plan"
   exit 1
 fi
 cp "$scratch/planned-on" "$state.new" && mv "$state.new" "$state" && echo "$$ $(uname -n)" >"$applier" && exec "$@"
@@ -192,12 +192,12 @@ async function openedState(file: string, place: Workplace): Promise<Deployment> 
     await layOutHome(place)
     await layOutCopy(place, (await projectIn(place.module)).name, state)
     const exported = await run(file, place, ['stack', 'export', '--show-secrets']).catch((thrown: Error) => {
-      throw new Error(`its state cannot be opened: ${thrown.message}`, { cause: thrown })
+      throw new Error(`cannot read the state: ${thrown.message}`, { cause: thrown })
     })
     await nodeDisk.writeFileAtomic(kept, Buffer.from(exported), 0o600)
   }
   const opened = jsonIn((await readIfThere(kept))?.toString() ?? '') as { deployment: Deployment } | undefined
-  if (opened === undefined) throw new Error('its state cannot be opened: pulumi stack export gave no JSON')
+  if (opened === undefined) throw new Error('cannot read the state: pulumi stack export returned no JSON')
   return opened.deployment
 }
 

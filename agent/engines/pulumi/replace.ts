@@ -13,11 +13,11 @@ export function replaceFlags(given: readonly string[], { checkpoint }: Checkpoin
     if (found.length === 1) return `--replace=${found[0]}`
     const [summary, choices] =
       found.length === 0
-        ? ['--replace names no resource of this deployment', urns.map(addressOf)]
+        ? ['--replace matches no resource of this deployment', urns.map(addressOf)]
         : ['--replace matches several resources', found]
     const detail =
       choices.length === 0
-        ? 'It has no resources yet. Order it without --replace'
+        ? 'It has no resources yet. Deploy it without --replace'
         : `Use one of: ${choices.slice(0, LISTED_MAX).join(', ')}`
     throw new EngineFailure([{ address, summary, detail }])
   })

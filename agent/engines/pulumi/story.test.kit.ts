@@ -85,7 +85,7 @@ async function story(
   const outputs = result?.is === 'done' ? decodeCanonical(result.outputs) : result
   t.regex(JSON.stringify(outputs), /^\{"host":"small\.db\.example","password":\{"\$sealed":/)
   t.truthy(state, 'the state is mirrored')
-  t.true(log.includes(`${DB}: create is done`))
+  t.true(log.includes(`${DB}: create finished`))
 
   t.like(await plan({}, { isDestroy: true }), { result: { changes: [{ address: DB, action: 'destroy' }] } })
   const replacing = await plan({ size: 'large' })

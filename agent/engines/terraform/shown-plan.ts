@@ -30,11 +30,11 @@ export interface ShownPlan {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  replace_because_tainted: 'it was only half made the last time',
-  replace_by_request: 'the order has --replace',
-  replace_by_triggers: 'what it is tied to changes',
-  delete_because_no_resource_config: 'the module has it no more',
-  delete_because_no_module: 'the module has it no more',
+  replace_because_tainted: 'it is tainted',
+  replace_by_request: 'requested with --replace',
+  replace_by_triggers: 'triggered by replace_triggered_by',
+  delete_because_no_resource_config: 'removed from the module',
+  delete_because_no_module: 'removed from the module',
 }
 
 export function planOf(shown: ShownPlan): Omit<EnginePlan, 'isEmpty' | 'text'> {
@@ -82,7 +82,7 @@ function notesOf({ address, previous_address: previous, change }: ShownChange): 
     notes.push({
       kind: 'forget',
       address,
-      text: `${address} leaves the state and is not destroyed.`,
+      text: `${address} is removed from the state but not destroyed.`,
       needsApproval: true,
     })
   return notes

@@ -115,7 +115,7 @@ async function refuseOtherBackend(data: string, path: string): Promise<void> {
   if ((chosen as { backend?: { config?: { path?: string } } } | undefined)?.backend?.config?.path === path)
     return
   throw new EngineFailure([
-    { summary: 'an override file of the module names a backend of its own: take that out' },
+    { summary: 'an override file in the module configures its own backend: remove that backend' },
   ])
 }
 

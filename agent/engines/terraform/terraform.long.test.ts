@@ -89,7 +89,7 @@ output "nothing" { value = null }`
     })
     t.regex(
       failureOf(await plan(DB, { flags: { replace: ['terraform_data.bd'] } })),
-      /no resource.*has terraform_data\.db/,
+      /resource .* not found.*has terraform_data\.db/,
     )
   })
 

@@ -102,7 +102,7 @@ function refuseUnknownAddresses(replace: readonly string[], { resource_changes: 
   const unknown = replace.find(address => !known.includes(address))
   if (unknown === undefined) return
   const detail = `The module has ${known.slice(0, 20).join(', ') || 'none'}`
-  throw new EngineFailure([{ summary: `--replace: there is no resource ${unknown}`, detail }])
+  throw new EngineFailure([{ summary: `--replace: resource ${unknown} not found`, detail }])
 }
 
 /** A saved plan has no ephemeral variables. OpenTofu also needs the variables that decrypt the plan. */
@@ -138,7 +138,7 @@ function moduleNotes(
   const ignored = `The module's ${backend.type} backend is ignored, because the deployment has its own state.`
   if (!isOfferUnused || !backend.hasSettings || existsSync(stateFile) || !hasChanges)
     return [warning(ignored), ...notes]
-  const text = `${ignored} That state is empty. If these resources exist already, order again with --state FILE.`
+  const text = `${ignored} That state is empty. If these resources already exist, deploy again with --state FILE.`
   return [{ ...warning(text), needsApproval: true }, ...notes]
 }
 

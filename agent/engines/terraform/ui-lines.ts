@@ -57,7 +57,7 @@ export function errorsIn(lines: readonly string[], verb: string, code: number): 
   if (errors.length > 0) return errors
   const words = lines.filter(line => uiLine(line) === undefined).join('\n')
   const inWords = diagnosticsInWords(words)
-  return inWords.length > 0 ? inWords : [lastWords(`terraform ${verb} ended with code ${code}`, words)]
+  return inWords.length > 0 ? inWords : [lastWords(`terraform ${verb} exited with code ${code}`, words)]
 }
 
 /** `init` has no JSON in older versions. */

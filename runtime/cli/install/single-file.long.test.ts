@@ -43,7 +43,7 @@ const canBuild = process.platform === 'linux' && findProgram('strip') !== undefi
     )
     t.regex(await told(single, 'agent', 'install', '--help'), /--dry-run/)
     await t.throwsAsync(told(single, 'agent', '--data', 'n2', '--engine', 'helm'), {
-      message: /single file lacks/,
+      message: /not included in the single-file binary/,
     })
   },
 )

@@ -43,7 +43,9 @@ function property(name: string): string | undefined {
 export function joiningOf(log: string, hasEnded: boolean): Joining {
   const lines = log.split('\n').filter(line => line !== '')
   const records = lines.map(recordOf)
-  const refusal = records.findLast(({ msg, about }) => msg === 'central refused' && about !== undefined)
+  const refusal = records.findLast(
+    ({ msg, about }) => msg === 'central rejected this agent' && about !== undefined,
+  )
   const isRedeemed = records.some(({ tokenId }) => tokenId !== undefined && tokenId === refusal?.about)
   if (refusal !== undefined && !isRedeemed)
     return { state: 'failed', why: `central rejected the token: ${refusal.reason}` }

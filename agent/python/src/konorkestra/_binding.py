@@ -28,7 +28,7 @@ def bound(shape: type[T], values: Mapping[str, Any]) -> T:
     elif dataclasses.is_dataclass(shape):
         made = _dataclass(shape, values, "", problems)
     else:
-        raise TypeError(f"{shape!r} is neither a dataclass nor a model of pydantic")
+        raise TypeError(f"{shape!r} is not a dataclass or a pydantic model")
     if problems:
         raise DoesNotFit(f"{shape.__name__}: " + "; ".join(problems))
     return typing.cast(T, made)
@@ -98,7 +98,7 @@ def _sequence(wanted: Any, value: list[Any], at: str, problems: list[str]) -> An
     origin, arguments = typing.get_origin(wanted) or wanted, typing.get_args(wanted)
     if origin is tuple and arguments and arguments[-1] is not Ellipsis:
         if len(arguments) != len(value):
-            problems.append(f"{at} has {len(value)} members, not {len(arguments)}")
+            problems.append(f"{at} has {len(value)} items, not {len(arguments)}")
             return None
         return tuple(_value(one, value[i], f"{at}[{i}]", problems) for i, one in enumerate(arguments))
     member = arguments[0] if arguments else Any

@@ -46,7 +46,7 @@ def _put(value: Any, parts: list[bytes]) -> None:
         for member in value:
             _put(member, parts)
     else:
-        raise TypeError(f"{type(value).__name__} is no type that a group can hold")
+        raise TypeError(f"{type(value).__name__} is not a supported value type")
 
 
 def _head(major: int, argument: int) -> bytes:
@@ -55,7 +55,7 @@ def _head(major: int, argument: int) -> bytes:
     for info, form, bound in ((24, "B", 1 << 8), (25, ">H", 1 << 16), (26, ">I", 1 << 32), (27, ">Q", 1 << 64)):
         if argument < bound:
             return bytes([major << 5 | info]) + struct.pack(form, argument)
-    raise ValueError(f"{argument} is beyond 64 bits")
+    raise ValueError(f"{argument} exceeds 64 bits")
 
 
 def decode(data: bytes) -> Any:
@@ -64,9 +64,9 @@ def decode(data: bytes) -> Any:
     try:
         value = reader.item(0)
     except (IndexError, struct.error, UnicodeDecodeError) as cause:
-        raise Malformed("the item ends early or holds broken text") from cause
+        raise Malformed("the item is truncated or contains invalid text") from cause
     if value is _BREAK or reader.at != len(data):
-        raise Malformed("there is more than one item")
+        raise Malformed("extra bytes after the item")
     return value
 
 
@@ -122,7 +122,7 @@ class _Reader:
         while (initial := self._take(1)[0]) != 0xFF:
             count = self._argument(initial & 31)
             if initial >> 5 != major or count == _INDEFINITE:
-                raise Malformed("a foreign piece in a string")
+                raise Malformed("a chunk of another type in a string")
             chunks.append(self._take(count))
         return chunks
 
@@ -144,7 +144,7 @@ class _Reader:
             if key is _BREAK and count == _INDEFINITE:
                 break
             if not isinstance(key, str) or key in pairs:
-                raise Malformed("a key that is no text, or comes twice")
+                raise Malformed("a duplicate or non-text key")
             value = self.item(depth + 1)
             if value is _BREAK:
                 raise Malformed("a key without its value")
@@ -168,7 +168,7 @@ class _Reader:
 
 
 def _refuse(self: object, *_args: Any, **_fields: Any) -> Any:
-    raise TypeError("values of a group cannot be modified: take a copy")
+    raise TypeError("configuration values are read-only: modify a copy")
 
 
 class FrozenDict(dict[str, Any]):

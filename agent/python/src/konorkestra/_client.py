@@ -26,7 +26,7 @@ log = logging.getLogger("konorkestra")
 
 CONNECT_TIMEOUT_S = 2.0
 """How long `connect` waits for the agent before it goes on without."""
-STALE_LISTENER_FAILED = "a listener for staleness failed"
+STALE_LISTENER_FAILED = "a staleness listener failed"
 SETTLE_S = 1.0
 """How long a process lives with the first values it meets until they count as applied."""
 JOIN_S = 1.0
@@ -122,7 +122,7 @@ class Client:
             if held is not None and type(held) is not type(default):
                 self._warned.add(key)
                 kinds = type(held).__name__, type(default).__name__
-                log.warning("%s: %s is of type %s, not %s: the default is used", snapshot.group, key, *kinds)
+                log.warning("%s: %s is of type %s, not %s: using the default", snapshot.group, key, *kinds)
         return value
 
     def bind(self, shape: type[T]) -> T:
@@ -254,8 +254,8 @@ class Client:
         if self._feed is not None and self._feed.connected:
             return None
         if options.require or (problem and problem.code in {"KONOR_SOCKET_GROUP_UNKNOWN", *_HOPELESS}):
-            return problem or KonorError("KONOR_SOCKET_UNREACHABLE", "the agent did not answer in time")
-        log.warning("going on with defaults until the agent answers: %s", problem or "it did not in time")
+            return problem or KonorError("KONOR_SOCKET_UNREACHABLE", "the agent did not respond in time")
+        log.warning("using defaults until the agent responds: %s", problem or "timed out")
         return None
 
     def _leave(self) -> bool:
@@ -334,7 +334,7 @@ class Client:
     def _tell_asleep(self, why: str) -> None:
         if not self._told_asleep:
             self._told_asleep = True
-            log.warning("%s: this process (%d) does not hear of changes: %s", self._snapshot.group, os.getpid(), why)
+            log.warning("%s: this process (%d) is not receiving changes: %s", self._snapshot.group, os.getpid(), why)
 
 
 def is_hopeless(problem: KonorError | None) -> bool:
@@ -345,7 +345,7 @@ def reason_of(objection: BaseException) -> str:
     """What the admin reads."""
     if isinstance(objection, (Refused, DoesNotFit)):
         return str(objection) or "refused"
-    log.warning("a listener turned a change down", exc_info=objection)
+    log.warning("a listener rejected a change", exc_info=objection)
     return f"{type(objection).__name__}: {objection}" if str(objection) else type(objection).__name__
 
 

@@ -47,9 +47,9 @@ class Connection:
         except OSError as cause:
             self._reader.close()
             if isinstance(cause, PermissionError):
-                message = f"this user may not use {path}: it must be in the group of the socket file"
+                message = f"this user cannot access {path}: add the user to the group of the socket file"
                 raise KonorError("KONOR_SOCKET_DENIED", message) from cause
-            message = f'no agent answers at {path}: start "konor agent", or set KONOR_SOCKET to its socket'
+            message = f'no agent is listening at {path}: start "konor agent", or set KONOR_SOCKET to its socket'
             raise KonorError("KONOR_SOCKET_UNREACHABLE", message) from cause
         self._writer.settimeout(REQUEST_TIMEOUT_S)
 
@@ -72,7 +72,7 @@ class Connection:
         while True:
             frame = self._frame(deadline)
             if frame is None:
-                raise KonorError("KONOR_SOCKET_REQUEST_TIMEOUT", f"no answer to {op} in {REQUEST_TIMEOUT_S:.0f} s")
+                raise KonorError("KONOR_SOCKET_REQUEST_TIMEOUT", f"no response to {op} in {REQUEST_TIMEOUT_S:.0f} s")
             if "event" in frame:
                 self._events.append(frame)
             elif _checked(frame).get("id") == request:
@@ -133,14 +133,14 @@ class Connection:
             finally:
                 self._is_receiving = False
             if not chunk:
-                raise KonorError("KONOR_SOCKET_DISCONNECTED", "the connection to the agent broke")
+                raise KonorError("KONOR_SOCKET_DISCONNECTED", "lost the connection to the agent")
             self.heard_at = time.monotonic()
             self._buffer += chunk
 
 
 def _map(frame: Any) -> Fields:
     if not isinstance(frame, dict):
-        raise KonorError("KONOR_SOCKET_MALFORMED", "the agent sent a frame that is no map")
+        raise KonorError("KONOR_SOCKET_MALFORMED", "the agent sent a frame that is not a map")
     return frame
 
 
@@ -149,7 +149,7 @@ def _checked(answer: Fields) -> Fields:
         return answer
     error = answer.get("error")
     error = error if isinstance(error, dict) else {}
-    code, message = str(error.get("code", "KONOR_SOCKET_INTERNAL")), str(error.get("message", "the agent refused"))
+    code, message = str(error.get("code", "KONOR_SOCKET_INTERNAL")), str(error.get("message", "the request failed"))
     if code in _HARMLESS:
         return answer
     raise KonorError(code, message)

@@ -142,7 +142,7 @@ class Core:
     def _change(self, state: Snapshot, owed: bool) -> None:
         previous = self.snapshot
         if state.activation < previous.activation:
-            reason = f"activation {state.activation} comes after {previous.activation}, which this process holds"
+            reason = f"activation {state.activation} is out of order: this process already has {previous.activation}"
             return self._conclude(Outcome(state.activation, "applied", reason))
         if state.activation == previous.activation:
             return self._owe(state.activation) if owed else None
@@ -155,7 +155,7 @@ class Core:
         with self._lock:
             if len(self._jobs) < CHANGES_WAITING_MAX:
                 return self._enqueue(Job("prepare", Change(self.snapshot, candidate)))
-            reason = f"{CHANGES_WAITING_MAX} changes wait for the listeners of this process"
+            reason = f"{CHANGES_WAITING_MAX} changes are already queued for the listeners of this process"
             self._conclude(Outcome(candidate.activation, "prepare", reason))
 
     def set_stale(self, since: datetime | None) -> None:

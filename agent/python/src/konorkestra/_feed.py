@@ -146,7 +146,7 @@ class Feed:
                 self.problem = problem
             except Exception as cause:
                 # Whatever goes wrong with one message ends the connection: the next hello brings all in order again.
-                self.problem = KonorError("KONOR_SOCKET_DISCONNECTED", f"the conversation broke off: {cause!r}")
+                self.problem = KonorError("KONOR_SOCKET_DISCONNECTED", f"the session was interrupted: {cause!r}")
             self._let_go()
             if self._ended.is_open:
                 break
@@ -191,7 +191,7 @@ class Feed:
                 self._take(connection, event)
             elif time.monotonic() >= silent_at and connection.heard_at == heard_at:
                 if asked:
-                    raise KonorError("KONOR_SOCKET_REQUEST_TIMEOUT", "the agent does not answer")
+                    raise KonorError("KONOR_SOCKET_REQUEST_TIMEOUT", "the agent is not responding")
                 connection.send("ping")
                 asked = True
 
@@ -269,7 +269,7 @@ class Feed:
             bundle += piece["bytes"]
             last = piece["last"] is True
             if len(bundle) > BUNDLE_MAX_BYTES or (not piece["bytes"] and not last):
-                raise KonorError("KONOR_SOCKET_DIGEST_MISMATCH", "the agent sent no end of a bundle")
+                raise KonorError("KONOR_SOCKET_DIGEST_MISMATCH", "the agent sent an incomplete bundle")
         if hashlib.sha256(bundle).hexdigest() != digest:
-            raise KonorError("KONOR_SOCKET_DIGEST_MISMATCH", f"the agent sent something else than the bundle {digest}")
+            raise KonorError("KONOR_SOCKET_DIGEST_MISMATCH", f"the agent sent a bundle that does not match {digest}")
         return decode(bytes(bundle))

@@ -60,8 +60,8 @@ def has_idle_threads() -> bool:
 def why_threads_sleep() -> str:
     """What to configure where a thread of this process does not run when it should."""
     if has_idle_threads():
-        return "it has no threads between its requests: start uWSGI with --enable-threads"
-    return "something kept Python's threads from running, or stopped the process for a while"
+        return "threads do not run between requests: start uWSGI with --enable-threads"
+    return "Python's threads were blocked, or the process was suspended"
 
 
 def _notice_fork() -> None:

@@ -69,4 +69,4 @@ class Measurements:
         if not self._warned:
             self._warned = True
             expected = f"a name such as errorRate, a finite number up to 2^53, at most {METRICS_MAX} names"
-            log.warning("not reported: %r = %r (%s)", metric, value, expected)
+            log.warning("dropped measurement %r = %r (expected %s)", metric, value, expected)

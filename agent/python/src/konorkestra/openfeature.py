@@ -35,7 +35,7 @@ class KonorProvider(AbstractProvider):
         self._konor.on_change(self._changed)
         self._konor.on_stale(self._aged)
         if self._konor.snapshot.activation == 0:
-            raise ProviderNotReadyError("the agent did not answer yet: defaults are used until it does")
+            raise ProviderNotReadyError("the agent has not responded yet: using defaults until it does")
 
     def shutdown(self) -> None:
         self._konor.remove(self._changed)
@@ -74,7 +74,7 @@ class KonorProvider(AbstractProvider):
     def _resolve(self, key: str, default: Any, *kinds: type) -> FlagResolutionDetails[Any]:
         snapshot = self._konor.snapshot
         if snapshot.activation == 0:
-            return _failed(default, ErrorCode.PROVIDER_NOT_READY, "the agent did not answer yet")
+            return _failed(default, ErrorCode.PROVIDER_NOT_READY, "the agent has not responded yet")
         if key not in snapshot:
             return _failed(default, ErrorCode.FLAG_NOT_FOUND, f"{snapshot.group} has no key {key}")
         value = snapshot[key]
@@ -92,7 +92,7 @@ class KonorProvider(AbstractProvider):
 
     def _aged(self, stale: bool) -> None:
         if stale:
-            self.emit_provider_stale(ProviderEventDetails(message="the values may be old"))
+            self.emit_provider_stale(ProviderEventDetails(message="the values may be out of date"))
         else:
             self.emit_provider_ready(ProviderEventDetails())
 

@@ -151,7 +151,7 @@ class Konor(Client):
             return
         if is_patched():
             # What greenlets listen to only a greenlet can begin.
-            self._tell_asleep("read a value once in each worker, as in `post_worker_init` of gunicorn")
+            self._tell_asleep("read a value once in each worker, for example in gunicorn's `post_worker_init`")
         else:
             self._join()
 

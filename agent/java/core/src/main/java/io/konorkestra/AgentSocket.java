@@ -42,12 +42,12 @@ final class AgentSocket implements Closeable {
   }
 
   void send(byte[] frame) throws IOException {
-    if (frame.length > BODY_MAX_BYTES) throw new IOException("a frame of more than " + BODY_MAX_BYTES + " bytes");
+    if (frame.length > BODY_MAX_BYTES) throw new IOException("frame exceeds " + BODY_MAX_BYTES + " bytes");
     ByteBuffer whole = ByteBuffer.allocate(4 + frame.length).putInt(frame.length).put(frame).flip();
     long until = System.nanoTime() + SEND_NANOS;
     while (whole.hasRemaining()) {
       if (channel.write(whole) > 0) continue;
-      if (until - System.nanoTime() <= 0) throw new IOException("the agent does not read");
+      if (until - System.nanoTime() <= 0) throw new IOException("the agent is not reading");
       awaitReady(SelectionKey.OP_WRITE, until);
     }
   }
@@ -93,7 +93,7 @@ final class AgentSocket implements Closeable {
     }
     int length = header.flip().getInt();
     header.clear();
-    if (length <= 0 || length > BODY_MAX_BYTES) throw new IOException("a frame that claims " + length + " bytes");
+    if (length <= 0 || length > BODY_MAX_BYTES) throw new IOException("invalid frame length: " + length);
     body = ByteBuffer.allocate(length);
     return null;
   }

@@ -29,7 +29,7 @@ final class Binder {
   static Object bind(Object value, Type type, String at) {
     if (type instanceof ParameterizedType generic) return generic(value, generic, at);
     if (!(type instanceof Class<?> wanted))
-      throw new IllegalArgumentException(at + ": " + type + " is no type that configuration can have");
+      throw new IllegalArgumentException(at + ": " + type + " is not a supported configuration type");
     if (wanted == Object.class) return value;
     if (wanted == List.class && value instanceof List<?>) return value;
     if (wanted == Map.class && value instanceof Map<?, ?>) return value;
@@ -44,7 +44,7 @@ final class Binder {
     // The value itself stays out: this text travels to logs and to the admin.
     String kind = value == null ? "null" : value instanceof Map ? "a map" : value instanceof List ? "a list"
         : value instanceof String ? "text" : value instanceof Boolean ? "a boolean" : "a number";
-    return new MisfitException(at + " is " + kind + ", the program expects " + wanted);
+    return new MisfitException(at + " is " + kind + ", but the code expects " + wanted);
   }
 
   private static Object generic(Object value, ParameterizedType type, String at) {
@@ -63,7 +63,7 @@ final class Binder {
       map.forEach((key, one) -> members.put((String) key, bind(one, member, under(at, (String) key))));
       return Collections.unmodifiableMap(members);
     }
-    throw new IllegalArgumentException(at + ": " + type + " is no type that configuration can have");
+    throw new IllegalArgumentException(at + ": " + type + " is not a supported configuration type");
   }
 
   private static Object record(Map<?, ?> values, Class<?> type, String at) {
@@ -102,7 +102,7 @@ final class Binder {
       String why = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
       throw new MisfitException(at.isEmpty() ? why : at + ": " + why, cause);
     } catch (ReflectiveOperationException closed) {
-      throw new IllegalArgumentException(type + " cannot be made by its constructor", closed);
+      throw new IllegalArgumentException(type + " has no accessible constructor", closed);
     }
   }
 

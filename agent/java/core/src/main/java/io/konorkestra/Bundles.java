@@ -30,7 +30,7 @@ final class Bundles {
     if (!(told instanceof Map<?, ?> state
         && state.get("revision") instanceof Number revision
         && state.get("activation") instanceof Number activation
-        && state.get("digest") instanceof String digest)) throw new IOException("a state that is none");
+        && state.get("digest") instanceof String digest)) throw new IOException("the agent sent an invalid state");
     Map<String, Object> values = isRead ? valuesOf(state, activation.longValue(), digest) : Map.of();
     if (values == null) return null;
     boolean stale = Boolean.TRUE.equals(state.get("stale"));
@@ -61,12 +61,12 @@ final class Bundles {
           "snapshot", Map.of("group", group, "activation", activation, "offset", bundle.size()));
       last = Boolean.TRUE.equals(piece.get("last"));
       if (!(piece.get("bytes") instanceof byte[] bytes) || (bytes.length == 0 && !last))
-        throw mismatch("a piece without bytes");
+        throw mismatch("an empty bundle chunk");
       bundle.writeBytes(bytes);
       if (bundle.size() > BUNDLE_MAX_BYTES) throw mismatch("more than " + BUNDLE_MAX_BYTES + " bytes");
     }
     byte[] whole = bundle.toByteArray();
-    if (!Digest.of(whole).equals(digest)) throw mismatch("not the bundle " + digest);
+    if (!Digest.of(whole).equals(digest)) throw mismatch("a bundle that does not match digest " + digest);
     return WrittenOrder.of(CborReader.readMap(whole));
   }
 

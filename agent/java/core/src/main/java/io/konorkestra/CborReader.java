@@ -48,7 +48,7 @@ final class CborReader {
   @SuppressWarnings("unchecked")
   static Map<String, Object> readMap(byte[] bytes) {
     if (read(bytes) instanceof Map<?, ?> map) return (Map<String, Object>) map;
-    throw new MalformedException("something else than a map");
+    throw new MalformedException("an item that is not a map");
   }
 
   private Object item(int depth) {
@@ -105,7 +105,7 @@ final class CborReader {
     if (length != INDEFINITE) return take(length);
     ByteArrayOutputStream whole = new ByteArrayOutputStream();
     for (int initial = next(); initial != 0xff; initial = next()) {
-      if (initial >> 5 != major) throw new MalformedException("a foreign chunk in an indefinite string");
+      if (initial >> 5 != major) throw new MalformedException("a chunk of another type in an indefinite string");
       whole.writeBytes(take(definite(argument(initial & 0x1f))));
     }
     return whole.toByteArray();
@@ -186,17 +186,17 @@ final class CborReader {
   }
 
   private static long definite(long argument) {
-    if (argument == INDEFINITE) throw new MalformedException("an indefinite length where none may be");
+    if (argument == INDEFINITE) throw new MalformedException("an indefinite length where it is not allowed");
     return argument;
   }
 
   private int next() {
-    if (!bytes.hasRemaining()) throw new MalformedException("an item cut short");
+    if (!bytes.hasRemaining()) throw new MalformedException("a truncated item");
     return Byte.toUnsignedInt(bytes.get());
   }
 
   private byte[] take(long length) {
-    if (length > bytes.remaining()) throw new MalformedException("an item cut short");
+    if (length > bytes.remaining()) throw new MalformedException("a truncated item");
     byte[] taken = new byte[(int) length];
     bytes.get(taken);
     return taken;

@@ -40,7 +40,7 @@ final class CborWriter {
       head(4, list.size());
       for (Object member : list) item(member, depth + 1);
     } else if (value instanceof Map<?, ?> map) map(map, depth);
-    else throw new IllegalArgumentException(value.getClass().getName() + " is no value of a configuration");
+    else throw new IllegalArgumentException(value.getClass().getName() + " is not a supported value type");
   }
 
   private void map(Map<?, ?> map, int depth) throws IOException {
@@ -59,13 +59,13 @@ final class CborWriter {
   }
 
   private void whole(long value) throws IOException {
-    if (value > SAFE_MAX || value < -SAFE_MAX) throw new IllegalArgumentException(value + " is beyond 2^53 - 1");
+    if (value > SAFE_MAX || value < -SAFE_MAX) throw new IllegalArgumentException(value + " exceeds 2^53 - 1");
     if (value >= 0) head(0, value);
     else head(1, -1 - value);
   }
 
   private void fraction(double value) throws IOException {
-    if (!(Math.abs(value) <= SAFE_MAX)) throw new IllegalArgumentException(value + " is no value of a configuration");
+    if (!(Math.abs(value) <= SAFE_MAX)) throw new IllegalArgumentException(value + " is not a supported number");
     // Without a fraction it is the same value as the integer, for every reader; that includes minus zero.
     if (value == Math.rint(value)) {
       whole((long) value);

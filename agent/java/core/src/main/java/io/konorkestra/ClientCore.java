@@ -126,8 +126,8 @@ final class ClientCore {
     Snapshot previous = snapshot();
     long activation = next.activation();
     if (activation < previous.activation()) {
-      String reason = "activation " + activation + " comes after " + previous.activation()
-          + ", which this process holds already";
+      String reason = "activation " + activation + " is out of order: this process already has activation "
+          + previous.activation();
       conclude(new Outcome(activation, Outcome.APPLIED, reason));
       return;
     }

@@ -92,7 +92,7 @@ final class Conversation implements Closeable {
       }
       sort(frame);
     }
-    throw new KonorException("KONOR_SOCKET_REQUEST_TIMEOUT", "no answer to " + op + " in time");
+    throw new KonorException("KONOR_SOCKET_REQUEST_TIMEOUT", "no response to " + op + " in time");
   }
 
   /** The next push; null when the time is over, and whenever there may be something else to do. */
@@ -103,7 +103,7 @@ final class Conversation implements Closeable {
     if (!awaited.isEmpty()) {
       long due = awaited.values().iterator().next().untilNanos;
       if (due - System.nanoTime() <= 0)
-        throw new KonorException("KONOR_SOCKET_REQUEST_TIMEOUT", "the agent does not answer");
+        throw new KonorException("KONOR_SOCKET_REQUEST_TIMEOUT", "the agent is not responding");
       if (due - until < 0) until = due;
     }
     Map<String, Object> frame = receive(until);
@@ -139,7 +139,7 @@ final class Conversation implements Closeable {
 
   private void sort(Map<String, Object> frame) throws IOException {
     if (frame.get("event") instanceof String) {
-      if (pushes.size() >= PUSHES_WAITING_MAX) throw new IOException("too many events wait for a bundle");
+      if (pushes.size() >= PUSHES_WAITING_MAX) throw new IOException("too many events are waiting for a bundle");
       pushes.add(frame);
     } else if (frame.get("id") instanceof Number id) {
       Awaited told = awaited.remove(id.longValue());
@@ -156,6 +156,6 @@ final class Conversation implements Closeable {
   private static KonorException errorOf(Map<String, Object> frame) {
     Map<?, ?> error = frame.get("error") instanceof Map<?, ?> map ? map : Map.of();
     String code = error.get("code") instanceof String text ? text : "KONOR_SOCKET_INTERNAL";
-    return new KonorException(code, error.get("message") instanceof String text ? text : "the agent refused");
+    return new KonorException(code, error.get("message") instanceof String text ? text : "the agent rejected the request");
   }
 }

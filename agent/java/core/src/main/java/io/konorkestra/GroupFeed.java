@@ -147,9 +147,9 @@ final class GroupFeed {
       conversation = new Conversation(options.socket(), () -> isEnded);
     } catch (IOException | RuntimeException nobody) {
       if (Files.exists(options.socket()) && !Files.isWritable(options.socket()))
-        return new KonorException("KONOR_SOCKET_DENIED", "this user may not use " + options.socket()
+        return new KonorException("KONOR_SOCKET_DENIED", "this user cannot access " + options.socket()
             + ": add it to the file's group, or start the agent with --socket-group", nobody);
-      String message = "no agent answers at " + options.socket()
+      String message = "no agent is listening at " + options.socket()
           + ": start \"konor agent\", or set KONOR_SOCKET to its socket";
       return new KonorException("KONOR_SOCKET_UNREACHABLE", message, nobody);
     }
@@ -161,7 +161,7 @@ final class GroupFeed {
       return refused;
     } catch (IOException | RuntimeException | Error broken) {
       // Also for want of memory: a thread that ended here would leave the program with old values for good.
-      String message = "the connection to the agent broke: " + broken.getMessage();
+      String message = "lost the connection to the agent: " + broken.getMessage();
       return new KonorException("KONOR_SOCKET_DISCONNECTED", message, broken);
     } finally {
       current = null;
@@ -195,7 +195,7 @@ final class GroupFeed {
     Map<String, Object> answer = conversation.ask("hello", Map.of(
         "protocol", List.of(1, 1), "process", options.process(), "instance", instance,
         "pid", ProcessHandle.current().pid(), "prepare", true, "groups", List.of(group)));
-    if (!(answer.get("groups") instanceof Map<?, ?> groups)) throw new IOException("a hello without groups");
+    if (!(answer.get("groups") instanceof Map<?, ?> groups)) throw new IOException("the hello response has no groups");
     meet(bundles, groups.get(options.group()), false);
   }
 

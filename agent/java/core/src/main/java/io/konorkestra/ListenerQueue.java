@@ -144,7 +144,7 @@ final class ListenerQueue {
   }
 
   private void enqueue(Job job) {
-    String crowded = WAITING_MAX + " changes wait for the listeners of this process";
+    String crowded = WAITING_MAX + " changes are already queued for the listeners of this process";
     synchronized (this) {
       if (executor.isShutdown()) return;
       int last = lastChange();
@@ -206,7 +206,7 @@ final class ListenerQueue {
         listener.accept(change);
       } catch (Throwable thrown) {
         boolean isPrepare = job.phase.equals(Outcome.PREPARE);
-        LOG.log(isPrepare ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING, job.next + " is turned down", thrown);
+        LOG.log(isPrepare ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING, job.next + " was rejected", thrown);
         if (reason == null) reason = Outcome.reasonOf(thrown);
       }
     }

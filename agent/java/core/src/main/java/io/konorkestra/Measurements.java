@@ -66,7 +66,7 @@ final class Measurements {
   private void warnOnce(String metric, double value) {
     if (isWarned) return;
     isWarned = true;
-    LOG.log(System.Logger.Level.WARNING, "not reported: " + metric + " = " + value
-        + " (a name such as errorRate, a finite number up to 2^53, at most " + NAMES_MAX + " names)");
+    LOG.log(System.Logger.Level.WARNING, "dropped measurement " + metric + " = " + value
+        + " (expected a name such as errorRate, a finite number up to 2^53, at most " + NAMES_MAX + " names)");
   }
 }

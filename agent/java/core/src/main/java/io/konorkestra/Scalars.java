@@ -30,11 +30,11 @@ final class Scalars {
     }
     if (type == int.class || type == Integer.class) {
       if (value instanceof Integer) return value;
-      throw Binder.misfit(value, "a whole number up to 2^31 - 1", at);
+      throw Binder.misfit(value, "an integer up to 2^31 - 1", at);
     }
     if (type == long.class || type == Long.class) {
       if (value instanceof Integer || value instanceof Long) return ((Number) value).longValue();
-      throw Binder.misfit(value, "a whole number", at);
+      throw Binder.misfit(value, "an integer", at);
     }
     if (type == double.class || type == Double.class) {
       if (value instanceof Number number) return number.doubleValue();
@@ -42,7 +42,7 @@ final class Scalars {
     }
     if (type == Duration.class) return duration(value, at);
     if (type.isEnum()) return constant(value, type, at);
-    throw new IllegalArgumentException(at + ": " + type + " is no type that configuration can have");
+    throw new IllegalArgumentException(at + ": " + type + " is not a supported configuration type");
   }
 
   /** {@code 250ms}, {@code 10s}, {@code 1h30m}, {@code 1.5h}, {@code 2d}, or as ISO 8601 writes it: {@code PT1M30S}. */
@@ -53,7 +53,7 @@ final class Scalars {
         return Duration.parse(text);
       } catch (DateTimeParseException neither) {
         // Without its cause, whose message has the value, which may be a secret.
-        throw new MisfitException(at + " is no duration: write it as 250ms, 10s, 1h30m or 2d");
+        throw new MisfitException(at + " is not a duration such as 250ms, 10s, 1h30m or 2d");
       }
     }
     throw Binder.misfit(value, "a duration such as 10s", at);
@@ -80,6 +80,6 @@ final class Scalars {
       if (own.toUpperCase(Locale.ROOT).equals(name)) return constant;
       known.append(known.isEmpty() ? "" : ", ").append(own.toLowerCase(Locale.ROOT).replace('_', '-'));
     }
-    throw new MisfitException(at + " is none of " + known);
+    throw new MisfitException(at + " is not one of " + known);
   }
 }

@@ -118,7 +118,7 @@ final class SocketKonor extends CoreKonor {
     boolean isRefused = heard != null && heard.code().equals("KONOR_SOCKET_GROUP_UNKNOWN");
     if (!isRefused && !options.require()) return null;
     return heard != null ? heard : new KonorException(
-        "KONOR_SOCKET_UNREACHABLE", "the agent did not answer in time: look whether it runs");
+        "KONOR_SOCKET_UNREACHABLE", "the agent did not respond in time: check that it is running");
   }
 
   private void acknowledge(Outcome outcome) {

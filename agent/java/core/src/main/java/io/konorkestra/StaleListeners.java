@@ -53,7 +53,7 @@ final class StaleListeners {
       try {
         own.listener.accept(stale);
       } catch (RuntimeException thrown) {
-        LOG.log(System.Logger.Level.WARNING, "a listener for staleness failed", thrown);
+        LOG.log(System.Logger.Level.WARNING, "a staleness listener failed", thrown);
       }
     }
   }

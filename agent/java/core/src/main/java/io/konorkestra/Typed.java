@@ -25,7 +25,7 @@ final class Typed {
     try {
       return (T) converted(value, fallback, key);
     } catch (MisfitException misfit) {
-      String text = snapshot.group() + ": " + misfit.getMessage() + ": the default is used";
+      String text = snapshot.group() + ": " + misfit.getMessage() + ": using the default";
       if (WARNED.size() < WARNED_MAX && WARNED.add(text)) LOG.log(System.Logger.Level.WARNING, text);
       return fallback;
     }

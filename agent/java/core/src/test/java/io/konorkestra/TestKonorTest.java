@@ -95,10 +95,10 @@ class TestKonorTest {
       konor.onChange(told::add);
       assertEquals("a limit must be positive", konor.prepare(Map.of("rate-limit", 0)).reason());
       assertEquals(
-          "rate-limit is text, the program expects a whole number up to 2^31 - 1",
+          "rate-limit is text, but the code expects an integer up to 2^31 - 1",
           konor.push(Map.of("rate-limit", "many")).reason());
       assertEquals(
-          "mode is none of read-only, read-write", konor.push(Map.of("mode", "off")).reason());
+          "mode is not one of read-only, read-write", konor.push(Map.of("mode", "off")).reason());
       assertEquals(7, konor.get("rate-limit", 1));
       assertTrue(konor.snapshot().stale());
       assertTrue(told.isEmpty());

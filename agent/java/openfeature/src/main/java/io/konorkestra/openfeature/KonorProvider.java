@@ -50,7 +50,7 @@ public final class KonorProvider extends EventProvider {
   public void initialize(EvaluationContext context) {
     subscriptions = List.of(konor.onChange(this::changed), konor.onStale(this::aged));
     if (konor.snapshot().activation() == 0)
-      throw new ProviderNotReadyError("the agent did not answer yet: defaults are used until it does");
+      throw new ProviderNotReadyError("the agent has not responded yet: using defaults until it does");
     isReady = true;
   }
 
@@ -90,11 +90,11 @@ public final class KonorProvider extends EventProvider {
   private <T> ProviderEvaluation<T> resolve(String key, T fallback, Function<Object, T> fit) {
     Snapshot snapshot = konor.snapshot();
     if (snapshot.activation() == 0)
-      return failed(fallback, ErrorCode.PROVIDER_NOT_READY, "the agent did not answer yet");
+      return failed(fallback, ErrorCode.PROVIDER_NOT_READY, "the agent has not responded yet");
     if (!snapshot.values().containsKey(key))
       return failed(fallback, ErrorCode.FLAG_NOT_FOUND, snapshot.group() + " has no key " + key);
     T value = fit.apply(snapshot.values().get(key));
-    if (value == null) return failed(fallback, ErrorCode.TYPE_MISMATCH, key + " has another type");
+    if (value == null) return failed(fallback, ErrorCode.TYPE_MISMATCH, key + " has a different type");
     return ProviderEvaluation.<T>builder().value(value)
         .reason(snapshot.stale() ? "STALE" : Reason.STATIC.name())
         .flagMetadata(ImmutableMetadata.builder().addLong("revision", snapshot.revision()).build()).build();
@@ -112,7 +112,7 @@ public final class KonorProvider extends EventProvider {
   }
 
   private void aged(boolean stale) {
-    if (stale) emitProviderStale(ProviderEventDetails.builder().message("the values may be old").build());
+    if (stale) emitProviderStale(ProviderEventDetails.builder().message("the values may be out of date").build());
     else becomeReady();
   }
 

@@ -55,7 +55,7 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
   private static KonorOptions options(KonorProperties settings, ConfigurableEnvironment environment) {
     String process = settings.process().isEmpty() ? environment.getProperty("spring.application.name", "") : settings.process();
     if (process.isEmpty())
-      throw new IllegalStateException("konorkestra.group is set, and this program has no name: set spring.application.name");
+      throw new IllegalStateException("konorkestra.group requires a process name: set spring.application.name");
     KonorOptions options = KonorOptions.of(settings.group(), process)
         .withRequire(settings.require()).withConnectTimeout(settings.connectTimeout());
     return settings.socket().isEmpty() ? options : options.withSocket(Path.of(settings.socket()));

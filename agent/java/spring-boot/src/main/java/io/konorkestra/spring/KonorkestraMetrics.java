@@ -27,16 +27,16 @@ public final class KonorkestraMetrics implements MeterBinder {
   public void bindTo(MeterRegistry registry) {
     Tags group = Tags.of("group", konor.snapshot().group());
     Gauge.builder("konorkestra.revision", konor, one -> one.snapshot().revision())
-        .description("The revision that the application has").tags(group).register(registry);
+        .description("The revision that the application runs").tags(group).register(registry);
     Gauge.builder("konorkestra.stale", konor, one -> one.snapshot().stale() ? 1 : 0)
-        .description("1 while the values may be old").tags(group).register(registry);
+        .description("1 while the values may be out of date").tags(group).register(registry);
     TimeGauge.builder("konorkestra.last.change", konor, TimeUnit.MILLISECONDS, KonorkestraMetrics::changedAt)
-        .description("When the application last took or turned down a change, since 1970; 0 before the first").tags(group)
+        .description("Unix time of the last applied or rejected change, or 0 before the first").tags(group)
         .register(registry);
     FunctionCounter.builder("konorkestra.changes", konor, one -> one.health().applied())
-        .description("Changes that the application took or turned down").tags(group.and("outcome", "applied")).register(registry);
+        .description("Changes that the application applied or rejected").tags(group.and("outcome", "applied")).register(registry);
     FunctionCounter.builder("konorkestra.changes", konor, one -> one.health().rejected())
-        .description("Changes that the application took or turned down").tags(group.and("outcome", "rejected")).register(registry);
+        .description("Changes that the application applied or rejected").tags(group.and("outcome", "rejected")).register(registry);
   }
 
   private static double changedAt(Konor konor) {

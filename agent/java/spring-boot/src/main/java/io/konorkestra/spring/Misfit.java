@@ -37,7 +37,7 @@ final class Misfit {
   }
 
   private static String misfit(String at, Class<?> type) {
-    return (at.isEmpty() ? "a value" : at) + " does not fit " + (type == null ? "its type" : type.getSimpleName());
+    return (at.isEmpty() ? "a value" : at) + " cannot be converted to " + (type == null ? "its type" : type.getSimpleName());
   }
 
   private static String objection(String under, ObjectError error) {

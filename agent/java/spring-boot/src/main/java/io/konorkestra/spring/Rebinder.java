@@ -133,7 +133,7 @@ final class Rebinder {
     String type = bean.getInstance().getClass().getSimpleName();
     for (String holder : application.getBeanFactory().getDependentBeans(bean.getName()))
       if (holders.add(holder))
-        LOG.log(System.Logger.Level.WARNING, "the bean " + holder + " keeps the " + type
-            + " that it was made with: give it an ObjectProvider<" + type + "> to have it see changes");
+        LOG.log(System.Logger.Level.WARNING, "bean " + holder + " still uses the " + type
+            + " that it was created with: inject an ObjectProvider<" + type + "> to receive changes");
   }
 }

@@ -169,7 +169,7 @@ class StarterTest {
   void whatDoesNotFitIsRefusedWithoutItsValueAndChangesNothing() {
     Map<String, Object> good = Map.of("billing.rate-limit", 7, "mail.host", "mx");
     konor.push(good);
-    assertEquals("billing.rate-limit does not fit int", konor.prepare(Map.of("billing.rate-limit", "secret")).reason());
+    assertEquals("billing.rate-limit cannot be converted to int", konor.prepare(Map.of("billing.rate-limit", "secret")).reason());
     Map<String, Object> bad = Map.of("billing.rate-limit", 20_000, "mail.host", "other");
     assertEquals("billing.rate-limit: must be less than or equal to 10000", konor.prepare(bad).reason());
     assertEquals("billing: nobody wants thirteen", konor.prepare(Map.of("billing.rate-limit", 13)).reason());
