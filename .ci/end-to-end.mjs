@@ -53,7 +53,7 @@ const asked = process.argv.slice(2)
 const unknown = asked.find(name => !TESTS.some(([feature]) => feature === name))
 if (unknown !== undefined) {
   console.error(
-    `There is no feature ${unknown}. Choose from: ${[...new Set(TESTS.map(([one]) => one))].join(' ')}`,
+    `Unknown feature ${unknown}. Choose from: ${[...new Set(TESTS.map(([one]) => one))].join(' ')}`,
   )
   process.exit(2)
 }

@@ -30,7 +30,7 @@ try {
   console.log(`Installed from the packed file on Node ${version} in ${seconds} s.`)
 
   await playDemo(env)
-  console.log('The demo rolled a change out, and left nothing behind when it was killed.')
+  console.log('The demo rolled out a change and cleaned up when it was killed.')
 } finally {
   rmSync(root, { recursive: true, force: true })
 }
@@ -53,7 +53,7 @@ async function playDemo(env) {
   )
   demo.kill('SIGKILL')
   await exited
-  if (!isTold || !said.includes('succeeded')) throw new Error(`the demo did not get to its end:\n${said}`)
+  if (!isTold || !said.includes('succeeded')) throw new Error(`the demo did not finish:\n${said}`)
   // Its data goes when the last of its programs has ended.
   const left = () => readdirSync(temporary).filter(name => name.startsWith('konor-'))
   if (!(await until(() => left().length === 0, CLEAN_UP_LIMIT_MS)))

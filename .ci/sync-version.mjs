@@ -44,7 +44,7 @@ if (!new RegExp(`^${NUMBER}$`).test(version)) {
 
 for (const [path, pattern] of PLACES)
   if (readFileSync(path, 'utf8').search(pattern) < 0)
-    fail(`${path} states no version. Update PLACES in .ci/sync-version.mjs.`)
+    fail(`${path} contains no version. Update PLACES in .ci/sync-version.mjs.`)
 
 const mentions = documents().flatMap(path => [ARTIFACT, MAVEN].map(pattern => [path, pattern]))
 for (const [path, pattern] of [...PLACES, ...mentions]) {
@@ -52,6 +52,6 @@ for (const [path, pattern] of [...PLACES, ...mentions]) {
   const synced = text.replace(pattern, version)
   if (synced === text) continue
   if (process.argv.includes('--check'))
-    fail(`${path} does not state ${version}. Run: node .ci/sync-version.mjs`)
+    fail(`${path} does not contain version ${version}. Run: node .ci/sync-version.mjs`)
   else writeFileSync(path, synced)
 }

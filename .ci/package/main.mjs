@@ -55,7 +55,7 @@ const { values, positionals } = parseArgs({ allowPositionals: true, options: { o
 const asked = positionals.length > 0 ? [...new Set(positionals)] : Object.keys(KINDS)
 const unknown = asked.find(kind => !Object.hasOwn(KINDS, kind))
 if (unknown !== undefined || process.platform !== 'linux') {
-  console.error(`npm run package builds on Linux, and takes any of: ${Object.keys(KINDS).join(' ')}`)
+  console.error(`npm run package requires Linux and accepts any of: ${Object.keys(KINDS).join(' ')}`)
   process.exit(2)
 }
 mustHave(asked.flatMap(kind => KINDS[kind].needs))

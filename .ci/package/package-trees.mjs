@@ -8,7 +8,7 @@ const HOME = '/usr/lib/konorkestra'
 
 /** `konorkestra-agent`: the single file. */
 export function agentTree({ work }, { program, licenses }) {
-  const summary = 'Konorkestra for a node: the agent, konor run and konor read'
+  const summary = 'Konorkestra for nodes: the agent, konor run and konor read'
   const tree = treeOf(
     work,
     { name: 'konorkestra-agent', summary, services: ['konor-agent'], verb: 'agent' },
@@ -20,7 +20,7 @@ export function agentTree({ work }, { program, licenses }) {
 
 /** `konorkestra`: the npm package with the dependencies of the lock file, and a Node of its own. */
 export function wholeTree({ work }, node) {
-  const summary = 'Rolls configuration out to every process on every node: central, agent and all verbs'
+  const summary = 'Configuration rollouts with automatic rollback: central, agent and the full CLI'
   const about = { name: 'konorkestra', summary, services: ['konor', 'konor-agent'], verb: 'up' }
   const tree = treeOf(work, about, `${readFileSync('LICENSE', 'utf8')}\n${node.license}`)
   const home = join(tree.root, HOME)

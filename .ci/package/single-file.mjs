@@ -62,7 +62,8 @@ export async function buildSingleFile({ work, version }, node) {
   copy(node.program, program)
   run(node.program, [node.postject, program, 'NODE_SEA_BLOB', blob, '--sentinel-fuse', FUSE])
   const said = run(program, ['--version']).trim()
-  if (said !== version) throw new Error(`the single file calls itself ${said}, and not ${version}`)
+  if (said !== version)
+    throw new Error(`the single-file binary reports version ${said} instead of ${version}`)
   return { program, licenses: licenses.join(`\n${'-'.repeat(80)}\n`) }
 }
 
@@ -81,7 +82,7 @@ function allInside(version, packages) {
       onLoad({ filter: /\/links\/swarm\/load-hyperswarm\.ts$/ }, ({ path }) => ({
         contents: readFileSync(path, 'utf8').replace(
           'createRequire(import.meta.url)',
-          "() => { throw new Error('the single file lacks it; use the package or the image konorkestra') }",
+          "() => { throw new Error('not included in the single-file binary: use the konorkestra package or container image') }",
         ),
         loader: 'ts',
       }))

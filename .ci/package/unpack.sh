@@ -12,7 +12,7 @@ if [ ! -f "$program" ]; then
     mkdir -p "${program%/*}" && tail -n +@FIRST_LINE@ "$0" | gzip -d >"$program.$$" &&
       chmod 755 "$program.$$" && mv -f "$program.$$" "$program"
   ) || {
-    echo "konor: cannot unpack $0 to $program. It takes gzip, a whole download, and 120 MB there (XDG_CACHE_HOME)." >&2
+    echo "konor: cannot unpack $0 to $program. Unpacking requires gzip, a complete download, and 120 MB of free space there (XDG_CACHE_HOME)." >&2
     exit 1
   }
 fi

@@ -64,7 +64,7 @@ export class AlertDesk {
       if (wanted.delete(anomalyKey(alert))) continue
       const { kind, subject } = alert
       // A newer central may have raised what this one does not know.
-      const reason = whyOver[kind] ?? 'nobody says it any more'
+      const reason = whyOver[kind] ?? 'the condition is no longer reported'
       over.push({ change: 'clear', kind, subject, reason, targets })
     }
     return [
@@ -93,7 +93,7 @@ export class AlertDesk {
       await leader.submitFact({ route: 'alert', by: 'system', scopes: ['system'], body })
       return [change]
     } catch (err) {
-      logger.warn({ err, kind, subject }, 'an alert was not recorded; it is said again')
+      logger.warn({ err, kind, subject }, 'cannot record an alert; retrying')
       return []
     }
   }
@@ -114,10 +114,10 @@ function logSaid(alike: readonly AlertChange[], logger: Logger): void {
   const done = first?.change === 'raise' ? 'raised' : 'cleared'
   if (alike.length > ALERT_LINES_MAX) {
     const subjects = alike.slice(0, ALERT_LINES_MAX).map(({ subject }) => subject)
-    return logger.info({ kind: first?.kind, count: alike.length, subjects }, `many alerts are ${done}`)
+    return logger.info({ kind: first?.kind, count: alike.length, subjects }, `${done} many alerts`)
   }
   for (const change of alike)
-    logger.info({ kind: change.kind, subject: change.subject, ...wordsOf(change) }, `an alert is ${done}`)
+    logger.info({ kind: change.kind, subject: change.subject, ...wordsOf(change) }, `alert ${done}`)
 }
 
 /** A summary with reasons holds the words of programs, which may quote a value: it stays out of the log. */

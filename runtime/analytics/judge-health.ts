@@ -27,26 +27,26 @@ export function judgeHealth({ liveness, statistics, ageMs, alerts }: HealthSigns
   readonly reasons: readonly string[]
 } {
   if (liveness === 'offline' || liveness === 'left')
-    return { state: 'unknown', reasons: [`it is ${liveness}`] }
+    return { state: 'unknown', reasons: [`node is ${liveness}`] }
   const reasons = [...alerts]
-  if (liveness === 'suspect') reasons.push('it is suspect')
+  if (liveness === 'suspect') reasons.push('node is suspect')
   const isFresh = statistics !== undefined && ageMs !== undefined && ageMs <= FRESH_MS
   if (isFresh) reasons.push(...strainsOf(statistics))
   if (reasons.length > 0) return { state: 'degraded', reasons }
   if (isFresh) return { state: 'healthy', reasons }
   return {
     state: 'unknown',
-    reasons: [statistics === undefined ? 'it told nothing of itself yet' : 'what it told is old'],
+    reasons: [statistics === undefined ? 'no statistics reported yet' : 'statistics are out of date'],
   }
 }
 
 function strainsOf(statistics: Statistics): string[] {
   const { loopLagP99Ms, peerLoss, memoryFreeBytes, memoryTotalBytes } = statistics
   const strains: string[] = []
-  if (loopLagP99Ms >= LAG_DEGRADED_MS) strains.push(`its event loop runs ${Math.round(loopLagP99Ms)} ms late`)
+  if (loopLagP99Ms >= LAG_DEGRADED_MS) strains.push(`event loop lag is ${Math.round(loopLagP99Ms)} ms`)
   if (peerLoss !== undefined && peerLoss >= LOSS_DEGRADED)
-    strains.push(`${Math.round(peerLoss * 100)} % of its probes of peers get no answer`)
+    strains.push(`${Math.round(peerLoss * 100)}% of gossip probes get no response`)
   if (memoryTotalBytes > 0 && memoryFreeBytes / memoryTotalBytes < MEMORY_FREE_DEGRADED)
-    strains.push('its machine is short of memory')
+    strains.push('low memory')
   return strains
 }

@@ -26,7 +26,7 @@ interface Offline {
 export function offlineNodes(clock: Clock): Condition {
   return {
     kind: KIND,
-    whyOver: 'the nodes are back, or were removed',
+    whyOver: 'the nodes are online again or were removed',
     look(view) {
       const offline = offlineIn(view)
       if (offline.length === 0) return []
@@ -74,11 +74,11 @@ function newOutage(untold: readonly Offline[], nowMs: number): readonly Finding[
   const names = untold.filter(({ sinceMs }) => sinceMs <= toMs).map(({ name }) => name)
   const nodes = names.toSorted().slice(0, NAMES_MAX)
   const more = names.length > nodes.length ? `, and ${names.length - nodes.length} more` : ''
-  const many = names.length === 1 ? 'a node' : `${names.length} nodes`
+  const many = names.length === 1 ? '1 node' : `${names.length} nodes`
   return [
     {
       subject: `outage/${isoTime(fromMs)}`,
-      summary: `${many} went offline without a farewell: ${nodes.join(', ')}${more}`,
+      summary: `${many} went offline unexpectedly: ${nodes.join(', ')}${more}`,
       evidence: { count: names.length, nodes, fromMs, toMs },
     },
   ]

@@ -20,7 +20,7 @@ export function otherVersions(central: string, clock: Pick<Clock, 'monotonicMs'>
   let sinceMs: number | undefined
   return {
     kind: 'other-versions',
-    whyOver: 'all living nodes run the version of central',
+    whyOver: 'all live nodes run the same version as central',
     look(view) {
       const others = othersIn(view, central)
       if (others.length === 0) {
@@ -50,7 +50,7 @@ function findingOf(others: readonly Other[], central: string): Finding {
   const more = others.length > NAMED_MAX ? ` and ${others.length - NAMED_MAX} more` : ''
   return {
     subject: CLUSTER,
-    summary: `central runs ${central}, and agents another version: ${named.join(', ')}${more}; \`konor get nodes\` shows which still do`,
+    summary: `central runs ${central}, but some agents run a different version: ${named.join(', ')}${more}. Run \`konor get nodes\` for the current list`,
     evidence: { central, nodes: others.length },
   }
 }

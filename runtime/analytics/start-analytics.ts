@@ -135,14 +135,14 @@ class RunningAnalytics implements Analytics {
     const rows = fleet.takeStretch(node => this.#isThere(node))
     if (rows.length === 0) return rows
     if (this.#writes >= WRITES_WAITING_MAX) {
-      logger.warn({ rows: rows.length }, 'a stretch of health is not stored: the disk does not keep up')
+      logger.warn({ rows: rows.length }, 'dropped a health history bucket because the disk is too slow')
       onLost?.()
       return rows
     }
     this.#writes++
     // What was heard since the last look belongs to the stretch in which that was.
     const written = store.write(clock.wallMs() - RESOLUTION_MS['10s'], rows).catch((err: unknown) => {
-      logger.warn({ err, rows: rows.length }, 'a stretch of health could not be stored')
+      logger.warn({ err, rows: rows.length }, 'cannot store a health history bucket')
       onLost?.()
     })
     this.#writing = written.finally(() => this.#writes--)

@@ -52,10 +52,7 @@ function findingsOf(condition: Condition, view: StateView, logger: Logger): read
   try {
     return condition.look(view)
   } catch (err) {
-    logger.warn(
-      { err, kind: condition.kind },
-      'a condition could not be checked; its alerts stay as they are',
-    )
+    logger.warn({ err, kind: condition.kind }, 'cannot check an alert condition; its alerts are unchanged')
     return undefined
   }
 }

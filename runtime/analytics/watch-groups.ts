@@ -71,7 +71,7 @@ export class GroupWatch {
       kind: 'silent-group',
       subject: groupAddress(group),
       severity: 'critical',
-      summary: `${silent.length} of the ${members.length} nodes of ${group} were not heard for ${this.#config.silent.silentAfterMs / 1_000} s`,
+      summary: `${silent.length} of ${members.length} nodes in ${group} have not been seen for ${this.#config.silent.silentAfterMs / 1_000} s`,
       evidence: { members: members.length, silent: silent.length, nodes: silent.sort().slice(0, NAMES_MAX) },
     }
   }
@@ -85,7 +85,7 @@ export class GroupWatch {
       kind: 'skewed-versions',
       subject: groupAddress(group),
       severity: 'warning',
-      summary: `agents of ${group} have run ${Object.keys(versions).length} versions for more than ${minutes} minutes`,
+      summary: `agents in ${group} have been running ${Object.keys(versions).length} different versions for more than ${minutes} minutes`,
       evidence: { versions },
     }
   }

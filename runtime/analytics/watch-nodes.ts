@@ -88,7 +88,7 @@ export class NodeWatch {
       kind: 'flapping',
       subject: nodeAddress(node),
       severity: 'warning',
-      summary: `${node} comes and goes: its liveness changed ${changedAtMs.length} times or more within ${minutes} minutes`,
+      summary: `${node} is flapping: its liveness changed at least ${changedAtMs.length} times in ${minutes} minutes`,
       evidence: { changes: changedAtMs.length, windowMs: this.#config.flapping.windowMs },
     }
   }
@@ -99,7 +99,7 @@ export class NodeWatch {
       kind: 'rising-round-trip',
       subject: nodeAddress(node),
       severity: 'warning',
-      summary: `the round trip of ${node} rose from about ${baselineMs} ms to ${nowMs} ms and stays there`,
+      summary: `the round-trip time of ${node} rose from about ${baselineMs} ms to ${nowMs} ms and remains high`,
       evidence: {
         baselineMs,
         nowMs,

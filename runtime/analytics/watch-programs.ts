@@ -34,7 +34,7 @@ function missingIn(view: StateView, group: string, wallMs: number): readonly Ano
       kind: 'missing-program',
       subject: groupAddress(group),
       severity: 'warning',
-      summary: `${group}: ${named.join(', ')}${more} ${missing.length === 1 ? 'is' : 'are'} not there`,
+      summary: `${group}: ${named.join(', ')}${more} ${missing.length === 1 ? 'is' : 'are'} not running`,
       evidence: { group, programs: named, count: missing.length },
     },
   ]

@@ -48,7 +48,7 @@ function failedRollout(
     {
       ...about,
       severity: 'warning',
-      summary: `revision ${revision} of ${name} went back: ${bounded(reason)}`,
+      summary: `revision ${revision} of ${name} was rolled back: ${bounded(reason)}`,
       evidence: { group: name, revision, job, reason: bounded(reason) },
     },
   ]
@@ -69,7 +69,7 @@ function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[
       kind: 'waiting-rollout',
       subject: rolloutAddress(name, revision),
       severity: 'warning',
-      summary: `revision ${revision} of ${name} waits for a person${because}: ${goesOn}, or konor rollout abort ${name}`,
+      summary: `revision ${revision} of ${name} needs manual action${because}: run ${goesOn} or konor rollout abort ${name}`,
       evidence: { group: name, revision, job, reasons: why.map(bounded) },
     },
   ]

@@ -61,7 +61,10 @@ export async function testPolicy(policy: Policy, ...scenarios: readonly Scenario
   )
   const results = await playScenarios(document, goOn)
   if (results.length === 0)
-    throw new KonorError('KONOR_MANIFEST_INVALID', `the policy ${document.name} has no scenarios: give some`)
+    throw new KonorError(
+      'KONOR_MANIFEST_INVALID',
+      `the policy ${document.name} has no scenarios: add at least one`,
+    )
   const failed = results.flatMap(({ name, passed, problem }) => (passed ? [] : [`"${name}": ${problem}`]))
   if (failed.length > 0)
     throw new KonorError('KONOR_POLICY_REFUTED', `the policy ${document.name} fails ${failed.join('; ')}`)

@@ -150,7 +150,7 @@ test('a change that went back is an alert until there is a newer one; each is to
   }
   const [alert] = reads.alerts(PAGE, { state: 'raised' }).items
   t.like(alert, { severity: 'warning', evidence: { group: 'web', revision: 4 } })
-  t.regex(alert?.summary ?? '', /^revision 4 of web went back: .*n1: bad/)
+  t.regex(alert?.summary ?? '', /^revision 4 of web was rolled back: .*n1: bad/)
   await engine.apply(declare('four'))
   await engine.quiet()
   await engine.rollback('web')
@@ -175,7 +175,7 @@ test('a rollout that waits for a person is an alert, until somebody decides', as
   await hear(7, ALL)
   t.deepEqual(raised(), ['waiting-rollout rollout/web/2'])
   const [alert] = reads.alerts(PAGE, { state: 'raised' }).items
-  t.regex(alert?.summary ?? '', /^revision 2 of web waits for a person.*konor rollout promote web/)
+  t.regex(alert?.summary ?? '', /^revision 2 of web needs manual action.*konor rollout promote web/)
   const control = (action: string) => engine.submit(ADMIN, 'control', { group: 'web', action })
   await control('pause')
   await hear(1, ALL)
@@ -196,7 +196,7 @@ test('a program that is gone is an alert until it runs again', async t => {
   t.deepEqual(raised(), [], 'it may only be starting again')
   await hear(2, ALL)
   t.deepEqual(raised(), ['missing-program group/web'])
-  t.is(reads.alerts(PAGE, { state: 'raised' }).items[0]?.summary, 'web: billing on n2 is not there')
+  t.is(reads.alerts(PAGE, { state: 'raised' }).items[0]?.summary, 'web: billing on n2 is not running')
   engine.programs.set('n2', [{ ...billing, state: 'running' }])
   await engine.applied('web', 1, 'n2')
   await hear(1, ALL)
@@ -238,7 +238,7 @@ test('living nodes of another version than central are one alert, once an upgrad
   t.deepEqual(raised(), ['other-versions cluster/main'])
   t.regex(
     reads.alerts(PAGE, {}).items[0]?.summary ?? '',
-    /runs 0\.2\.0, .*: n1 1 \(differs\), n2 1 \(differs\);/,
+    /runs 0\.2\.0, .*: n1 1 \(differs\), n2 1 \(differs\)\. Run/,
   )
   await engine.liveness('offline', 'n1', 'n2')
   await hear(1, ALL)

@@ -136,7 +136,7 @@ test('no checks have passed; checks that nobody understands, or of nothing, have
   t.like(await judge([{ metric: 'latencyMs', max: 1 }], 'gone'), { verdict: 'unknown' })
   t.like(step.failed({} as Effect, new Error('secret')), {
     verdict: 'unknown',
-    findings: ['the checks could not be made: see the log of central'],
+    findings: ["cannot run the checks: see central's log"],
   })
 })
 

@@ -58,8 +58,8 @@ export function createCheckStep(options: CheckStepOptions): StepExecutor {
       return () => ({ event: checked(judgement) })
     },
     failed: (_, cause) => {
-      const why = isKonorError(cause) ? `${cause.code}: ${cause.message}` : 'see the log of central'
-      return checked({ verdict: 'unknown', findings: [`the checks could not be made: ${why}`] })
+      const why = isKonorError(cause) ? `${cause.code}: ${cause.message}` : "see central's log"
+      return checked({ verdict: 'unknown', findings: [`cannot run the checks: ${why}`] })
     },
   }
 }
@@ -78,7 +78,7 @@ async function judge(
   if (missing !== undefined) return { verdict: 'unknown', findings: [`the Check ${missing} is not declared`] }
   const read = checks.map(checkOf)
   if (checks.length > CHECKS_MAX || read.includes(undefined)) {
-    const finding = `expected at most ${CHECKS_MAX} checks, each with what it looks at and max, min or worseThanControl`
+    const finding = `expected at most ${CHECKS_MAX} checks, each with a data source and one of max, min or worseThanControl`
     return { verdict: 'unknown', findings: [finding] }
   }
   const known = read.filter(check => check !== undefined)

@@ -54,7 +54,7 @@ test('the control says how much worse it is', t => {
   })
   t.deepEqual(judged(118, 97, 2), {
     verdict: 'inconclusive',
-    findings: ['latencyMs was measured too briefly to compare (2 of 5 stretches of time)'],
+    findings: ['latencyMs has too little data to compare (2 of 5 time buckets)'],
   })
   t.deepEqual(judged(3, 0).findings, ["latencyMs 3 is worse than the control's 0"])
 })
@@ -73,11 +73,11 @@ test('what was not measured is unknown, which is worse than inconclusive', t => 
   const { verdict, findings } = judgeChecks(checks, { ...NOTHING, metrics })
   t.is(verdict, 'unknown')
   t.deepEqual(findings.slice(0, 3), [
-    'no control reported latencyMs',
+    'no control node reported latencyMs',
     'no node with the candidate reported constructor',
     'no node with the candidate reported loopLagMs',
   ])
-  t.regex(findings[3] ?? '', /^agents do not measure mood, but loopLagMs, /)
+  t.regex(findings[3] ?? '', /^agents do not measure mood: use one of loopLagMs, /)
   t.is(findings.at(-1), 'latencyMs 1 is not above 5')
 })
 
@@ -85,11 +85,11 @@ test('Prometheus is held to every series, and the worst verdict counts', t => {
   const checks = [check({ prometheus: 'up', min: 1 }), check({ prometheus: 'errors', max: 5 })]
   const judged = judgeChecks(checks, {
     ...NOTHING,
-    prometheus: { up: { failure: 'Prometheus at h:1 cannot be reached' }, errors: { values: [1, 7] } },
+    prometheus: { up: { failure: 'Prometheus at h:1 is unreachable' }, errors: { values: [1, 7] } },
   })
   t.deepEqual(judged, {
     verdict: 'failed',
-    findings: ['errors 7 is above 5', 'up: Prometheus at h:1 cannot be reached'],
+    findings: ['errors 7 is above 5', 'up: Prometheus at h:1 is unreachable'],
   })
 })
 

@@ -60,7 +60,9 @@ function findingsOf(check: Check, evidence: CheckEvidence): Finding[] {
   const sides = Object.hasOwn(measured, name) ? measured[name] : undefined
   const { candidate = [], control = [] } = sides ?? {}
   if ('heartbeat' in source && !isHeartbeatName(name))
-    return [{ verdict: 'unknown', text: `agents do not measure ${name}, but ${HEARTBEAT_NAMES.join(', ')}` }]
+    return [
+      { verdict: 'unknown', text: `agents do not measure ${name}: use one of ${HEARTBEAT_NAMES.join(', ')}` },
+    ]
   const mean = meanOf(candidate)
   if (mean === undefined) return [{ verdict: 'unknown', text: `no node with the candidate reported ${name}` }]
   const { worseThanControl: allowed } = check
@@ -76,7 +78,7 @@ function judgeAnswer(
   const answer = Object.hasOwn(answers, query) ? answers[query] : undefined
   const name =
     query.length <= NAME_SHOWN_MAX ? query : `${query.slice(0, NAME_SHOWN_MAX - 1).toWellFormed()}…`
-  if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not asked` }]
+  if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not queried` }]
   if ('failure' in answer) return [{ verdict: 'unknown', text: `${name}: ${answer.failure}` }]
   return judgeBounds(name, check, answer.values)
 }
@@ -84,12 +86,12 @@ function judgeAnswer(
 /** A limit is held against the number that a probe gave, and only when the probe itself says that all is well. */
 function judgeProbe(check: Check, name: string, answers: CheckEvidence['probes']): Finding[] {
   const answer = answers?.[name]
-  if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not asked` }]
+  if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not queried` }]
   const { verdict, how, value } = answer
   if (verdict !== 'passed' || (check.max === undefined && check.min === undefined))
     return [{ verdict, text: `${name} ${how}` }]
   if (value === undefined)
-    return [{ verdict: 'unknown', text: `${name} gave no number to hold to its limit` }]
+    return [{ verdict: 'unknown', text: `${name} returned no number to compare with its limit` }]
   return judgeBounds(name, check, [value])
 }
 
@@ -112,7 +114,7 @@ function judgeBounds(name: string, { max, min }: Check, values: readonly number[
 }
 
 function judgeAgainstControl(name: string, sides: ComparedSides, allowedShare: number): Finding {
-  if (sides.control.length === 0) return { verdict: 'unknown', text: `no control reported ${name}` }
+  if (sides.control.length === 0) return { verdict: 'unknown', text: `no control node reported ${name}` }
   const { outcome, pairs, candidate, control } = compareWithControl(sides, allowedShare)
   const allowed = `${plain(allowedShare * 100)} %`
   const [ours, theirs] = [plain(candidate, control), plain(control, candidate)]
@@ -129,12 +131,12 @@ function judgeAgainstControl(name: string, sides: ComparedSides, allowedShare: n
     case 'unclear':
       return {
         verdict: 'inconclusive',
-        text: `${name} ${ours} may or may not be more than ${allowed} worse than the control's ${theirs}`,
+        text: `inconclusive whether ${name} ${ours} is more than ${allowed} worse than the control's ${theirs}`,
       }
     case 'too-few':
       return {
         verdict: 'inconclusive',
-        text: `${name} was measured too briefly to compare (${pairs} of ${PAIRS_MIN} stretches of time)`,
+        text: `${name} has too little data to compare (${pairs} of ${PAIRS_MIN} time buckets)`,
       }
   }
 }

@@ -7,7 +7,7 @@ const POLICY = 'Policy waves { uses: canary, with: { then: { uses: gradual, with
 test('a Check is declared no later than the policies that name it, and deleted after them', async t => {
   const { first } = await governed(t)
   const alone = await first('POST', 'apply', manifests(POLICY))
-  t.regex(alone.body.detail, /the policy waves names the Check healthy, which is not declared/)
+  t.regex(alone.body.detail, /policy waves refers to Check healthy, which is not declared/)
   t.true((await first('POST', 'apply', manifests(POLICY, CHECK))).status < 300)
   t.regex((await first('DELETE', 'checks/healthy')).body.detail, /check\/healthy is used by policy\/waves/)
   await first('DELETE', 'policies/waves')

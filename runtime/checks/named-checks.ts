@@ -20,7 +20,7 @@ export function refuseUndeclaredChecks(view: StateView, documents: readonly Mani
     if (missing === undefined) continue
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `the policy ${policy.name} names the Check ${missing}, which is not declared: declare it in the same job, or correct the name`,
+      `policy ${policy.name} refers to Check ${missing}, which is not declared: declare it in the same job, or correct the name`,
       { details: { policy: policy.name, missing } },
     )
   }

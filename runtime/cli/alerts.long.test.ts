@@ -52,7 +52,7 @@ post: { type: mail, server: "127.0.0.1:${port}", tls: none, user: konor, passwor
   const tested = await konor(['alert', 'test'])
   t.log(tested.out, tested.err)
   t.not(tested.code, 0)
-  t.regex(tested.out, /^ok +chat \(slack\): it answered 200\nFAILED +team \(teams\): .*ECONNREFUSED/)
+  t.regex(tested.out, /^ok +chat \(slack\): it returned 200\nFAILED +team \(teams\): .*ECONNREFUSED/)
   got.length = 0
   mails.length = 0
 
@@ -76,7 +76,7 @@ post: { type: mail, server: "127.0.0.1:${port}", tls: none, user: konor, passwor
   }
   await pollUntil(
     'three receivers took it',
-    () => first.stderr.split('a receiver took an alert').length > 3,
+    () => first.stderr.split('alert notification delivered').length > 3,
     PATIENT,
   )
   // A write after them: their results are durable once it is.
@@ -91,10 +91,10 @@ post: { type: mail, server: "127.0.0.1:${port}", tls: none, user: konor, passwor
   for (const to of ['/hidden-slack', '/hidden-teams', '/hidden-pager']) {
     const [raised, over, ...more] = got.filter(one => one.to === to).map(({ body }) => body)
     t.regex(raised ?? '', /room for the sale.*konor.invalid\/groups\/payments/)
-    t.regex(over ?? '', /Over: |"resolve"/)
+    t.regex(over ?? '', /Resolved: |"resolve"/)
     t.deepEqual(more, [])
   }
-  t.regex(mails[0] ?? '', /^Subject: \[prod\] Warning: a rollout waits for a person: payments/m)
+  t.regex(mails[0] ?? '', /^Subject: \[prod\] Warning: rollout needs manual action: payments/m)
   await second.stop()
   const files = readdirSync(join(home, 'central'), { withFileTypes: true }).filter(entry => entry.isFile())
   const stored = files.map(({ name }) => readFileSync(join(home, 'central', name), 'latin1'))

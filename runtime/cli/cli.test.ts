@@ -190,7 +190,7 @@ test('a path with dots does not lead to the ConfigSet above it', async t => {
   const { konor, control } = await konorWithServer(t)
   await konor(['config', 'set', '/teams/pay', 'limit=1'])
   for (const line of ['delete configset /teams/pay/old/..', 'config set /teams/pay/old/.. limit=2'])
-    t.regex((await konor(line.split(' '))).err, /"\.\." cannot be a name, a key or a part of a path/)
+    t.regex((await konor(line.split(' '))).err, /"\.\." is not allowed as a name, key or path segment/)
   t.is(control.jobs({ limit: 10 }).items.length, 1)
 })
 

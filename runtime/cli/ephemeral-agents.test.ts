@@ -27,7 +27,7 @@ test('an ephemeral agent exits when its current token is refused, also after it 
   await konor(['token', 'revoke', second.id])
   await konor(['node', 'remove', 'n1'])
   t.not((await current.exited).code, 0)
-  t.regex(current.stderr, new RegExp(`KONOR_AGENT_BAD_TOKEN.*refused token ${second.id}.*revoked`))
+  t.regex(current.stderr, new RegExp(`KONOR_AGENT_BAD_TOKEN.*rejected token ${second.id}.*revoked`))
   await (await agent('n1', (await createToken('--ephemeral')).token)).waitForOutput(WELCOMED)
 })
 
@@ -59,5 +59,5 @@ test('an agent that central does not know is not ready', async t => {
   await (await agent('n1', token, ['--metrics', metrics])).waitForOutput(/central does not know this node/)
   const answer = await readiness()
   t.is(answer.status, 503)
-  t.regex(await answer.text(), /needs a new token/)
+  t.regex(await answer.text(), /rejoin with a new token/)
 })

@@ -20,8 +20,8 @@ test('an agent that is not let in tells its programs and its operator why, and a
   const socket = join(home, 'n1.sock')
 
   const mistaken = await agent('n1', foreign)
-  await pollUntil('its log names the cause', () => mistaken.stderr.includes('is of another cluster'))
-  const why = /central has not welcomed this agent yet: the token is of cluster elsewhere/
+  await pollUntil('its log names the cause', () => mistaken.stderr.includes('belongs to another cluster'))
+  const why = /the agent has not connected to central yet: the token is for cluster elsewhere/
   t.regex((await konor(['read', 'payments', '--socket', socket])).err, why)
   await pollUntil('the SDK says the same', () =>
     connect({ group: 'payments', socket, connectTimeoutMs: 200 }).then(
@@ -41,7 +41,7 @@ test('an agent that is not let in tells its programs and its operator why, and a
   t.like(late, { code: 2 })
   t.regex(late.err, /the token is used up: one node already joined/)
   t.false(late.err.includes(decodeToken(token).secret))
-  t.regex((await konor(second)).err, /no token left.*used up/)
+  t.regex((await konor(second)).err, /no valid token left.*used up/)
 })
 
 test('without hyperswarm an agent with --swarm ends with the command that installs it', async t => {

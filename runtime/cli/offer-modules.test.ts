@@ -59,9 +59,9 @@ test('a missing folder, a link that leaves, and too much are refused by name', a
   })
   const linked = folderWith(t, { 'modules/rds/main.tf': '', key: 'secret' })
   symlinkSync('../../key', join(linked, 'modules/rds/key'))
-  await t.throwsAsync(sent(linked), { message: /link that leaves .*modules\/rds\/key/ })
+  await t.throwsAsync(sent(linked), { message: /link that points outside its folders: .*modules\/rds\/key/ })
   const large = folderWith(t, { 'modules/rds/dump': Buffer.alloc(OFFER_BYTES_MAX + 1) })
-  await t.throwsAsync(sent(large), { message: /more than 8 MiB with the folder .*modules\/rds/ })
+  await t.throwsAsync(sent(large), { message: /exceeds 8 MiB at .* in the folder .*modules\/rds/ })
 })
 
 test('manifests that need no folder are sent as they were', async t => {

@@ -62,7 +62,7 @@ test('a journal replays to any point, beside a central that runs and of one that
   t.notRegex(whole.out, /not verified/)
   const { checks } = JSON.parse((await konor(['replay', 'b.backup', '-o', 'json'])).out) as StateSummary
   t.true(checks.fromSeq > 0, 'a central that stops leaves a checkpoint')
-  const unverified = new RegExp(`^records 1 to ${checks.fromSeq} not verified: --from-start$`, 'm')
+  const unverified = new RegExp(`^records 1 to ${checks.fromSeq} not verified: use --from-start$`, 'm')
   t.regex((await konor(['replay', 'b.backup'])).out, unverified)
   t.regex((await konor(['replay', 'b.backup', '--actor', 'group/payments'])).err, unverified)
   const both = await konor(['replay', 'b.backup', '--data', 'central'])

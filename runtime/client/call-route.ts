@@ -64,10 +64,7 @@ export function askingOf(
 function segmentOf(name: string, value: unknown): string {
   const text = typeof value === 'string' || typeof value === 'number' ? String(value) : ''
   if (text !== '' && text.isWellFormed()) return encodeURIComponent(text)
-  throw new KonorError(
-    'KONOR_API_INVALID_REQUEST',
-    `${name} cannot be ${JSON.stringify(value)} in an address`,
-  )
+  throw new KonorError('KONOR_API_INVALID_REQUEST', `${name} cannot be ${JSON.stringify(value)} in a URL`)
 }
 
 function conditionOf(version: number | undefined): Readonly<Record<string, string>> {
@@ -90,6 +87,6 @@ function refuseNonFinite(key: string, value: unknown): unknown {
   if (typeof value !== 'number' || Number.isFinite(value)) return value
   throw new KonorError(
     'KONOR_API_INVALID_REQUEST',
-    `${JSON.stringify(key)} is ${value}, which JSON cannot hold`,
+    `${JSON.stringify(key)} is ${value}, which JSON cannot represent`,
   )
 }

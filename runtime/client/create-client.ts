@@ -21,7 +21,7 @@ const RETRIES_DEFAULT = 10
 /** As `createClient`, with the clock and the randomness given. */
 export function createClientOn(clock: Clock, random: Random, options: ClientOptions): Client {
   const { token, apiKey, timeoutMs = TIMEOUT_MS_DEFAULT, retries = RETRIES_DEFAULT } = options
-  if (!(timeoutMs > 0)) throw invalid('timeoutMs must be above 0')
+  if (!(timeoutMs > 0)) throw invalid('timeoutMs must be greater than 0')
   if (!(retries >= 0)) throw invalid('retries must be 0 or more')
   const requester = createRequester({
     url: addressesOf(options.url),
@@ -51,7 +51,7 @@ export function createClientOn(clock: Clock, random: Random, options: ClientOpti
     async position(call) {
       await api.getFreeze({}, call)
       const index = requester.index()
-      if (index === undefined) throw new ClientError(unexpected('the answer has no Konor-Index'))
+      if (index === undefined) throw new ClientError(unexpected('the response has no Konor-Index header'))
       return positionAt(index)
     },
     stream: (name, ...[parameters, call]) =>
@@ -65,9 +65,9 @@ function addressesOf(given: ClientOptions['url']): string {
   for (const [at, text] of all.split(',').entries()) {
     const url = URL.canParse(text) ? new URL(text) : undefined
     if (url === undefined || !/^https?:$/.test(url.protocol))
-      throw invalid(`address ${at + 1} of url must begin with http:// or https://`)
+      throw invalid(`address ${at + 1} of url must start with http:// or https://`)
     if (url.username + url.password + url.search + url.hash !== '')
-      throw invalid(`address ${at + 1} of url may have no user, password, query or fragment`)
+      throw invalid(`address ${at + 1} of url must not have a user, password, query or fragment`)
   }
   return all
 }

@@ -13,13 +13,16 @@ export async function refusalIn(response: Response, base: string): Promise<Remot
     if (typeof problem?.code === 'string') return new RemoteError(problem)
   } else await response.body?.cancel()
   if (GATEWAY_STATUSES.has(status))
-    return new KonorError('KONOR_CLI_UNREACHABLE', `${base} answered ${status}: no central is behind it`)
+    return new KonorError(
+      'KONOR_CLI_UNREACHABLE',
+      `${base} returned ${status}: no central is available behind this address`,
+    )
   const location = headers.get('location')
   if (status >= 400 || location === null || !URL.canParse(location, base))
-    return unexpected(`${base} answered ${status} without a problem document`)
+    return unexpected(`${base} returned ${status} without a problem document`)
   const { origin, pathname } = new URL(location, base)
   return unexpected(
-    `${base} redirects to ${origin}${pathname}, and a key is sent to no redirect's target: give the address of central itself`,
+    `${base} redirects to ${origin}${pathname}, and the client does not send API keys to redirect targets: use central's own URL`,
   )
 }
 
@@ -28,12 +31,12 @@ export function unexpected(message: string): KonorError {
 }
 
 export function timedOut(base: string): KonorError {
-  return new KonorError('KONOR_CLI_TIMED_OUT', `${base} did not answer in time`)
+  return new KonorError('KONOR_CLI_TIMED_OUT', `${base} did not respond in time`)
 }
 
 export function unreachable(base: string, cause: unknown): KonorError {
   const why = causeCode(cause)
-  const message = `no central answers at ${base}${why === undefined ? '' : ` (${why})`}`
+  const message = `cannot reach central at ${base}${why === undefined ? '' : ` (${why})`}`
   return new KonorError('KONOR_CLI_UNREACHABLE', message, { cause })
 }
 

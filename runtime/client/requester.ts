@@ -93,7 +93,7 @@ export function createRequester(options: RequesterOptions): Requester {
       ask({ ...asking, headers: { ...asking.headers, accept: EVENT_STREAM } }, async response => {
         if (response.headers.get('content-type')?.startsWith(EVENT_STREAM) === true) return response
         await response.body?.cancel()
-        throw unexpected(`${shared.centrals.url} answered something that is no stream of events`)
+        throw unexpected(`${shared.centrals.url} did not return an event stream`)
       }),
     index: () => shared.index,
   }
@@ -252,7 +252,7 @@ function failureOf(cause: unknown, isLate: boolean, base: string, allNames: stri
   // The error of the parser is left out: it quotes the answer, which may hold a secret.
   if (cause instanceof SyntaxError)
     return {
-      error: unexpected(`${base} answered something that is not JSON`),
+      error: unexpected(`${base} did not return JSON`),
       isSilence: false,
       isInDoubt: true,
     }
@@ -278,7 +278,7 @@ async function withCredential(others: Headers, { apiKey, bearer }: RequesterOpti
 /** The error of `Headers` quotes the value, which may be a key. */
 function setHeader(headers: Headers, name: string, value: string): void {
   if (/[^\t\x20-\x7e]/.test(value.trim()))
-    throw new KonorError('KONOR_CLI_USAGE', `the value for the header ${name} is not one line of ASCII`)
+    throw new KonorError('KONOR_CLI_USAGE', `the value of header ${name} must be a single line of ASCII`)
   headers.set(name, value.trim())
 }
 
@@ -286,7 +286,10 @@ function setHeader(headers: Headers, name: string, value: string): void {
 function addressOf(base: string, path: string, query: Query = {}): string {
   const dots = path.split('/').find(segment => segment === '.' || segment === '..')
   if (dots !== undefined)
-    throw new KonorError('KONOR_API_INVALID_REQUEST', `"${dots}" cannot be a name, a key or a part of a path`)
+    throw new KonorError(
+      'KONOR_API_INVALID_REQUEST',
+      `"${dots}" is not allowed as a name, key or path segment`,
+    )
   const parameters = new URLSearchParams()
   for (const [name, value] of Object.entries(query))
     if (value !== undefined) parameters.set(name, String(value))

@@ -74,8 +74,9 @@ async function untilEnded({ api, clock, stop, signal, onProgress }: Waiting, id:
   }
   signal?.throwIfAborted()
   const reason = job?.reason === undefined ? '' : ` (${job.reason})`
-  const seen = job === undefined ? 'central never told of it' : `it was last seen ${job.state}${reason}`
-  const message = `job ${id} was not seen to end in time: ${seen}${away === undefined ? '' : `; ${away.message}`}`
+  const seen =
+    job === undefined ? 'central never reported its state' : `its last state was ${job.state}${reason}`
+  const message = `timed out waiting for job ${id}: ${seen}${away === undefined ? '' : `; ${away.message}`}`
   throw new ClientError(new KonorError('KONOR_CLI_TIMED_OUT', message), { job })
 }
 
@@ -86,7 +87,7 @@ function unlessHidden(error: unknown): undefined {
 }
 
 function failureOf(job: Job, lead = ''): ClientError {
-  const why = job.reason ?? 'see `groups` and `deployments` of `job` for each outcome'
-  const error = new KonorError('KONOR_API_JOB_FAILED', `${lead}job ${job.id} ended ${job.state}: ${why}`)
+  const why = job.reason ?? 'see `job.groups` and `job.deployments` for each outcome'
+  const error = new KonorError('KONOR_API_JOB_FAILED', `${lead}job ${job.id} ended as ${job.state}: ${why}`)
   return new ClientError(error, { job })
 }

@@ -8,7 +8,7 @@ import { diffSequence } from './diff-sequence.ts'
 /** How one thing that differs is told: in a line, by the lines of a text, or by places in a long line. */
 export function changeParts(change: MemberChange, bounds: DiffBounds): readonly DiffPart[] {
   const { path, before, after, isReordered } = change
-  if (isReordered === true) return [{ path, op: 'changed', note: 'has its members in another order' }]
+  if (isReordered === true) return [{ path, op: 'changed', note: 'has its keys in a different order' }]
   if (before === undefined) return [{ path, op: 'added', ...alone(after, 'after', bounds) }]
   if (after === undefined) return [{ path, op: 'removed', ...alone(before, 'before', bounds) }]
   if (typeof before !== 'string' || typeof after !== 'string')

@@ -88,7 +88,7 @@ function unseenNotes(hunks: readonly Hunk[]): readonly string[] {
   for (const { op, unseen } of hunks.flatMap(({ lines }) => lines))
     if (op === 'added' && unseen !== undefined) counts.set(unseen, (counts.get(unseen) ?? 0) + 1)
   return [...counts].map(
-    ([kind, lines]) => `${lines === 1 ? 'one line differs' : `${lines} lines differ`} in ${kind} alone`,
+    ([kind, lines]) => `${lines === 1 ? 'one line differs' : `${lines} lines differ`} only in ${kind}`,
   )
 }
 
@@ -203,10 +203,7 @@ function endNotes(old: TextLines, young: TextLines, edits: readonly Edit[]): rea
   )
   if (old.lines.length === 0 || young.lines.length === 0 || old.hasLastBreak === young.hasLastBreak)
     return notes
-  return [
-    ...notes,
-    young.hasLastBreak ? 'the last line has a line break now' : 'the last line has no line break now',
-  ]
+  return [...notes, young.hasLastBreak ? 'newline added at end of file' : 'newline removed at end of file']
 }
 
 /** Whether a line has an end at all: the last one may have none. */

@@ -29,13 +29,12 @@ export function diffValues(change: ValueChange, bounds: DiffBounds): ValueDiff {
 function sealedPart({ key: path, before, after, resealed }: ValueChange): DiffPart | undefined {
   const note = (text: string): DiffPart => ({ path, op: 'changed', note: text })
   if (!isSealed(before) && !isSealed(after)) return undefined
-  if (resealed !== undefined)
-    return note(resealed ? 'sealed anew, its value stayed' : 'changed, its value is sealed')
+  if (resealed !== undefined) return note(resealed ? 're-sealed, value unchanged' : 'changed (sealed value)')
   if (isSame(before, after)) return undefined
   if (before === undefined) return { path, op: 'added', after: 'a sealed value' }
   if (after === undefined) return { path, op: 'removed', before: 'a sealed value' }
   const became = becameText(before, after)
-  return note(became === undefined ? 'sealed anew' : `changed (${became})`)
+  return note(became === undefined ? 're-sealed' : `changed (${became})`)
 }
 
 function isSame(before: unknown, after: unknown): boolean {

@@ -91,7 +91,7 @@ function foldCode(lines: readonly ShownLine[]): readonly (ShownLine & Pick<HunkL
     if (CODE.test(line.text)) while (CODE_END.test(lines[end]?.text ?? '')) end++
     const count = end - at - 1
     if (count < CODE_LINES_MAX) folded.push(...lines.slice(at, end))
-    else folded.push(line, { text: `… ${count} more lines like it`, count })
+    else folded.push(line, { text: `… ${count} more similar lines`, count })
     at = end
   }
   return folded

@@ -15,9 +15,9 @@ const LOOKED_AT_MAX = 10_000
 /** What two texts differ in that look the same; undefined where everybody sees that they differ, or they do not. */
 export function unseenDifference(old: string, young: string): string | undefined {
   if (old === young || lookOf(old) !== lookOf(young)) return undefined
-  if (old.trimEnd() === young.trimEnd()) return 'blanks at the end'
-  if (old.replaceAll(BLANKS, '') === young.replaceAll(BLANKS, '')) return 'blanks'
-  return seenOf(old) === seenOf(young) ? 'characters that are not seen' : 'characters that look alike'
+  if (old.trimEnd() === young.trimEnd()) return 'trailing whitespace characters'
+  if (old.replaceAll(BLANKS, '') === young.replaceAll(BLANKS, '')) return 'whitespace characters'
+  return seenOf(old) === seenOf(young) ? 'invisible characters' : 'look-alike characters'
 }
 
 /**

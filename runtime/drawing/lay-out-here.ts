@@ -34,7 +34,7 @@ export function placeHere(graph: GraphNode): Placed {
   scope.onmessage({ data: { id: 0, cmd: 'register', algorithms: ['layered'] } })
   scope.onmessage({ data: { id: 1, cmd: 'layout', graph, layoutOptions: {}, options: {} } })
   if (answer.data !== undefined) return answer.data
-  throw new KonorError('KONOR_CLI_USAGE', 'this cannot be drawn: leave out -o svg for its text', {
+  throw new KonorError('KONOR_CLI_USAGE', 'cannot draw this as SVG: omit -o svg for text output', {
     cause: answer.error,
   })
 }
@@ -43,12 +43,8 @@ function layoutText(): string {
   try {
     return readFileSync(LAYOUT, 'utf8')
   } catch (cause) {
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      'the inspector was not built, and its layout draws: npm run build',
-      {
-        cause,
-      },
-    )
+    throw new KonorError('KONOR_CLI_USAGE', 'drawing requires the inspector build: run npm run build', {
+      cause,
+    })
   }
 }

@@ -34,7 +34,7 @@ export class BranchFolder {
 
   constructor(copyFolder: string, remote: Remote, folder: string) {
     if (partsOf(folder).some(part => /^\.(\.|git)$/i.test(part)))
-      throw sourceError(`${folder} is no folder within the repository`)
+      throw sourceError(`${folder} is not a folder inside the repository`)
     this.#copy = new GitCopy(copyFolder, remote)
     this.#remote = remote
     this.#folder = folder
@@ -64,7 +64,7 @@ export class BranchFolder {
     const odd = files.find(({ type }) => type !== 'blob')
     if (odd !== undefined) throw sourceError(`${this.#folder}/${odd.name} is a folder: expected a file`)
     if (files.length > FOLDER_FILES_MAX)
-      throw sourceError(`${this.#folder} has ${files.length} files: at most ${FOLDER_FILES_MAX}`)
+      throw sourceError(`${this.#folder} has ${files.length} files: the limit is ${FOLDER_FILES_MAX}`)
     return { head, files: new Map(files.map(({ name, id, sizeBytes }) => [name, { id, sizeBytes }])) }
   }
 

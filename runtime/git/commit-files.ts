@@ -75,7 +75,7 @@ export class CommitFiles {
         names.push(name)
         continue
       }
-      if (++links > LINKS_MAX) throw unfit(`the link ${entry.path} leads in a circle`)
+      if (++links > LINKS_MAX) throw unfit(`the symbolic link ${entry.path} forms a loop`)
       const target = await this.text(entry)
       if (target.startsWith('/')) return { place: 'server', path: target, depth }
       rest.unshift(...partsOf(target))
@@ -103,7 +103,7 @@ export class CommitFiles {
         await this.#copy.fetch(url, commit, `refs/submodules/${name.trim()}`)
       }
     } catch (thrown) {
-      throw unfit(`the submodule ${path} cannot be fetched: ${(thrown as Error).message}`, thrown)
+      throw unfit(`cannot fetch the submodule ${path}: ${(thrown as Error).message}`, thrown)
     }
     const folder = await list(this.#copy, { url, commit, path })
     this.#submodules.set(path, folder)
@@ -122,7 +122,7 @@ export class CommitFiles {
     const own = module.path === '' ? path : path.slice(module.path.length + 1)
     const [key = ''] = [...settings].find(([name, value]) => name.endsWith('.path') && value === own) ?? []
     const url = settings.get(key.replace(/path$/, 'url'))
-    if (url === undefined) throw unfit(`${path} is a submodule, and .gitmodules has no address for it`)
+    if (url === undefined) throw unfit(`the submodule ${path} has no URL in .gitmodules`)
     if (!/^\.\.?\//.test(url)) return url
     // As Git reads `../theme.git`: beside the repository, also where that is `host:name`.
     return partsOf(url).reduce(

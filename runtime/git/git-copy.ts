@@ -83,7 +83,7 @@ export class GitCopy {
         ['checkout-index', '--all', '--force'],
       ]) {
         const result = await this.run(['--work-tree', folder, ...args], { env, cwd: folder })
-        if (result.code !== 0) throw sourceError(`the files cannot be written: ${reasonOf(result)}`)
+        if (result.code !== 0) throw sourceError(`cannot check out the files: ${reasonOf(result)}`)
       }
     })
   }
@@ -103,7 +103,7 @@ export class GitCopy {
     await rm(this.folder, { recursive: true, force: true })
     const env = { GIT_DEFAULT_HASH: commit.length === 64 ? 'sha256' : 'sha1' }
     const result = await this.run(['init', '--quiet', '--bare'], { env })
-    if (result.code !== 0) throw sourceError(`the copy of the repository cannot be made: ${reasonOf(result)}`)
+    if (result.code !== 0) throw sourceError(`cannot create the local clone: ${reasonOf(result)}`)
   }
 
   /** Whether every file of a commit is here: a fetch that broke off may have left the commit alone. */
@@ -199,7 +199,7 @@ export class GitCopy {
     const result = await this.run(args, options)
     if (result.code === 0) return result.stdout
     throw sourceError(
-      `the copy of the repository cannot be read: ${reasonOf({ ...result, stdout: '' })}; if that lasts, remove ${this.folder}, and it is made anew`,
+      `cannot read the local clone: ${reasonOf({ ...result, stdout: '' })}. If this persists, remove ${this.folder} to force a new clone`,
     )
   }
 
@@ -249,11 +249,13 @@ export class GitCopy {
     const reason = masked(reasonOf(said.trim() === '' ? result : { ...result, stderr: said }))
     const refusal = said.match(PUSH_REFUSED)?.map(line => line.trim())
     if (args[0] === 'push' && refusal)
-      throw sourceError(masked(`${url} refuses the push: ${refusal.join('; ')}`))
+      throw sourceError(masked(`${url} rejected the push: ${refusal.join('; ')}`))
     if (NOT_THERE.test(result.stderr))
-      throw sourceError(`${masked(url)} does not have it: ${reason}; was it pushed?`)
-    const hint = NOT_LET_IN.test(result.stderr) ? `; it wants a valid token, see ${tokenSetting}` : ''
-    throw sourceError(`${masked(url)} does not answer: ${reason}${hint}`, { mayPass: true })
+      throw sourceError(`not found in ${masked(url)}: ${reason}. Check that it was pushed`)
+    const hint = NOT_LET_IN.test(result.stderr)
+      ? `. The repository requires a valid token: see ${tokenSetting}`
+      : ''
+    throw sourceError(`cannot access ${masked(url)}: ${reason}${hint}`, { mayPass: true })
   }
 }
 

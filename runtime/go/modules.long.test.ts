@@ -60,10 +60,10 @@ withGo('events go on after a kill of central, and a restore is told as a reset',
   await set('/last', broken, whole)
   const told = ({ stdout }: ChildProgram) => stdout.slice(0, stdout.indexOf('configset/last'))
   t.is(told(broken), told(whole))
-  t.regex(broken.stderr, /no central answers/)
+  t.regex(broken.stderr, /cannot reach central/)
 
   await central.kill()
   t.like(await restore('backup.db', 'restored'), { code: 0 })
   await up('restored')
-  t.truthy(await broken.waitForOutput(/reset: events are missing here/))
+  t.truthy(await broken.waitForOutput(/reset: some events were missed/))
 })

@@ -27,7 +27,7 @@ export function backupJournal(journal: SqliteJournal, targetFile: string): Promi
 
 async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<JournalReport> {
   if (await isThere(targetFile)) {
-    throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${targetFile} is there already; name a new file`)
+    throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${targetFile} already exists: specify a new file`)
   }
   const partial = `${targetFile}.partial`
   await rm(partial, { force: true })
@@ -39,9 +39,13 @@ async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<J
     const report = await verifyBackup(partial)
     if (report.problemCount > 0) {
       const what = report.problems[0]?.message ?? ''
-      throw new KonorError('KONOR_JOURNAL_CORRUPT', `no backup was made, the journal is damaged: ${what}`, {
-        details: { problems: report.problems },
-      })
+      throw new KonorError(
+        'KONOR_JOURNAL_CORRUPT',
+        `no backup was created because the journal is damaged: ${what}`,
+        {
+          details: { problems: report.problems },
+        },
+      )
     }
     await syncFile(partial)
     await rename(partial, targetFile)

@@ -27,13 +27,13 @@ export function checkAppend(head: JournalHead, request: AppendRequest): void {
   const ids = new Set<string>()
   for (const draft of request.records) {
     checkShape(draft)
-    if (draft.epoch < epoch)
-      throw conflict(`epoch ${draft.epoch} is fenced: epoch ${epoch} has written`, head)
+    if (draft.epoch < epoch) throw conflict(`epoch ${draft.epoch} is fenced by epoch ${epoch}`, head)
     if (draft.timeline < timeline) {
-      throw conflict(`timeline ${draft.timeline} has ended: timeline ${timeline} goes on from here`, head)
+      throw conflict(`timeline ${draft.timeline} was superseded by timeline ${timeline}`, head)
     }
-    if (draft.timeMs < timeMs) throw invalid(`record ${draft.id} goes back in journal time`)
-    if (ids.has(draft.id)) throw conflict(`record id ${draft.id} is in the append twice`, head)
+    if (draft.timeMs < timeMs)
+      throw invalid(`record ${draft.id} has an earlier journal time than the previous record`)
+    if (ids.has(draft.id)) throw conflict(`record id ${draft.id} occurs twice in the append`, head)
     ids.add(draft.id)
     ;({ epoch, timeline, timeMs } = draft)
   }
@@ -41,7 +41,7 @@ export function checkAppend(head: JournalHead, request: AppendRequest): void {
 
 /** The refusal of an append that does not follow from the head; its details say where the head is. */
 export function conflict(what: string, head: JournalHead, cause?: unknown): KonorError {
-  return new KonorError('KONOR_JOURNAL_CONFLICT', `${what}; read on from the head and decide anew`, {
+  return new KonorError('KONOR_JOURNAL_CONFLICT', `${what}; catch up to the head and retry`, {
     ...(cause === undefined ? {} : { cause }),
     details: { seq: head.seq, timeline: head.timeline, epoch: head.epoch },
   })
@@ -55,21 +55,21 @@ function checkExpected(head: JournalHead, request: AppendRequest): void {
 function checkSizes(request: AppendRequest): void {
   const { records, blobs } = request
   if (records.length > APPEND_RECORDS_MAX) {
-    throw tooLarge(`an append of ${records.length} records; at most ${APPEND_RECORDS_MAX} fit`)
+    throw tooLarge(`an append of ${records.length} records exceeds the limit of ${APPEND_RECORDS_MAX}`)
   }
   let sizeBytes = 0
   for (const { id, payload, outputs } of records) {
     sizeBytes += payload.length + outputs.length
     if (payload.length > RECORD_BYTES_MAX || outputs.length > RECORD_BYTES_MAX) {
-      throw tooLarge(`record ${id} is beyond ${RECORD_BYTES_MAX} bytes; store large values as blobs`)
+      throw tooLarge(`record ${id} exceeds ${RECORD_BYTES_MAX} bytes: store large values as blobs`)
     }
   }
   for (const { digest, bytes } of blobs) {
     sizeBytes += bytes.length
-    if (bytes.length > BLOB_BYTES_MAX) throw tooLarge(`blob ${digest} is beyond ${BLOB_BYTES_MAX} bytes`)
+    if (bytes.length > BLOB_BYTES_MAX) throw tooLarge(`blob ${digest} exceeds ${BLOB_BYTES_MAX} bytes`)
   }
   if (sizeBytes > APPEND_BYTES_MAX)
-    throw tooLarge(`an append of ${sizeBytes} bytes; at most ${APPEND_BYTES_MAX} fit`)
+    throw tooLarge(`an append of ${sizeBytes} bytes exceeds the limit of ${APPEND_BYTES_MAX}`)
 }
 
 function checkShape({ id, timeline, epoch, timeMs, wallMs }: RecordDraft): void {
@@ -79,9 +79,9 @@ function checkShape({ id, timeline, epoch, timeMs, wallMs }: RecordDraft): void 
     )
   }
   if (!Number.isSafeInteger(timeline) || timeline < 1)
-    throw invalid(`record ${id} names no timeline: ${timeline}`)
-  if (!Number.isSafeInteger(epoch) || epoch < 0) throw invalid(`record ${id} names no epoch: ${epoch}`)
-  if (!isTime(timeMs) || !isTime(wallMs)) throw invalid(`record ${id} holds a time that is not one`)
+    throw invalid(`record ${id} has an invalid timeline: ${timeline}`)
+  if (!Number.isSafeInteger(epoch) || epoch < 0) throw invalid(`record ${id} has an invalid epoch: ${epoch}`)
+  if (!isTime(timeMs) || !isTime(wallMs)) throw invalid(`record ${id} has an invalid time`)
 }
 
 /** Beyond 2^53 a time has no exact form; -0 has no canonical one. */
@@ -92,7 +92,7 @@ function isTime(timeMs: number): boolean {
 function checkBlob({ digest, bytes }: Blob): void {
   // A blob that is not what its name says would be found out by its reader only, long after its writer is gone.
   if (digestOfBytes(bytes) !== digest)
-    throw invalid(`a blob of ${bytes.length} bytes is not what its digest ${digest} says`)
+    throw invalid(`a blob of ${bytes.length} bytes does not match its digest ${digest}`)
 }
 
 function tooLarge(what: string): KonorError {
@@ -108,14 +108,13 @@ export function invalid(what: string): KonorError {
 export function checkCheckpoint(head: JournalHead, checkpoint: Checkpoint): void {
   const { seq, stateHash, state } = checkpoint
   if (!Number.isSafeInteger(seq) || seq < 1 || seq > head.seq) {
-    throw invalid(`a checkpoint of sequence ${seq}: the journal holds 1 to ${head.seq}`)
+    throw invalid(`cannot checkpoint sequence ${seq}: the journal has records 1 to ${head.seq}`)
   }
-  if (!isDigest(stateHash))
-    throw invalid(`a checkpoint whose state hash is not a digest: ${String(stateHash)}`)
+  if (!isDigest(stateHash)) throw invalid(`the checkpoint's state hash is not a digest: ${String(stateHash)}`)
   if (state.length > CHECKPOINT_BYTES_MAX) {
     throw new KonorError(
       'KONOR_JOURNAL_TOO_LARGE',
-      `a checkpoint of ${state.length} bytes; at most ${CHECKPOINT_BYTES_MAX} fit`,
+      `a checkpoint of ${state.length} bytes exceeds the limit of ${CHECKPOINT_BYTES_MAX}`,
     )
   }
 }

@@ -204,7 +204,9 @@ test('a copy that the cut has overtaken is told so, and left as it is', async t 
   const place = await inDirectory(t)
   await place.lead()
   const { journal } = await place.toFill()
-  await t.throwsAsync(copyJournal(source, journal), { message: /ends at record 1, .* dropped all up to 2/ })
+  await t.throwsAsync(copyJournal(source, journal), {
+    message: /ends at record 1, .* dropped all records up to 2/,
+  })
   await journal.close()
   await place.lead()
 })

@@ -62,7 +62,7 @@ export async function copyJournal(from: CopySource, to: CopiedJournal): Promise<
   })
   const head = await to.head()
   if (head.hash !== wanted.hash || head.timeline !== wanted.timeline) {
-    const what = `the copy ends at ${head.timeline}-${head.seq} with ${head.hash}, and not as the journal does`
+    const what = `the copy ends at ${head.timeline}-${head.seq} with hash ${head.hash}, which differs from the source journal`
     throw new KonorError('KONOR_JOURNAL_CORRUPT', what, { details: { seq: head.seq } })
   }
   // The copy is whole: from here on a central may start on it.
@@ -72,7 +72,7 @@ export async function copyJournal(from: CopySource, to: CopiedJournal): Promise<
 
 /** What a central, or another copy, is told about the journal at `place`. */
 export function unfinishedCopy(place: string): KonorError {
-  const message = `the journal ${place} is an unfinished copy: \`konor journal copy\` still runs, or was interrupted`
+  const message = `the journal ${place} is an unfinished copy: \`konor journal copy\` is still running or was interrupted`
   return new KonorError('KONOR_JOURNAL_UNFINISHED_COPY', message)
 }
 
@@ -90,13 +90,13 @@ async function checkBeginning(from: Journal, { anchorSeq, wanted, there }: Ends)
   if (there.seq < anchorSeq)
     throw new KonorError(
       'KONOR_JOURNAL_TARGET_EXISTS',
-      `the target ends at record ${there.seq}, and the journal has dropped all up to ${anchorSeq} since: take an empty one`,
+      `the target ends at record ${there.seq}, but the source has since dropped all records up to ${anchorSeq}: use an empty target`,
     )
   for await (const { prevHash } of from.read(there.seq + 1, there.seq + 1))
     if (prevHash === there.hash) return
   throw new KonorError(
     'KONOR_JOURNAL_TARGET_EXISTS',
-    `the target holds ${there.seq} records of another history: take an empty one`,
+    `the target contains ${there.seq} records from a different journal: use an empty target`,
   )
 }
 
@@ -125,7 +125,7 @@ async function copyAnchor(from: Journal, to: CopiedJournal, anchorSeq: number): 
 }
 
 function overtaken(cause: KonorError): KonorError {
-  const message = 'a central dropped old history while it was being copied; the copy is not finished'
+  const message = 'central dropped old history during the copy, so the copy is incomplete'
   return new KonorError('KONOR_JOURNAL_COMPACTED', message, { cause, help: 'Run the same command again.' })
 }
 
@@ -181,7 +181,7 @@ async function copyBlobs(
 async function whyGone(journal: CopiedJournal, digest: Digest): Promise<KonorError> {
   const anchorSeq = await journal.anchorSeq()
   if (anchorSeq > 0) return compacted(anchorSeq)
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `blob ${digest} is gone`, { details: { digest } })
+  return new KonorError('KONOR_JOURNAL_CORRUPT', `blob ${digest} is missing`, { details: { digest } })
 }
 
 async function* missingOf(

@@ -64,7 +64,7 @@ export class MemoryJournal implements Journal {
     const head = disk.head()
     checkAppend(head, request)
     for (const { id } of request.records) {
-      if (disk.seqById.has(id)) throw conflict(`record id ${id} is in the journal already`, head)
+      if (disk.seqById.has(id)) throw conflict(`record id ${id} already exists in the journal`, head)
     }
     // Copies: a disk does not change when its writer reuses a buffer. (`Buffer.slice` would not copy.)
     const records = chainRecords(head, request.records).map(record => ({
@@ -138,6 +138,6 @@ export class MemoryJournal implements Journal {
   }
 
   #assertOpen(): void {
-    if (this.#closed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed; open it again')
+    if (this.#closed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed: reopen it')
   }
 }

@@ -62,16 +62,16 @@ test('a chained record follows, and any change of it is seen', t => {
     { hash: first.hash },
   ]
   for (const change of changes)
-    t.regex(linkProblem(first, { ...second, ...change }) ?? '', /not what its hash says/)
-  t.regex(linkProblem(first, { ...second, prevHash: second.hash }) ?? '', /does not follow/)
+    t.regex(linkProblem(first, { ...second, ...change }) ?? '', /does not match its hash/)
+  t.regex(linkProblem(first, { ...second, prevHash: second.hash }) ?? '', /does not link/)
 })
 
 test('what goes back is seen even when its hash is right', t => {
   const before = sampleDraft(1, { timeline: 2, epoch: 2, timeMs: 2 })
   for (const [field, words] of [
-    ['timeline', /back to timeline/],
-    ['epoch', /back to epoch/],
-    ['timeMs', /back in journal time/],
+    ['timeline', /earlier timeline/],
+    ['epoch', /earlier epoch/],
+    ['timeMs', /earlier journal time/],
   ] as const) {
     const [first, second] = chainRecords(GENESIS, [before, { ...before, id: 'b', [field]: 1 }])
     t.regex((first && second && linkProblem(first, second)) ?? '', words)

@@ -50,11 +50,14 @@ export function chainRecords(end: ChainEnd, drafts: readonly RecordDraft[]): Jou
 /** What is wrong with `record` as the successor of `end`, or undefined when the link holds. */
 export function linkProblem(end: ChainEnd, record: JournalRecord): string | undefined {
   if (record.seq !== end.seq + 1) return `record ${end.seq + 1} is missing: ${record.seq} follows ${end.seq}`
-  if (record.prevHash !== end.hash) return `record ${record.seq} does not follow from record ${end.seq}`
-  if (record.timeline < end.timeline) return `record ${record.seq} goes back to timeline ${record.timeline}`
-  if (record.epoch < end.epoch) return `record ${record.seq} goes back to epoch ${record.epoch}`
-  if (record.timeMs < end.timeMs) return `record ${record.seq} goes back in journal time`
-  if (recordHash(record) !== record.hash) return `record ${record.seq} is not what its hash says`
+  if (record.prevHash !== end.hash)
+    return `record ${record.seq} does not link to the hash of record ${end.seq}`
+  if (record.timeline < end.timeline)
+    return `record ${record.seq} has the earlier timeline ${record.timeline}`
+  if (record.epoch < end.epoch) return `record ${record.seq} has the earlier epoch ${record.epoch}`
+  if (record.timeMs < end.timeMs)
+    return `record ${record.seq} has an earlier journal time than the previous record`
+  if (recordHash(record) !== record.hash) return `record ${record.seq} does not match its hash`
   return undefined
 }
 

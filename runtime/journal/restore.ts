@@ -46,7 +46,7 @@ export interface RestorePorts {
 
 async function restore(backupFile: string, dataDir: string, ports: RestorePorts): Promise<JournalHead> {
   if (!(await isThere(backupFile))) {
-    throw new KonorError('KONOR_JOURNAL_MISSING', `there is no backup at ${backupFile}`)
+    throw new KonorError('KONOR_JOURNAL_MISSING', `backup ${backupFile} not found`)
   }
   await assertEmpty(dataDir)
   const stageDir = join(dataDir, STAGE)
@@ -104,7 +104,7 @@ async function assertWhole(journal: SqliteJournal): Promise<void> {
   if (problemCount === 0) return
   throw new KonorError(
     'KONOR_JOURNAL_CORRUPT',
-    `nothing was restored, the backup is damaged: ${problems[0]?.message ?? ''}; take an older one`,
+    `nothing was restored because the backup is damaged: ${problems[0]?.message ?? ''}. Use an older backup`,
     { details: { problemCount, problems } },
   )
 }
@@ -113,5 +113,5 @@ async function assertEmpty(dataDir: string): Promise<void> {
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const names = (await readdir(dataDir)).filter(name => name !== STAGE)
   if (names.length === 0) return
-  throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${dataDir} is not empty; restore into a new directory`)
+  throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${dataDir} is not empty: restore into a new directory`)
 }

@@ -98,12 +98,12 @@ export function outdated(seqs: readonly number[], anchorSeq: number): number[] {
 
 /** What a reader is told that asks for a record at or below the anchor. */
 export function compacted(anchorSeq: number, details: Readonly<Record<string, number>> = {}): KonorError {
-  const message = `the journal begins after sequence ${anchorSeq}, its anchor`
+  const message = `the journal retains only records after sequence ${anchorSeq}`
   return new KonorError('KONOR_JOURNAL_COMPACTED', message, { details: { anchorSeq, ...details } })
 }
 
 /** Once history was dropped, a reader without a checkpoint cannot begin from the start instead. */
 export function anchorGone(anchorSeq: number): KonorError {
-  const message = `the journal is damaged: the checkpoint at its anchor ${anchorSeq} is gone; restore a backup`
+  const message = `the journal is damaged: the checkpoint at its anchor ${anchorSeq} is missing. Restore a backup`
   return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { anchorSeq } })
 }

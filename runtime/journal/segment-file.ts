@@ -43,7 +43,8 @@ export function segmentFileName({ fromSeq, toSeq }: Pick<Segment, 'fromSeq' | 't
  */
 export async function writeSegment(directory: string, records: readonly JournalRecord[]): Promise<Segment> {
   const [first, last] = [records[0], records.at(-1)]
-  if (first === undefined || last === undefined) throw new RangeError('a segment holds one record at least')
+  if (first === undefined || last === undefined)
+    throw new RangeError('a segment must contain at least one record')
   const bytes = await encodeSegment(records)
   const segment: Segment = {
     fromSeq: first.seq,
@@ -81,25 +82,26 @@ export async function readSegmentFile(directory: string, segment: Segment): Prom
   try {
     return await readFile(join(directory, segmentFileName(segment)))
   } catch (cause) {
-    throw damaged(segment, 'its file cannot be read', cause)
+    throw damaged(segment, 'cannot read the archive file', cause)
   }
 }
 
 /** The records of an archive file whose bytes are those that were written; `KONOR_JOURNAL_CORRUPT` otherwise. */
 export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promise<JournalRecord[]> {
-  if (digestOfBytes(bytes) !== segment.digest) throw damaged(segment, 'its file is not what its digest says')
+  if (digestOfBytes(bytes) !== segment.digest)
+    throw damaged(segment, 'the archive file does not match its digest')
   let value: CborValue
   try {
     const unpacked = await unpack(bytes, { maxOutputLength: UNPACKED_BYTES_MAX })
     // As plain bytes: a Buffer's slices would all share, and so keep, the whole of it.
     value = decodeCanonical(new Uint8Array(unpacked.buffer, unpacked.byteOffset, unpacked.length))
   } catch (cause) {
-    throw damaged(segment, 'its file cannot be unpacked', cause)
+    throw damaged(segment, 'cannot decompress the archive file', cause)
   }
   const records = recordsIn(value, segment.fromSeq)
   const last = records?.at(-1)
   if (records === undefined || last?.seq !== segment.toSeq || last.hash !== segment.lastHash) {
-    throw damaged(segment, 'its file holds something else')
+    throw damaged(segment, 'the archive file has unexpected content')
   }
   return records
 }
@@ -136,7 +138,7 @@ function recordsIn(value: CborValue, fromSeq: number): JournalRecord[] | undefin
 function damaged({ fromSeq, toSeq }: Segment, what: string, cause?: unknown): KonorError {
   return new KonorError(
     'KONOR_JOURNAL_CORRUPT',
-    `the journal is damaged: archived records ${fromSeq} to ${toSeq}: ${what}; restore a backup`,
+    `the journal is damaged: archived records ${fromSeq} to ${toSeq}: ${what}. Restore a backup`,
     { ...(cause === undefined ? {} : { cause }), details: { seq: fromSeq, toSeq } },
   )
 }

@@ -30,7 +30,7 @@ export async function benchSqliteJournal(directory: string): Promise<JournalFigu
   const recordBytes = PAYLOAD_BYTES + OUTPUT_BYTES
   return [
     await bareWrites(join(directory, 'grows'), 'write + fdatasync, file grows', recordBytes, false),
-    await bareWrites(join(directory, 'there'), 'write + fdatasync, file is there', recordBytes, true),
+    await bareWrites(join(directory, 'there'), 'write + fdatasync, preallocated', recordBytes, true),
     await appends(join(directory, 'one'), 1),
     ...(await appendsAndRead(join(directory, 'many'))),
     await bareWrites(

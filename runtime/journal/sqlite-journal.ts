@@ -110,7 +110,7 @@ export class SqliteJournal implements CopiedJournal {
     return this.#inTurn(async () => {
       const { store } = this
       if (store.witness === undefined)
-        throw invalid('a journal that was opened for inspection takes no records')
+        throw invalid('cannot append to a journal that was opened for inspection')
       checkAppend(store.head, request)
       const records = chainRecords(store.head, request.records)
       await this.#upgrade()
@@ -196,7 +196,7 @@ export class SqliteJournal implements CopiedJournal {
       const { connection, head, logger, meta } = this.store
       const limit = atSeq ?? head.seq
       const found = await readCheckpoint(connection, limit, seq => {
-        logger.warn({ seq }, 'a checkpoint is damaged and is not used')
+        logger.warn({ seq }, 'ignoring a damaged checkpoint')
       })
       const { seq: anchorSeq } = meta.anchor
       if (found !== undefined || anchorSeq === 0) return found
@@ -242,7 +242,7 @@ export class SqliteJournal implements CopiedJournal {
     } catch (cause) {
       // The record is durable, but without the witness a later loss of it would go unnoticed. So it is not
       // acknowledged.
-      throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'the head file cannot be written; check the disk', {
+      throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'cannot write the head file: check the disk', {
         cause,
       })
     }
@@ -278,7 +278,7 @@ async function asFullDisk({ paths }: SqliteStore, error: unknown): Promise<unkno
     () => false,
   )
   if (!isFull) return error
-  return new KonorError('KONOR_JOURNAL_FULL', 'no space is left for the journal; free some and try again', {
+  return new KonorError('KONOR_JOURNAL_FULL', 'no disk space left for the journal: free some and try again', {
     cause: error,
   })
 }

@@ -19,7 +19,7 @@ export class Turns {
       return Promise.reject(
         new KonorError(
           'KONOR_JOURNAL_BUSY',
-          `${OPERATIONS_WAITING_MAX} operations wait for the journal; try again later`,
+          `${OPERATIONS_WAITING_MAX} operations are already waiting for the journal: try again later`,
         ),
       )
     }
@@ -44,5 +44,5 @@ export class Turns {
 }
 
 function closed(): KonorError {
-  return new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed; open it again')
+  return new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed: reopen it')
 }

@@ -226,7 +226,7 @@ async function verifyCheckpoints(store: SqliteStore, headSeq: number, problems: 
   let anchored = meta.anchor.seq === 0
   for (const { seq } of rows ?? []) {
     if (typeof seq !== 'number' || seq > headSeq) {
-      problems.add(`a checkpoint is of record ${String(seq)}, which is not there`)
+      problems.add(`a checkpoint refers to record ${String(seq)}, which does not exist`)
       continue
     }
     const row = await problems.during(() =>
@@ -236,7 +236,7 @@ async function verifyCheckpoints(store: SqliteStore, headSeq: number, problems: 
     if (whole === undefined) problems.add(`the checkpoint at record ${seq} is damaged`, seq)
     else if (seq === meta.anchor.seq) anchored = true
   }
-  if (!anchored) problems.add(`the checkpoint at the anchor ${meta.anchor.seq} is not there`, meta.anchor.seq)
+  if (!anchored) problems.add(`the checkpoint at the anchor ${meta.anchor.seq} is missing`, meta.anchor.seq)
   return rows?.length ?? 0
 }
 
@@ -256,7 +256,7 @@ async function verifyBlobs({ connection, turns }: SqliteStore, problems: Problem
     await problems.during(async () => {
       const digest = digestIn(row, 'digest')
       const line = await turns.take(() => soundLine(connection, row, held))
-      if (line === undefined) problems.add(`blob ${digest} is not what its digest says`)
+      if (line === undefined) problems.add(`blob ${digest} does not match its digest`)
       heldBytes += line?.at(-1)?.bytes.length ?? 0
       if (heldBytes > HELD_BYTES_MAX) {
         held.clear()

@@ -62,8 +62,8 @@ testWithDocker('a Docker without Compose is named as the cause, and the compose 
   writeFileSync(join(tools, 'docker'), script, { mode: 0o755 })
   const env = { PATH: `${tools}:${process.env['PATH']}` }
   const { stdout, stderr } = await runCommand(...command('run'), { env })
-  t.regex(stdout + stderr, /install the Compose plug-in/)
-  t.notRegex(stdout + stderr, /compose file is wrong/)
+  t.regex(stdout + stderr, /install the Compose plugin/)
+  t.notRegex(stdout + stderr, /invalid Compose file/)
 })
 
 testWithDocker('helpers of Docker get the variables of the shell that no application reads', async t => {

@@ -42,7 +42,7 @@ const UNHEALTHY_OUTPUT =
   /^dependency failed to start|^service ".*" didn't complete successfully|retained for inspection\)/m
 
 const NO_COMPOSE =
-  '`docker compose version` fails for the user that konta runs as: install the Compose plug-in for all users'
+  '`docker compose version` fails for the user that runs konta: install the Compose plugin for all users'
 
 /** A release to bring up, and how. */
 export interface Up {
@@ -205,7 +205,7 @@ export class Compose {
   /** The compose file as Compose understands it, and a way to call Compose with the variables that it may see. */
   async #read(app: string, folder: string): Promise<{ call: RunCompose; model: ComposeModel } | UpFailure> {
     const base = await composeCallOf(app, folder)
-    if (base === undefined) return { problem: 'it has no compose file', cause: 'could-not-prepare' }
+    if (base === undefined) return { problem: 'it has no Compose file', cause: 'could-not-prepare' }
     const callWith =
       (names: readonly string[]): RunCompose =>
       (args, options) =>
@@ -226,7 +226,7 @@ export class Compose {
     }
     if (config.code !== 0)
       return {
-        problem: envErrorIn(config.stderr) ?? `its compose file is wrong: ${reasonOf(config)}`,
+        problem: envErrorIn(config.stderr) ?? `invalid Compose file: ${reasonOf(config)}`,
         cause: 'could-not-prepare',
       }
     const model = parseModel(config.stdout)
@@ -313,7 +313,7 @@ async function bring(
   const reason = reasonOf(brought.failure)
   const isLate = reason === `it made no progress for ${buildTimeoutMs / 1_000} s`
   return {
-    problem: isLate ? `${reason} with its images, see deploy.build_timeout` : reason,
+    problem: isLate ? `${reason} while pulling or building images: see deploy.build_timeout` : reason,
     cause: 'could-not-prepare',
   }
 }

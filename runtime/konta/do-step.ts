@@ -30,13 +30,13 @@ type Deploying = Step & { readonly do: 'deploy' }
 type Healing = Step & { readonly do: 'heal' }
 
 const LOG_WORDS = {
-  keep: 'stays',
-  leave: 'left alone',
+  keep: 'unchanged',
+  leave: 'skipped',
   tell: 'drifted',
-  block: 'stays as it is',
+  block: 'blocked',
   remove: 'removing',
   deploy: 'deploying',
-  heal: 'bringing back',
+  heal: 'restoring',
 } as const
 
 /** What came of a step. `failed again`: that was told with the first try. `cut off`: konta was told to end. */
@@ -160,7 +160,7 @@ async function failDeployment(
   const isGivenUp = cause === 'unhealthy' || (cause === 'could-not-start' && again.times >= TRIES_MAX)
   const { applied, sequel } =
     cause === 'could-not-prepare'
-      ? { applied: before.applied, sequel: `tried again at ${again.at}` }
+      ? { applied: before.applied, sequel: `retrying at ${again.at}` }
       : await goBack(tools, app, before)
   const reason = `${step.attempt === undefined ? '' : 'with a newer image, '}${problem}; ${sequel}`
   tools.say(`${app}: failed, ${reason}`, 'error')
@@ -174,12 +174,12 @@ async function failDeployment(
 
 /** Brings the release before back, with the very images that it ran. `sequel` ends the reason that people read. */
 async function goBack(tools: StepTools, app: string, { good }: AppState) {
-  if (good === null) return { applied: null, sequel: 'there is no release before it' }
+  if (good === null) return { applied: null, sequel: 'no earlier release to roll back to' }
   const result = await bringUp(tools, app, good, { isExact: true })
   const commit = good.commit.slice(0, 12)
   return 'problem' in result
-    ? { applied: null, sequel: `and ${commit} does not come back: ${result.problem}` }
-    : { applied: good.content, sequel: `${commit} runs again` }
+    ? { applied: null, sequel: `rollback to ${commit} failed: ${result.problem}` }
+    : { applied: good.content, sequel: `rolled back to ${commit}` }
 }
 
 /** Brings up the release that should run already: after drift, a rollback or a change of the .env. */
@@ -227,7 +227,7 @@ async function restoreImages(
 ): Promise<boolean> {
   const back = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, { isExact: true })
   if ('problem' in back) return false
-  const reason = `${problem}, with what its .env on this server asks for; the images of before run again`
+  const reason = `${problem} with the images that its .env on this server specifies; rolled back to the previous images`
   tools.say(`${app}: ${reason}`, 'error')
   const after = {
     ...withKnownOfCurrent(before, back),

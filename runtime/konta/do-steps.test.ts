@@ -82,7 +82,7 @@ test('what is gone stays while its successor does not run, and comes back when i
   t.like(ill, { isWhole: true, failed: ['new'], done: [] })
   t.deepEqual(calls.splice(0), ['up new'])
   t.like(state.of('old'), { state: 'blocked', good })
-  t.regex(state.of('old').reason, /stays until new runs/)
+  t.regex(state.of('old').reason, /kept until the new application new runs/)
 
   const taken = { problem: 'port is already allocated', cause: 'could-not-start' } as const
   t.like(await doSteps({ ...tools, compose: compose(taken) }, steps), { failed: ['new'], done: ['old'] })

@@ -45,7 +45,7 @@ export async function doSteps(
     const lastChange = round.findLastIndex(step => isMoving(step) && ends.get(step) === 'well')
     round = round.filter(({ app }, index) => index < lastChange && hindered.has(app))
     for (const { app } of round) {
-      say(`${app}: once more, as other applications have changed since`)
+      say(`${app}: retrying because other applications have changed`)
       const { applied } = state.of(app)
       await state.note(app, { ...(before.get(app) ?? NEW_APP), applied })
     }

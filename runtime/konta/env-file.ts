@@ -60,5 +60,5 @@ export function envErrorIn(said: string): string | undefined {
   const [, file, line] = UNREAD.exec(said) ?? []
   if (file === undefined && !QUOTING.test(said)) return undefined
   const place = `${file ?? 'an env file'}${line === undefined ? '' : `, ${line}`}`
-  return `Compose cannot read ${place}: \`docker compose config\` in its folder says why`
+  return `Compose cannot read ${place}: run \`docker compose config\` in its folder for details`
 }

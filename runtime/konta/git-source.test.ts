@@ -24,12 +24,15 @@ test('what cannot be read is an error, and never an application that is gone', a
   const tree = git('rev-parse', `${commit}:fleet/vps0/apps/web`)
   t.deepEqual((await source.look(commit)).apps, [{ name: 'web', tree }])
   await t.throwsAsync(new GitSource({ ...settings, path: 'fleet/vps1' }, dataDir).look(commit), {
-    message: /there is no folder fleet\/vps1\/apps/,
+    message: /folder fleet\/vps1\/apps not found/,
   })
 
   const [copy = ''] = readdirSync(join(dataDir, 'repositories'))
   rmSync(join(dataDir, 'repositories', copy, 'objects/pack'), { recursive: true })
-  await t.throwsAsync(source.look(commit), { code: 'KONOR_APPS_SOURCE', message: /cannot be read/ })
+  await t.throwsAsync(source.look(commit), {
+    code: 'KONOR_APPS_SOURCE',
+    message: /cannot read the local clone/,
+  })
   t.deepEqual(
     (await source.look(await source.fetch())).apps,
     [{ name: 'web', tree }],
@@ -45,6 +48,6 @@ test('a repository that cannot be had by SSH is told with the reason of SSH', as
   t.teardown(() => delete process.env['GIT_SSH_COMMAND'])
   const settings = { name: '', url: 'git@localhost:infra.git', branch: 'main', path: '' }
   await t.throwsAsync(new GitSource(settings, tempDir(t)).fetch(), {
-    message: 'git@localhost:infra.git does not answer: git@localhost: Permission denied (publickey).',
+    message: 'cannot access git@localhost:infra.git: git@localhost: Permission denied (publickey).',
   })
 })

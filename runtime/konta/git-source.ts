@@ -68,7 +68,8 @@ export class GitSource {
     const [appsPath, hooksPath] = [posix.join(base, 'apps'), posix.join(base, 'hooks')]
     const entries = (await files.find(appsPath)).entry?.children
     // A mistyped path is no wish to delete everything: the pass sees no applications, and its guard speaks.
-    if (entries === undefined) throw sourceError(`there is no folder ${appsPath} at ${commit.slice(0, 12)}`)
+    if (entries === undefined)
+      throw sourceError(`folder ${appsPath} not found at commit ${commit.slice(0, 12)}`)
     const apps: FoundApp[] = []
     for (const [name, entry] of entries) {
       const mayBeFolder = entry.children !== undefined || entry.mode === LINK || entry.mode === SUBMODULE
@@ -76,7 +77,8 @@ export class GitSource {
         apps.push(await this.#app(files, `${appsPath}/${name}`, entry))
     }
     const hooks = await files.find(hooksPath)
-    if (hooks.place !== 'repository') throw sourceError(`${hooksPath} is a link that leaves the repository`)
+    if (hooks.place !== 'repository')
+      throw sourceError(`${hooksPath} is a symbolic link that points outside the repository`)
     if (hooks.entry?.children === undefined) return { commit, apps }
     return { commit, apps, hooks: await releaseTreeOf({ copy: this.#copy, files }, '', hooks.entry) }
   }
@@ -86,14 +88,15 @@ export class GitSource {
     try {
       const { entry: folder } = await files.find(path)
       if (folder === undefined)
-        throw unfit(`it is a link to ${await files.text(entry)}, which the repository does not have`)
+        throw unfit(`it is a symbolic link to ${await files.text(entry)}, which is not in the repository`)
       const read = (file: string) => textOf(files, file)
       const variables = variablesIn(await read(`${path}/.env`))
       const names = [...(folder.children?.keys() ?? [])]
       const composeFiles = composeFilesOf(names, variables)
       if (composeFiles.length === 0)
-        return { name, tree: await this.#treeOf(entry), isPlain: true, problem: 'it has no compose file' }
-      if (!APP_NAME.test(name)) throw unfit('its folder has no name for a project: a-z, 0-9, - and _')
+        return { name, tree: await this.#treeOf(entry), isPlain: true, problem: 'it has no Compose file' }
+      if (!APP_NAME.test(name))
+        throw unfit('its folder name is not a valid project name: use a-z, 0-9, - and _')
       const named = await pathsNamedBy({ folder: path, files: composeFiles, variables, read })
       const own = { path: `${path}/.env`, use: 'read' } as const
       const tree = await releaseTreeOf({ copy: this.#copy, files }, path, folder, [own, ...named])
@@ -115,7 +118,7 @@ export class GitSource {
   async difference(before: string | undefined, after: string): Promise<string> {
     const from = before === undefined ? await this.#treeOf() : treeOf(before)
     const result = await this.#copy.run(['diff', '--no-color', '--no-ext-diff', from, treeOf(after)])
-    if (result.code !== 0) throw sourceError(`the releases cannot be compared: ${reasonOf(result)}`)
+    if (result.code !== 0) throw sourceError(`cannot compare the releases: ${reasonOf(result)}`)
     return result.stdout
   }
 
@@ -150,7 +153,7 @@ async function groupIn(text: string): Promise<Pick<FoundApp, 'group' | 'problem'
   } catch {
     // The same is wrong with it: it names no group.
   }
-  return { problem: `its ${GROUP_FILE} names no group: expected "group: NAME"` }
+  return { problem: `its ${GROUP_FILE} does not specify a group: expected "group: NAME"` }
 }
 
 /**

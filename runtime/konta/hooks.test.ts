@@ -26,7 +26,7 @@ test('a hook runs by the program that its first line names, and by sh where it n
   t.deepEqual(said, [
     'pre: web by sh',
     'success: web by node',
-    'the failure hook failed: it gave no reason',
+    'the failure hook failed: no error output',
     'post_update: without bash',
     'the post_update hook failed: without bash',
   ])

@@ -48,7 +48,7 @@ export class Hooks {
     const file = join(folder, named ?? `${name}.sh`)
     if (!(await isThere(file))) {
       if (named === undefined) return
-      throw new KonorError('KONOR_APPS_FAILED', `hooks.${name}: there is no hooks/${named}`)
+      throw new KonorError('KONOR_APPS_FAILED', `hooks.${name}: hooks/${named} not found`)
     }
     const env = {
       KONTA_REASON: why,
@@ -68,7 +68,7 @@ export class Hooks {
     if (name === 'pre')
       throw new KonorError(
         'KONOR_APPS_FAILED',
-        `the pre hook said no, and nothing was changed: ${reasonOf(result)}`,
+        `the pre hook failed, so nothing was changed: ${reasonOf(result)}`,
       )
     this.#say(`the ${name} hook failed: ${reasonOf(result)}`, 'error')
   }

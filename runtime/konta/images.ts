@@ -133,7 +133,7 @@ export async function newerImages(
           timeoutMs: WORK_TIMEOUT_MS,
           silenceMs: PULL_SILENCE_MS,
         })
-        if (result.code !== 0) say(`${app}: cannot look for a newer ${name}: ${reasonOf(result)}`, 'warn')
+        if (result.code !== 0) say(`${app}: cannot check for a newer ${name}: ${reasonOf(result)}`, 'warn')
       }
       const id = await imageOf(name)
       if (id === '' || id === runs) continue

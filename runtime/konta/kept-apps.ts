@@ -31,7 +31,7 @@ export class KeptApps {
     const onChanged = (): void => this.#changed()
     this.#watching = watchRepository({ ...options, signal: this.#ending.signal, bell: this.#bell, onChanged })
     this.#watching.catch((thrown: Error) =>
-      options.say(`applications are kept no more: ${thrown.message}`, 'error'),
+      options.say(`stopped managing applications: ${thrown.message}`, 'error'),
     )
     this.#changed()
   }
@@ -76,7 +76,7 @@ export class KeptApps {
       this.#reported = apps
       this.#listener()
     } catch (thrown) {
-      say(`the state of applications cannot be told: ${(thrown as Error).message}`, 'error')
+      say(`cannot report application status: ${(thrown as Error).message}`, 'error')
     }
   }
 }

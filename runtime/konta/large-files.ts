@@ -40,8 +40,7 @@ export async function fetchLargeFiles(
     const own = () => missing().flatMap(({ entry }) => (entry.module === module ? [entry] : []))
     const error = await fetchOf(copy, module, own())
     const [left] = own()
-    if (left !== undefined)
-      throw unfit(`${left.path} is in Git LFS, and cannot be fetched: ${error.message}`, error)
+    if (left !== undefined) throw unfit(`cannot fetch ${left.path} from Git LFS: ${error.message}`, error)
   }
   return Object.fromEntries(large.map(({ path, object }) => [path, object]))
 }
@@ -63,7 +62,7 @@ async function fetchOf(copy: GitCopy, { url, commit }: Module, pointers: readonl
   if (/^https?:/.test(server)) settings.push(`lfs.url=${server}`)
   const fetch = ['lfs', 'fetch', '--include=', '--exclude=', 'origin', wanted]
   return copy.remote(url, [...settings.flatMap(one => ['-c', one]), ...fetch]).then(
-    () => unfit('its host did not send it'),
+    () => unfit('the LFS server did not send it'),
     (thrown: Error) => thrown,
   )
 }

@@ -21,7 +21,7 @@ export async function endLeftovers(instance: string): Promise<void> {
     if (performance.now() > untilMs + LAST_PATIENCE_MS)
       throw new KonorError(
         'KONOR_APPS_ENGINE',
-        `docker compose of an earlier pass does not end (process ${left.join(', ')}): see what it waits for`,
+        `docker compose from an earlier run has not exited (process ${left.join(', ')}): check what it is waiting for`,
       )
     await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }

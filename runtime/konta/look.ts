@@ -92,12 +92,12 @@ async function look(settings: RepositorySettings, dataDir: string, { values, kno
 
 /** What an application gets of its group, or why it gets nothing. */
 function filesOf(group: string, reading: GroupReading | undefined) {
-  if (reading === undefined) return { problem: `the agent here has no values of group ${group}` }
+  if (reading === undefined) return { problem: `the local agent has no values for group ${group}` }
   try {
     return { files: reading.files() }
   } catch (thrown) {
     if (!isKonorError(thrown)) throw thrown
-    return { problem: `the values of group ${group} fit into no file: ${thrown.message}` }
+    return { problem: `cannot write the values of group ${group} to a file: ${thrown.message}` }
   }
 }
 
@@ -108,16 +108,16 @@ async function commitIn(
 ): Promise<string> {
   const commit = (await values?.read(group))?.values[key]
   if (typeof commit === 'string' && /^[0-9a-f]{40,64}$/.test(commit)) return commit
-  const found = commit === undefined ? 'is not there' : 'is no whole commit'
+  const found = commit === undefined ? 'does not exist' : 'is not a full commit hash'
   throw new KonorError(
     'KONOR_APPS_SOURCE',
-    `the entry ${key} of group ${group}, which says what runs here, ${found}`,
+    `the entry ${key} of group ${group}, which selects the commit to deploy, ${found}`,
   )
 }
 
 /** Two repositories that have an application of one name: neither wins, and what runs goes on. */
 function twin(app: LookedApp): LookedApp {
-  return { ...app, problem: `two repositories have an application ${app.name}` }
+  return { ...app, problem: `two repositories have an application named ${app.name}` }
 }
 
 /** What an application gets of a group of Konorkestra. */
@@ -159,7 +159,7 @@ export function problemsOf(
   const problems = new Map<string, GroupProblem>()
   for (const { name, repository, group, mayPass: isAway = false } of looked.apps) {
     const app = state.apps[name]
-    const { state: now = 'blocked', reason = 'it was not looked at', pausedAt } = app ?? {}
+    const { state: now = 'blocked', reason = 'it was not checked', pausedAt } = app ?? {}
     // That somebody went back here, or works on it, is no word against what all others may have.
     if (now === 'healthy' || now === 'pinned' || pausedAt) continue
     const from = looked.repositories.find(one => one.name === repository)?.group

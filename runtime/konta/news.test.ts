@@ -70,7 +70,10 @@ test('webhooks get each piece of news once, signed and in order, also after they
     t,
     forms.map(form => ({ id: form, url: `${url}/${form}`, form, secrets: [SECRET] })),
   )
-  t.regex((await pass({ a: 'failed' }))[0] ?? '', /^the webhook at [\d.:]+ took no delivery: it answered 503/)
+  t.regex(
+    (await pass({ a: 'failed' }))[0] ?? '',
+    /^delivery to the webhook at [\d.:]+ failed: it returned 503/,
+  )
   status = 200
   for (let time = 0; time < 2; time++) await pass({ a: 'healthy' })
   const bodies = (path: string) => got.filter(one => one.path === path).map(({ body }) => JSON.parse(body))

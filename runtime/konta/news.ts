@@ -47,7 +47,7 @@ export function newsOf(passed: Passed): { readonly news: readonly News[]; readon
     if (!told.unread.includes(repository))
       news.push({ event: 'repository.failed', repository, why: 'repository', message })
   for (const repository of read.filter(name => told.unread.includes(name))) {
-    const message = `${repository === '' ? 'the repository' : repository} can be read again`
+    const message = `${repository === '' ? 'the repository' : repository} is readable again`
     news.push({ event: 'repository.recovered', repository, why: 'repository', message })
   }
   const ill = new Set(told.ill)
@@ -64,7 +64,7 @@ export function newsOf(passed: Passed): { readonly news: readonly News[]; readon
       const message = `${app} ${now.state === 'failed' ? 'failed' : `is ${now.state}`}: ${now.reason}`
       if (!wasIll || done.news.includes(app)) news.push({ ...common, event: 'app.failed', message })
     } else if (wasIll || (done.done.includes(app) && common.why === 'drift'))
-      news.push({ ...common, event: 'app.recovered', message: `${app} is well again, at ${runs}` })
+      news.push({ ...common, event: 'app.recovered', message: `${app} recovered and runs ${runs}` })
     else if (done.done.includes(app))
       news.push({ ...common, event: 'app.updated', message: `${app} runs ${runs}: ${step.reason}` })
   }
@@ -146,9 +146,9 @@ async function post({ state, receivers, say }: Telling): Promise<void> {
     const problem = receiver && (await problemOfPosting(receiver, letter))
     if (receiver !== undefined && problem !== undefined) {
       const isOld = Date.now() - Date.parse(letter.at) > LETTER_AGE_MS_MAX
-      const next = isOld ? 'it is a day old, and is given up' : 'the next pass tries again'
+      const next = isOld ? 'giving up after one day' : 'retrying in the next run'
       // The path of a webhook's address is its secret.
-      say(`the webhook at ${new URL(receiver.url).host} took no delivery: ${problem}; ${next}`, 'warn')
+      say(`delivery to the webhook at ${new URL(receiver.url).host} failed: ${problem}; ${next}`, 'warn')
       away.add(letter.to)
       if (!isOld) continue
     }
@@ -168,8 +168,8 @@ async function problemOfPosting(
   try {
     const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS)
     const { status } = await postOverHttp({ url: new URL(url), headers, body, signal })
-    return status >= 200 && status <= 299 ? undefined : `it answered ${status}`
+    return status >= 200 && status <= 299 ? undefined : `it returned ${status}`
   } catch {
-    return 'it did not answer'
+    return 'it did not respond'
   }
 }

@@ -17,7 +17,7 @@ testWithAge('what is encrypted with age is open under its own name, wherever it 
   const target = join(folder, 'site', 'db.txt')
   execFileSync(age, ['-r', recipient, '-o', `${target}.age`], { input: 'top $ecret\n' })
   await t.throwsAsync(openSecrets(folder, undefined), {
-    message: 'db.txt.age is encrypted: name the key that opens it in secrets.age_key_file',
+    message: 'db.txt.age is encrypted: set secrets.age_key_file to its key',
   })
   await openSecrets(folder, keyFile)
   t.is(readFileSync(target, 'utf8'), 'top $ecret\n')

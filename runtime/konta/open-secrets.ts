@@ -34,13 +34,12 @@ export async function openSecrets(place: string, keyFile: string | undefined): P
     const name = basename(path)
     const { head, tail } = await endsOf(path, sizeBytes)
     if (head.startsWith(GIT_CRYPT))
-      throw failed(`${name} is encrypted with git-crypt, which konta cannot open: use age or SOPS`)
+      throw failed(`${name} is encrypted with git-crypt, which konta does not support: use age or SOPS`)
     const format = formatOf(name, head, tail)
     if (format === undefined) continue
-    if (keyFile === undefined)
-      throw failed(`${name} is encrypted: name the key that opens it in secrets.age_key_file`)
+    if (keyFile === undefined) throw failed(`${name} is encrypted: set secrets.age_key_file to its key`)
     const result = format === 'age' ? await openAge(path, keyFile) : await openSops(path, format, keyFile)
-    if (result.code !== 0) throw failed(`${name} cannot be opened: ${reasonOf(result)}`)
+    if (result.code !== 0) throw failed(`cannot decrypt ${name}: ${reasonOf(result)}`)
     if (format === 'age') await rm(path)
   }
 }

@@ -15,12 +15,12 @@ test('what konta may remove is never mounted, as by ../../data from a checkout',
     return ownMounts([volume], { data, release, shared })
   }
   for (const path of ['..', '../2/db', '../../data', '../../../data', '../../../releases', '../../../views'])
-    await t.throwsAsync(mounted(path), { message: /is outside of its folder/ }, path)
+    await t.throwsAsync(mounted(path), { message: /is outside the application's folder/ }, path)
   for (const path of ['../../../../elsewhere', '../../../shared/api', '../../..', '/../../../..'])
     t.deepEqual(await mounted(path), [], path)
   const readOnly = { read_only: true }
   t.deepEqual(await mounted('../../../releases', readOnly), [], 'as a monitor reads them')
-  await t.throwsAsync(mounted('../../common', readOnly), { message: /is outside of its folder/ })
+  await t.throwsAsync(mounted('../../common', readOnly), { message: /is outside the application's folder/ })
   t.deepEqual(await mounted('db'), [{ type: 'bind', source: join(shared, 'db'), target: '/db' }])
 })
 

@@ -49,10 +49,10 @@ export async function ownMounts(
     const linked = isInRelease ? await linkedTo(root, source, path) : undefined
     if (linked !== undefined) {
       if (!isOutside(relative(data, linked)))
-        throw failed(`./${path} leads by a link into ${data}, which is konta's own`)
+        throw failed(`./${path} links into ${data}, which is reserved for konta`)
       if (!isOutside(path) && (await hasFiles(join(shared, path))))
         throw failed(
-          `./${path} leads by a link to ${linked}, but the application wrote to ${join(shared, path)} until now: move that away, then konta retry`,
+          `./${path} links to ${linked}, but the application has been writing to ${join(shared, path)}: move that data, then run konta retry`,
         )
       own.push({ ...volume, source: linked })
       continue
@@ -66,23 +66,23 @@ export async function ownMounts(
       if (isLasting || isSeen || isOutside(relative(data, source))) continue
       if (isOfGit)
         throw failed(
-          `${path} is outside of its folder, and what is written there is lost with the release: mount it with :ro, or keep data in a named volume`,
+          `${path} is outside the application's folder, so data written there is lost with the release: mount it with :ro, or use a named volume`,
         )
       throw failed(
-        `${path} is outside of its folder, in ${data}, which is konta's own: mount a named volume, or an absolute path elsewhere`,
+        `${path} is outside the application's folder and inside ${data}, which is reserved for konta: mount a named volume or another absolute path`,
       )
     }
     const kept = join(shared, path)
     if (await hasFilesOfGit(root, source)) {
       if (!(await hasFiles(kept))) continue
       throw failed(
-        `Git has files in ./${path} now, and so has ${kept}, where the application wrote until now: move one of them away, then konta retry`,
+        `Git now has files in ./${path}, but the application has written files to ${kept}: move one of the two, then run konta retry`,
       )
     }
     // As after `docker compose up` by hand: these may be the only data, and the application would start without them.
     if ((await hasFiles(source)) && !(await hasFiles(kept)))
       throw failed(
-        `${source} has files that are not from Git, and ${kept} has none: move them there or away, then konta retry`,
+        `${source} has files that are not from Git, and ${kept} has none: move them there or remove them, then run konta retry`,
       )
     await make(kept, volume.target)
     if (!(await hasFiles(source)) && !(await hasFiles(kept))) await makeFoldersOf(source, kept)
@@ -99,7 +99,7 @@ async function linkedTo(root: string, source: string, path: string): Promise<str
   if (real === undefined) {
     const target = await readlink(there)
     // As with a disk that is not mounted: Docker would make an empty folder.
-    if (target.startsWith('/')) throw failed(`./${path} leads by a link to ${target}, which is not there`)
+    if (target.startsWith('/')) throw failed(`./${path} links to ${target}, which does not exist`)
     return undefined
   }
   return isOutside(relative(await realpath(root), real)) ? join(real, relative(there, source)) : undefined

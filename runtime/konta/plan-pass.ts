@@ -103,7 +103,7 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
     const waiting = after.find(name => own.every(step => step.app !== name || step.do !== 'deploy'))
     if (waiting !== undefined)
       return stepForCurrent({ app, before, held: staysFor(waiting) }, observed, options)
-    return { do: 'remove', app, after, reason: 'it is gone from the repository; its volumes stay' }
+    return { do: 'remove', app, after, reason: 'it was removed from the repository (its volumes are kept)' }
   }
   const steps = [...own, ...others.map(stepForOther)]
   return steps.map(step => pausedStep(step.app, state.apps[step.app]) ?? step)
@@ -118,13 +118,13 @@ function pausedStep(app: string, before: AppState | undefined): Step | undefined
   return before?.pausedAt ? { do: 'leave', app, reason: `paused since ${before.pausedAt}` } : undefined
 }
 
-const NOT_IN_SETTINGS = 'its repository is not in the settings any more: konta run --prune removes it'
+const NOT_IN_SETTINGS = 'its repository is no longer in the settings: run konta run --prune to remove it'
 const MOVED =
-  'it is not where the settings have its repository now: look at url, branch and path, or konta run --prune removes it'
+  'it is not at the repository location in the current settings: check url, branch and path, or run konta run --prune to remove it'
 
 /** Why an application stays that its repository has no more. */
 export function staysFor(name: string): string {
-  return `it is gone from the repository, and stays until ${name} runs, which is new: konta run --prune removes it`
+  return `it was removed from the repository, but is kept until the new application ${name} runs: run konta run --prune to remove it now`
 }
 
 /** Applications that have never been healthy here. */
@@ -138,7 +138,7 @@ function newIn(repository: string, wanted: readonly WantedApp[], { apps }: Konta
 function whyNotRemove(known: number, gone: number, wanted: number): string {
   const isMost = gone > 1 && gone * 2 > known
   if (gone === 0 || !(isMost || wanted === 0)) return ''
-  return `${gone} of ${known} applications are gone from the repository at once: konta run --prune removes them`
+  return `${gone} of ${known} applications were removed from the repository at once: run konta run --prune to confirm`
 }
 
 function stepFor(
@@ -166,8 +166,8 @@ function stepFor(
   const held =
     problem ??
     (hasFailed
-      ? 'this content did not become healthy: konta retry tries it again'
-      : `this content is tried again at ${wait}`)
+      ? 'this release did not become healthy: run konta retry to try again'
+      : `retrying this release at ${wait}`)
   return stepForCurrent({ app, before, held }, observed, options)
 }
 
@@ -201,16 +201,16 @@ function imageStep(
   const { good, isRetried } = before
   const attempt = [good.content, ...Object.values(images)].join(' ')
   if (rejectedImages(before).join(' ') === Object.values(images).join(' '))
-    return 'a newer image did not become healthy: konta retry tries it again'
+    return 'a newer image did not become healthy: run konta retry to try again'
   const wait = waitOf(before, attempt, options)
-  if (wait !== undefined) return `a newer image is tried again at ${wait}`
+  if (wait !== undefined) return `retrying a newer image at ${wait}`
   return {
     do: 'deploy',
     app,
     release: { ...good, images: { ...good.images, ...images } },
     attempt,
     why: isRetried === true ? 'manual' : 'image',
-    reason: `there is a newer image for ${Object.keys(images).join(', ')}`,
+    reason: `a newer image is available for ${Object.keys(images).join(', ')}`,
   }
 }
 
@@ -233,13 +233,13 @@ function stepForCurrent(
   const renewal = renewed.includes(app) ? 'its .env on this server changed' : undefined
   const drift = isBroughtUp
     ? (driftOf(app, release, containers) ?? renewal)
-    : `${release.commit.slice(0, 12)} is to run`
+    : `${release.commit.slice(0, 12)} is not running yet`
   const hold = held || (before?.envProblem ?? '')
   if (drift === undefined)
     return hold === '' ? { do: 'keep', app, reason: '' } : { do: 'block', app, reason: hold }
   if (isBroughtUp && !options.heal) return { do: 'tell', app, reason: drift }
   const wait = waitOf(before, release.content, options)
-  if (wait !== undefined) return { do: 'block', app, reason: `${drift}; tried again at ${wait}` }
+  if (wait !== undefined) return { do: 'block', app, reason: `${drift}; retrying at ${wait}` }
   const isDrift = isBroughtUp || (before?.pin === null && before.applied === null)
   const why = before?.isRetried === true ? 'manual' : isDrift ? 'drift' : 'rollback'
   // Images that a new .env asks for may not have been tried yet when konta was cut off.
@@ -267,7 +267,7 @@ export function driftOf(
   const services = Object.keys(images)
   const own = containers.filter(one => one.app === app && services.includes(one.service))
   const missing = services.find(service => own.every(one => one.service !== service))
-  if (missing !== undefined) return `${missing} is not there`
+  if (missing !== undefined) return `${missing} is missing`
   const ill = own.find(({ isWell }) => !isWell)
   if (ill !== undefined) return `${ill.service} is ${ill.health}`
   for (const [name, { count }] of Object.entries(traits)) {
@@ -280,7 +280,7 @@ export function driftOf(
     if (done.includes(service) && role !== 'lasting') continue
     if (isStopped === true) return `${service} was stopped`
     if (health === 'exited with 0' && (role === 'lasting' || (role === undefined && isEndUnknown === true)))
-      return `${service} has ended, though it should go on (a job says restart: "no")`
+      return `${service} exited but should keep running (set restart: "no" for a one-off job)`
   }
   return undefined
 }

@@ -37,12 +37,12 @@ test('links within the repository give what they lead to, and a change behind th
 
 test('a link that cannot be followed blocks its application alone, which is not gone', async t => {
   const cases = {
-    above: ['x', '../../../x', /outside of the repository/],
-    around: ['x', '..', /holds the link itself/],
-    circle: ['x', 'x', /in a circle/],
-    lost: ['x', '../../lost', /Git does not have/],
+    above: ['x', '../../../x', /outside the repository/],
+    around: ['x', '..', /contains the link itself/],
+    circle: ['x', 'x', /forms a loop/],
+    lost: ['x', '../../lost', /is not in Git/],
     server: ['.env', join(tempDir(t), 'env'), /on the server/],
-    stepwise: ['x', 'here/../../../x', /outside of the repository/],
+    stepwise: ['x', 'here/../../../x', /outside the repository/],
   } as const
   const files = Object.entries(cases).flatMap(([app, [name, target]]) => [
     [`apps/${app}/compose.yaml`, EMPTY],
@@ -73,8 +73,8 @@ test('a mount by a link to a disk of the server is that disk, and never an empty
       shared: join(data, 'shared/db'),
     })
   t.like(await mounted('data/db'), [{ source: join(disk, 'db') }])
-  await t.throwsAsync(mounted('away'), { message: /which is not there/ })
-  await t.throwsAsync(mounted('others'), { message: /konta's own/ })
+  await t.throwsAsync(mounted('away'), { message: /which does not exist/ })
+  await t.throwsAsync(mounted('others'), { message: /reserved for konta/ })
 })
 
 test("applications that share a .env by a link never get each other's passwords", async t => {
@@ -102,7 +102,7 @@ test('submodules are fetched, also as a whole application; one that cannot be ha
   t.is((await main.release(apps.get('whole'))).read('index'), 'theme')
   main.git('-C', 'apps/whole', 'commit', '--allow-empty', '-m', 'never pushed')
   const later = await main.look()
-  t.regex(later.get('whole')?.problem ?? '', /the submodule apps\/whole cannot be fetched/)
+  t.regex(later.get('whole')?.problem ?? '', /cannot fetch the submodule apps\/whole/)
   t.is(later.get('well')?.problem, undefined)
   t.false(later.get('whole')?.mayPass)
   rmSync(join(theme.url, '.git'), { recursive: true })
@@ -124,7 +124,7 @@ testWithLfs('files of Git LFS are fetched; a pointer to nothing blocks', async t
   utimesSync(join(copy, 'lfs/objects/unused'), 0, 0)
   const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'1'.repeat(64)}\nsize 5\n`
   const second = await look({ 'apps/web/lost.bin': pointer })
-  t.regex(second.get('web')?.problem ?? '', /lost\.bin is in Git LFS, and cannot be fetched/)
+  t.regex(second.get('web')?.problem ?? '', /cannot fetch \S*lost\.bin from Git LFS/)
   t.false(existsSync(join(copy, 'lfs/objects/unused')))
 })
 

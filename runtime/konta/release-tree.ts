@@ -46,7 +46,7 @@ export async function releaseTreeOf(
   named: readonly NamedPath[] = [],
 ): Promise<string> {
   const { copy, files } = source
-  if (folder.children?.has(LAYOUT_FILE) === true) throw unfit(`${LAYOUT_FILE} is a name of konta's own`)
+  if (folder.children?.has(LAYOUT_FILE) === true) throw unfit(`the name ${LAYOUT_FILE} is reserved for konta`)
   const own = new Gathered(files)
   await own.add('', folder)
   const around = await neededAround(files, path, named)
@@ -55,7 +55,7 @@ export async function releaseTreeOf(
   const moved = named.find(one => isNested && isOfServer(path, one))
   if (moved !== undefined)
     throw unfit(
-      `${fromFolder(path, moved.path)} is mounted beside other paths of the repository, and would not mean the same folder of the server: mount an absolute path`,
+      `${fromFolder(path, moved.path)} is mounted together with other repository paths and would resolve to a different folder on the server: mount an absolute path`,
     )
   const all = isNested ? new Gathered(files) : own
   if (isNested) {
@@ -90,7 +90,7 @@ async function neededAround(files: CommitFiles, folder: string, named: readonly 
     const { path, use } = one
     const { place, entry, path: target } = await files.find(path)
     if (place === 'server' && (use !== 'mount' || !isWithin(folder, path)))
-      throw unfit(`${path} leads by a link to ${target} on the server, and konta reads through no such link`)
+      throw unfit(`${path} links to ${target} on the server, and konta does not follow such links`)
     if (isWithin(folder, path) || place !== 'repository') continue
     if (isOfServer(folder, one)) {
       const written = fromFolder(folder, path)
@@ -198,12 +198,12 @@ class Gathered {
     const found = await this.#files.find(posix.basename(link.path), from)
     // So is a link with an absolute path: it may be meant for a container, and konta never follows it.
     if (found.depth >= partsOf(top).length) return false
-    const where = `the link ${link.path} leads to ${await this.#files.text(link)}`
-    if (found.place !== 'repository') throw unfit(`${where}, which is outside of the repository`)
+    const where = `the symbolic link ${link.path} points to ${await this.#files.text(link)}`
+    if (found.place !== 'repository') throw unfit(`${where}, which is outside the repository`)
     const entry = found.entry ?? (await this.#files.find(`${found.path}.age`)).entry
-    if (entry === undefined) throw unfit(`${where}, which Git does not have`)
+    if (entry === undefined) throw unfit(`${where}, which is not in Git`)
     if (entry.path === '' || tops.some(one => isWithin(entry.path, one)))
-      throw unfit(`${where}, which holds the link itself`)
+      throw unfit(`${where}, which contains the link itself`)
     this.isChanged = true
     await this.#add(found.entry === undefined ? `${place}.age` : place, entry, [...tops, entry.path])
     return true

@@ -79,7 +79,7 @@ export class Releases {
 
   async #write(release: string, { source, content, files }: WantedRelease): Promise<void> {
     if (source === undefined || (files === undefined && treeOf(content) !== content))
-      throw new KonorError('KONOR_APPS_FAILED', `${release} is gone, and cannot be written again`)
+      throw new KonorError('KONOR_APPS_FAILED', `${release} is missing and cannot be recreated`)
     const draft = `${release}.draft`
     await rm(draft, { recursive: true, force: true })
     // Nobody else may come in; within, a container reads its files whatever user it runs as.

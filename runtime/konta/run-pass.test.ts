@@ -52,17 +52,17 @@ test('a group whose commit does not run hears why, whatever ended the pass', asy
   }
   renameSync(url, `${url}.away`)
   const unread = await heard()
-  t.regex(unread?.reason ?? '', /repository does not answer/)
+  t.regex(unread?.reason ?? '', /cannot access \S*repository: /)
   t.true(unread?.mayPass, 'a Git host that is away for a moment is no word against the commit')
   t.false((await heard(false))?.mayPass, 'where there is no next pass it is sure')
   renameSync(`${url}.away`, url)
 
   writeFileSync(away, '')
-  t.like(await heard(), { mayPass: true, reason: 'docker does not answer: it gave no reason' })
+  t.like(await heard(), { mayPass: true, reason: 'docker is not responding: no error output' })
   rmSync(away)
 
   const refused = await heard()
-  t.regex(refused?.reason ?? '', /pre hook said no.*it is Friday/)
+  t.regex(refused?.reason ?? '', /pre hook failed.*it is Friday/)
   t.false(refused?.mayPass)
   const { troubles } = await readState(dataDir)
   t.regex(troubles?.['']?.reason ?? '', /it is Friday/)

@@ -101,7 +101,7 @@ async function pass(request: PassRequest): Promise<PassReport> {
   const nowMs = request.isPatient === true ? { nowMs: Date.now() } : {}
   const planned = planPass(state.now, observed, { heal: settings.heal, prune, ...nowMs })
   const unknown = only.find(name => planned.every(({ app }) => app !== name))
-  if (unknown !== undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `there is no application ${unknown}`)
+  if (unknown !== undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `application ${unknown} not found`)
   const wanted = planned.filter(({ app }) => only.length === 0 || only.includes(app))
   const commit = looked.repositories[0]?.commit ?? ''
   const report = { commit, ...(notRead === undefined ? {} : { notRead }) }
@@ -109,7 +109,11 @@ async function pass(request: PassRequest): Promise<PassReport> {
   for (const step of planned) {
     const left = state.of(step.app)
     if (step.do !== 'deploy' || wanted.includes(step) || left.state !== 'healthy') continue
-    await state.note(step.app, { ...left, state: 'drifted', reason: `${step.reason}, and waits for a pass` })
+    await state.note(step.app, {
+      ...left,
+      state: 'drifted',
+      reason: `${step.reason}; waiting for the next run`,
+    })
   }
   const { containers } = observed
   const isUpdated = checkedAt !== null && versionBefore !== version

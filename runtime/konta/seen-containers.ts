@@ -74,13 +74,14 @@ export function strangerIn(containers: readonly SeenContainer[]): string | undef
   const [first] = foreign
   if (first === undefined) return undefined
   const { app, maker, folder } = first
-  const found = `containers of a project ${app} are there that konta did not make`
-  if (maker === 'other') return `${found}: another konta keeps them, so give one application another name`
+  const found = `project ${app} has containers that konta did not create`
+  if (maker === 'other')
+    return `${found}: another konta instance manages them, so rename one of the applications`
   const command = foreign.every(one => one.kind === 'service' && one.folder !== undefined)
     ? `docker compose -p ${app} down`
     : `docker rm -f ${foreign.map(({ id }) => id.slice(0, 12)).join(' ')}`
   const from = folder === undefined ? '' : `, from ${folder}`
-  return `${found}${from}: \`${command}\` ends them and keeps named volumes, then \`konta retry ${app}\``
+  return `${found}${from}: run \`${command}\` to remove them (named volumes are kept), then \`konta retry ${app}\``
 }
 
 /** What all containers of this machine have mounted. */
@@ -193,7 +194,7 @@ function healthOf({ State }: Inspected, maker: SeenContainer['maker'], isCut: bo
 async function listed(...filter: readonly string[]): Promise<readonly Inspected[]> {
   const result = await runCommand('docker', ['ps', '--all', '--quiet', '--no-trunc', ...filter])
   if (result.code !== 0)
-    throw new KonorError('KONOR_APPS_ENGINE', `docker does not answer: ${reasonOf(result)}`)
+    throw new KonorError('KONOR_APPS_ENGINE', `docker is not responding: ${reasonOf(result)}`)
   return inspected(result.stdout.split('\n').filter(id => id !== ''))
 }
 

@@ -18,7 +18,7 @@ export async function readState(dataDir: string): Promise<KontaState> {
   try {
     return { ...(await newState(dataDir)), ...(JSON.parse(text) as Partial<KontaState>) }
   } catch (cause) {
-    const message = `${file} is damaged: put back a copy of it, or move it away to take over what runs as new`
+    const message = `${file} is damaged: restore it from a backup, or move it away so that konta treats the running applications as new`
     throw new KonorError('KONOR_CLI_CONFIG_INVALID', message, { cause })
   }
 }
@@ -123,7 +123,7 @@ export async function withClaim<Result>(
     release = await claimDirectory(dataDir)
   }
   if (release === undefined)
-    throw new KonorError('KONOR_APPS_BUSY', `another konta works in ${dataDir} at the moment`)
+    throw new KonorError('KONOR_APPS_BUSY', `another konta process is using ${dataDir}`)
   try {
     return await work()
   } finally {

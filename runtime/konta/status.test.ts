@@ -27,7 +27,7 @@ test('what runs from a repository that is not followed says so, and is blocked w
     return status.apps.map(({ name, state, reason }) => `${name} ${state} ${reason}`.trim())
   }
   const [now, before] = [new Date().toISOString(), '2020-01-01T00:00:00.000Z']
-  const why = (since: string) => `not followed since ${since}: it does not answer`
+  const why = (since: string) => `not synced since ${since}: it does not answer`
   t.deepEqual(await statusSince(now), ['api healthy', `web healthy ${why(now)}`, 'old pinned'])
   t.deepEqual(await statusSince(before), ['api healthy', `web blocked ${why(before)}`, 'old pinned'])
 })
@@ -39,7 +39,7 @@ test('what is paused says so, though nothing of it runs', async t => {
   await takeAsked(dataDir, 0)
   const { apps } = await readStatus(dataDir, { repositories: [], intervalMs: 1 }, async () => [])
   t.is(apps[0]?.state, 'blocked')
-  t.regex(apps[0]?.reason ?? '', /^paused since .*: konta resume web$/)
+  t.regex(apps[0]?.reason ?? '', /^paused since .*: run konta resume web$/)
 })
 
 test('while Docker does not answer nothing is called healthy', async t => {

@@ -77,7 +77,7 @@ function stateNow(
   { containers, problem }: Seen,
   trouble: Trouble | undefined,
 ): Pick<AppReport, 'state' | 'reason'> {
-  if (pausedAt) return { state: 'blocked', reason: `paused since ${pausedAt}: konta resume ${name}` }
+  if (pausedAt) return { state: 'blocked', reason: `paused since ${pausedAt}: run konta resume ${name}` }
   const current = pin ?? good
   const drift = problem ?? (current === null ? undefined : driftOf(name, current, containers))
   // Its reason says that the release before runs again, which may be so no longer.
@@ -89,7 +89,7 @@ function stateNow(
   const isLasting = Date.now() - Date.parse(trouble.since) > PASSING_MS
   return {
     state: isLasting ? 'blocked' : state,
-    reason: `not followed since ${trouble.since}: ${trouble.reason}`,
+    reason: `not synced since ${trouble.since}: ${trouble.reason}`,
   }
 }
 

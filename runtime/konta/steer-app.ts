@@ -28,7 +28,7 @@ export async function steerApp(dataDir: string, options: SteerOptions): Promise<
 
 function changeOf({ apps }: KontaState, { app, action, to }: SteerOptions): Partial<AppState> {
   const before = apps[app]
-  if (before === undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `there is no application ${app}`)
+  if (before === undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `application ${app} not found`)
   switch (action) {
     case 'rollback':
       return pinned(app, before, to)

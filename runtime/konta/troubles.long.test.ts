@@ -85,7 +85,10 @@ testWithDocker(
     commit()
     writeFileSync(config, `repository: { url: ${repository} }\ndeploy: { build_timeout: 2 }\n`)
     t.is((await konta('run')).code, FAILED)
-    t.regex((await status(name)).reason, /no progress for 2 s with its images, see deploy.build_timeout/)
+    t.regex(
+      (await status(name)).reason,
+      /no progress for 2 s while pulling or building images: see deploy.build_timeout/,
+    )
     t.is(containers(name), before)
   },
 )
@@ -198,8 +201,8 @@ testWithDocker('a service that others wait for and that is not healthy fails at 
   write(name, { files: { 'compose.yaml': compose } })
   commit()
   t.is((await konta('run')).code, FAILED)
-  t.regex((await status(name)).reason, /^dependency failed to start: .*; there is no release before it/)
-  t.regex((await konta('run', '--dry-run')).stdout, /konta retry tries it again/)
+  t.regex((await status(name)).reason, /^dependency failed to start: .*; no earlier release to roll back to/)
+  t.regex((await konta('run', '--dry-run')).stdout, /konta retry to try again/)
 })
 
 testWithDocker('what was stopped runs again, and what is unhealthy is restarted', async t => {

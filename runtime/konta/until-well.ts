@@ -30,8 +30,8 @@ export async function untilWell(
   const faultOf = (one: SeenContainer): string | undefined => {
     if (!one.isWell) return `is ${one.health}`
     if (hasEndedWell(one) && traits[one.service]?.role === 'lasting')
-      return 'has ended, though it should go on (a job says restart: "no")'
-    return (one.runsMs ?? steadyMs) < steadyMs ? 'is starting again and again' : undefined
+      return 'exited but should keep running (set restart: "no" for a one-off job)'
+    return (one.runsMs ?? steadyMs) < steadyMs ? 'is restarting repeatedly' : undefined
   }
   for (;;) {
     const own = (await look()).filter(one => isOurService(one) && traits[one.service] !== undefined)
@@ -43,7 +43,7 @@ export async function untilWell(
     )
     const [problem] = [
       ...ill.map(one => `${one.service} ${faultOf(one)}`),
-      ...(missing === undefined ? [] : [`${missing[0]} is not there`]),
+      ...(missing === undefined ? [] : [`${missing[0]} is missing`]),
     ]
     if (problem === undefined)
       return {
@@ -85,8 +85,8 @@ export async function whenStalled(
       job === undefined ? Math.max(UP_TIMEOUT_MS, timeoutMs) + longestStartMs(seen) : jobTimeoutMs
     if (performance.now() - last.atMs <= limitMs) continue
     return job === undefined
-      ? `it took longer than ${limitMs / 1_000} s`
-      : `${job.service} has printed nothing for ${limitMs / 1_000} s, see deploy.job_timeout`
+      ? `timed out after ${limitMs / 1_000} s`
+      : `${job.service} printed nothing for ${limitMs / 1_000} s: see deploy.job_timeout`
   }
   return undefined
 }

@@ -35,7 +35,7 @@ test('an error of the disk is a pass that failed, and the next one tries again',
     },
   })
   t.is(said.length, 2)
-  for (const line of said) t.regex(line, /^the pass failed: EEXIST/)
+  for (const line of said) t.regex(line, /^the run failed: EEXIST/)
 
   // The name on its containers outlives the state.
   const { instance } = await readState(dataDir)
@@ -60,6 +60,6 @@ test('while somebody else is at work nothing that rang is lost: it looks as soon
   })
   setTimeout(() => ending.abort(), 5_000).unref()
   await watching
-  t.regex(said[0] ?? '', /another konta works.*looking again when it has ended/)
-  t.regex(said[1] ?? '', /^the pass failed: EEXIST/)
+  t.regex(said[0] ?? '', /another konta process is using.*waiting for it to finish/)
+  t.regex(said[1] ?? '', /^the run failed: EEXIST/)
 })

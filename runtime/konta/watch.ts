@@ -38,7 +38,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
       failures = 0
     } catch (thrown) {
       if (isKonorError(thrown, 'KONOR_APPS_BUSY')) {
-        if (!isBusy) say(`${thrown.message}: looking again when it has ended`)
+        if (!isBusy) say(`${thrown.message}: waiting for it to finish`)
         isBusy = true
         await bell.wait(BUSY_PAUSE_MS)
         continue
@@ -49,7 +49,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
       say(
         isKonorError(thrown)
           ? `${thrown.code}: ${thrown.message}`
-          : `the pass failed: ${(thrown as Error).message}`,
+          : `the run failed: ${(thrown as Error).message}`,
         'error',
       )
     }
@@ -96,7 +96,7 @@ async function serve(
     const take = (delivery: Delivery | undefined): void => {
       if (delivery === undefined) return answer(response, 413, 'too large\n')
       const { isSigned, ref } = delivery
-      if (!isSigned) return answer(response, 401, 'the signature is not right\n')
+      if (!isSigned) return answer(response, 401, 'invalid signature\n')
       const isOurs =
         ref === undefined || settings().repositories.some(one => ref === `refs/heads/${one.branch}`)
       if (!isOurs) return answer(response, 200, 'nothing to do\n')
@@ -110,7 +110,7 @@ async function serve(
   server.listen(listen?.port, listen?.host)
   await once(server, 'listening')
   if (settings().webhookSecret === undefined)
-    say('webhooks are refused: there is no secret to check them with', 'warn')
+    say('webhooks are rejected because no secret is configured to verify them', 'warn')
   return server
 }
 
@@ -128,7 +128,7 @@ function metrics(tally: {
     `konta_passes_total ${tally.passes}`,
     '# TYPE konta_failures_total counter',
     `konta_failures_total ${tally.failures}`,
-    '# HELP konta_last_good_timestamp_seconds When everything was last as the repository says.',
+    '# HELP konta_last_good_timestamp_seconds Unix time when all applications last matched the repository.',
     '# TYPE konta_last_good_timestamp_seconds gauge',
     `konta_last_good_timestamp_seconds ${tally.lastGoodMs / 1_000}`,
     '',

@@ -59,7 +59,7 @@ testWithDocker('a service that ended with 0 runs again, and a job that did is le
   await run()
   t.is(field('db', '.State.Status'), 'running')
   await deploy({ services: { db: { ...SERVICE, command: sh('true') } } }, {}, FAILED)
-  t.regex((await now()).reason, /^db has ended, though it should go on.* runs again$/)
+  t.regex((await now()).reason, /^db exited but should keep running.* rolled back to \w+$/)
 })
 
 testWithDocker('changed configs and secrets arrive, and touch no other service', async t => {
@@ -162,7 +162,7 @@ testWithDocker('a migration has as long as it prints, and a service its start_pe
   await deploy(model('sleep 100000'), {}, FAILED)
   t.regex(
     (await now()).reason,
-    /^migrate has printed nothing for 4 s, see deploy.job_timeout; \w+ runs again/,
+    /^migrate printed nothing for 4 s: see deploy.job_timeout; rolled back to \w+/,
   )
 })
 
@@ -181,7 +181,7 @@ testWithDocker(
 
     await byHand(join(repository, 'apps', name), 'up', '-d')
     await run(FAILED)
-    t.regex((await now()).reason, new RegExp(`\`docker compose -p ${name} down\` ends them`))
+    t.regex((await now()).reason, new RegExp(`\`docker compose -p ${name} down\` to remove them`))
     await byHand(data, 'down')
     await run()
   },

@@ -109,20 +109,20 @@ class Fetcher implements BlobFetcher {
     if (transfer.askedBytes <= message.offset) return
     const expectedBytes = Math.min(LINK_CHUNK_BYTES, transfer.sizeBytes - message.offset)
     if (message.sizeBytes !== transfer.sizeBytes || message.bytes.length !== expectedBytes)
-      return this.#end(transfer, damaged(transfer, 'it has another size'))
+      return this.#end(transfer, damaged(transfer, 'size mismatch'))
     transfer.bytes ??= new Uint8Array(transfer.sizeBytes)
     transfer.bytes.set(message.bytes, message.offset)
     transfer.hash.update(message.bytes)
     transfer.receivedBytes += message.bytes.length
     if (transfer.receivedBytes < transfer.sizeBytes) return this.#ask()
     const isWhole = transfer.hash.digest('hex') === transfer.digest
-    this.#end(transfer, isWhole ? undefined : damaged(transfer, 'its bytes have another digest'))
+    this.#end(transfer, isWhole ? undefined : damaged(transfer, 'digest mismatch'))
   }
 
   onRefused(message: Refused): boolean {
     const transfer = message.about === undefined ? undefined : this.#transfers.get(message.about as Digest)
     if (transfer === undefined) return false
-    const text = `the peer does not give the blob ${transfer.digest}: ${message.message}`
+    const text = `the peer did not send blob ${transfer.digest}: ${message.message}`
     const details = { code: message.code }
     this.#end(transfer, new KonorError('KONOR_LINK_BLOB_REFUSED', text, { details }))
     return true
@@ -185,9 +185,9 @@ function refuseFetch(
   count: number,
 ): KonorError | undefined {
   if (isOther || sizeBytes > LINK_BLOB_BYTES_MAX)
-    return new KonorError('KONOR_LINK_BLOB_DAMAGED', `the blob ${digest} cannot have ${sizeBytes} bytes`)
+    return new KonorError('KONOR_LINK_BLOB_DAMAGED', `invalid size for blob ${digest}: ${sizeBytes} bytes`)
   if (count >= BLOB_TRANSFERS_MAX + BLOB_TRANSFERS_WAITING_MAX)
-    return new KonorError('KONOR_LINK_BLOB_BUSY', `${count} blob transfers run or wait already`)
+    return new KonorError('KONOR_LINK_BLOB_BUSY', `${count} blob transfers are already running or queued`)
   return undefined
 }
 
@@ -247,7 +247,7 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
   ): Promise<CentralMessage> {
     try {
       const blob = await options.getBlob(digest)
-      if (blob === undefined) return refused('KONOR_LINK_BLOB_REFUSED', 'this blob is not held here', digest)
+      if (blob === undefined) return refused('KONOR_LINK_BLOB_REFUSED', 'blob not found', digest)
       const why = withhold?.(blob)
       if (why !== undefined) return refused(why.code, why.message, digest)
       if (offset > blob.length)
@@ -257,7 +257,7 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
     } catch (error) {
       options.onError(error, digest)
       const code = isKonorError(error) ? error.code : 'KONOR_LINK_BLOB_REFUSED'
-      return refused(code, 'the blob cannot be read now', digest)
+      return refused(code, 'cannot read the blob', digest)
     }
   }
 
@@ -267,7 +267,9 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
       queues.set(link, queue)
       if (queue.waiting >= LINK_FETCHES_MAX) {
         link.send(
-          encodeCentralMessage(refused('KONOR_LINK_BLOB_BUSY', 'too many fetches at once', message.digest)),
+          encodeCentralMessage(
+            refused('KONOR_LINK_BLOB_BUSY', 'too many concurrent fetches', message.digest),
+          ),
         )
         return
       }

@@ -142,7 +142,7 @@ export class GuardedSocket implements RawStream {
     this.#frameTimer = undefined
     if (unfinishedBytes === 0) return undefined
     if (this.#budget.usedBytes > this.#budget.maxBytes)
-      return new KonorError('KONOR_LINK_BUSY', 'too many messages are half received; come again later')
+      return new KonorError('KONOR_LINK_BUSY', 'too many partially received messages: retry later')
     this.#frameTimer = setTimeout(() => this.#stalled(), this.#frameTimeoutMs)
     return undefined
   }
@@ -150,14 +150,16 @@ export class GuardedSocket implements RawStream {
   #stalled(): void {
     this.#refused = true
     this.#events.onRefused(
-      new KonorError('KONOR_LINK_STALLED', `a message was not finished within ${this.#frameTimeoutMs} ms`),
+      new KonorError('KONOR_LINK_STALLED', `a message was incomplete after ${this.#frameTimeoutMs} ms`),
     )
   }
 
   #ended(): void {
     if (this.#guard.frames < SETUP_FRAMES) return this.#events.onEndedEarly()
     if (!this.#guard.atBoundary)
-      this.#events.onSocketError(new KonorError('KONOR_LINK_BROKEN', 'the connection ended within a message'))
+      this.#events.onSocketError(
+        new KonorError('KONOR_LINK_BROKEN', 'the connection closed in the middle of a message'),
+      )
     this.#onEnd?.()
   }
 
@@ -253,13 +255,13 @@ export class FrameGuard {
     if (length <= FRAME_BYTES_MAX) return undefined
     return new KonorError(
       'KONOR_LINK_OVERSIZED',
-      `the peer announced a message of ${length - FRAME_BYTES_MIN} bytes; at most ${LINK_MESSAGE_BYTES_MAX} are taken`,
+      `the peer announced a message of ${length - FRAME_BYTES_MIN} bytes: the limit is ${LINK_MESSAGE_BYTES_MAX}`,
     )
   }
 }
 
 function malformed(what: string, length: number): KonorError {
-  return new KonorError('KONOR_LINK_MALFORMED', `the peer sent ${what} with the impossible length ${length}`)
+  return new KonorError('KONOR_LINK_MALFORMED', `the peer sent ${what} with the invalid length ${length}`)
 }
 
 /** What a link needs of the connection below it. A TCP socket is one. */

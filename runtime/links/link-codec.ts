@@ -253,7 +253,7 @@ function decodeItem(bytes: Uint8Array): CborValue {
   try {
     return decodeCbor(bytes)
   } catch (cause) {
-    throw new KonorError('KONOR_LINK_MALFORMED', 'the peer sent a message that is not CBOR as it should be', {
+    throw new KonorError('KONOR_LINK_MALFORMED', 'the peer sent a message that is not valid CBOR', {
       cause,
     })
   }
@@ -266,7 +266,7 @@ function decodeRange(fields: MessageFields): readonly [number, number] {
   if (min !== undefined && max !== undefined && more === undefined && min <= max) return [min, max]
   throw new KonorError(
     'KONOR_LINK_MALFORMED',
-    "the peer's message is wrong at /protocol: expected [min, max]",
+    "the peer's message is invalid at /protocol: expected [min, max]",
   )
 }
 
@@ -279,7 +279,10 @@ function decodeGroups(fields: MessageFields, name: string): string[] {
 function decodeMetric(fields: MessageFields): string {
   const metric = fields.text('metric', METRIC_NAME_LENGTH_MAX)
   if (isMetricName(metric)) return metric
-  throw new KonorError('KONOR_LINK_MALFORMED', "the peer's message names no measurement at /metric")
+  throw new KonorError(
+    'KONOR_LINK_MALFORMED',
+    "the peer's message has an invalid measurement name at /metric",
+  )
 }
 
 function decodeInvitation(fields: MessageFields): GossipInvitation {
@@ -310,7 +313,7 @@ function decodePost(fields: MessageFields): ParcelPost {
 function decodeKey(fields: MessageFields, name: string, sizeBytes = LINK_KEY_BYTES): Uint8Array {
   const key = fields.bytes(name, sizeBytes)
   if (key.length === sizeBytes) return key
-  throw new KonorError('KONOR_LINK_MALFORMED', `the peer's message holds a key that is none, at ${name}`)
+  throw new KonorError('KONOR_LINK_MALFORMED', `the peer's message has an invalid key at ${name}`)
 }
 
 /** The trace context of a message. W3C Trace Context 4.3: what cannot be read is ignored and never breaks a request. */

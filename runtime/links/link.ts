@@ -106,7 +106,10 @@ export function parseLinkAddress(text: string): LinkAddress {
   const host = match?.[1] ?? match?.[2]
   const port = Number(match?.[3])
   if (host === undefined || port > 65_535)
-    throw new KonorError('KONOR_LINK_ADDRESS', `${JSON.stringify(text)} is no link address: write HOST:PORT`)
+    throw new KonorError(
+      'KONOR_LINK_ADDRESS',
+      `${JSON.stringify(text)} is not a valid link address: expected HOST:PORT`,
+    )
   return { host, port }
 }
 
@@ -118,5 +121,5 @@ export function formatLinkAddress({ host, port }: LinkAddress): string {
 /** Why a link is closed whose handler threw. */
 export function handlerFailed(thrown: unknown): Error {
   if (isKonorError(thrown)) return thrown
-  return new KonorError('KONOR_LINK_HANDLER', 'a message of the peer could not be handled', { cause: thrown })
+  return new KonorError('KONOR_LINK_HANDLER', 'cannot handle a message from the peer', { cause: thrown })
 }

@@ -42,7 +42,7 @@ export class LongMessages {
     }
     this.#comingBytes += message.bytes.length
     if (this.#comingBytes > LONG_MESSAGE_BYTES_MAX)
-      throw new KonorError('KONOR_LINK_OVERSIZED', `a long message has over ${LONG_MESSAGE_BYTES_MAX} bytes`)
+      throw new KonorError('KONOR_LINK_OVERSIZED', `a long message exceeds ${LONG_MESSAGE_BYTES_MAX} bytes`)
     if (message.bytes.length > 0) this.#coming.push(message.bytes)
     this.#say({ t: 'piece-taken' })
     if (!message.isLast) return undefined

@@ -57,10 +57,10 @@ export function createMemoryTransport(options: MemoryTransportOptions = {}): Lin
 
 function connect(server: MemoryServer | undefined, options: DialOptions, later: Later): Link {
   const { address } = options
-  if (server === undefined) throw new KonorError('KONOR_LINK_UNREACHABLE', `no connection to ${address}`)
-  if (server.isFull) throw new KonorError('KONOR_LINK_REFUSED', `${address} has as many links as it may have`)
+  if (server === undefined) throw new KonorError('KONOR_LINK_UNREACHABLE', `cannot connect to ${address}`)
+  if (server.isFull) throw new KonorError('KONOR_LINK_REFUSED', `${address} has reached its connection limit`)
   if (Buffer.compare(server.options.keyPair.publicKey, options.remotePublicKey) !== 0)
-    throw new KonorError('KONOR_LINK_WRONG_PEER', `${address} answered without proof of the pinned key`)
+    throw new KonorError('KONOR_LINK_WRONG_PEER', `${address} did not prove that it has the pinned key`)
   const near = new MemoryLink(server.options.keyPair.publicKey, address, later)
   const far = new MemoryLink(options.keyPair.publicKey, 'memory', later)
   near.peer = far
@@ -144,7 +144,7 @@ class MemoryLink implements Link {
     if (message.length > LINK_MESSAGE_BYTES_MAX)
       throw new KonorError(
         'KONOR_LINK_OVERSIZED',
-        `a message of ${message.length} bytes is over ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
+        `a message of ${message.length} bytes exceeds the limit of ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
       )
     const { peer } = this
     if (this.#closing || peer === undefined) return true

@@ -107,10 +107,10 @@ export class MessageFields {
     const value = this.#get(name)
     const entries = isMap(value) ? Object.entries(value) : undefined
     if (entries === undefined || entries.length > LINK_LABELS_MAX)
-      throw this.#wrong(name, `a map of at most ${LINK_LABELS_MAX} texts`)
+      throw this.#wrong(name, `a map of at most ${LINK_LABELS_MAX} strings`)
     for (const [key, text] of entries)
       if (key.length > lengthMax || typeof text !== 'string' || text.length > lengthMax)
-        throw this.#wrong(name, `texts of at most ${lengthMax} characters`)
+        throw this.#wrong(name, `strings of at most ${lengthMax} characters`)
     return Object.fromEntries(entries) as Record<string, string>
   }
 
@@ -142,7 +142,7 @@ export class MessageFields {
     const pointer = name === '' ? this.#path : `${this.#path}/${name}`
     return new KonorError(
       'KONOR_LINK_MALFORMED',
-      `the peer's message is wrong at ${pointer || '/'}: expected ${expected}`,
+      `the peer's message is invalid at ${pointer || '/'}: expected ${expected}`,
       {
         details: { pointer, expected },
       },

@@ -182,7 +182,7 @@ export class NoiseLink implements Link {
     if (this.#handler === undefined && kind === KIND_CONFIRMATION) return this.#open()
     if (this.#handler === undefined || kind !== KIND_MESSAGE)
       return this.fail(
-        new KonorError('KONOR_LINK_MALFORMED', `the peer sent a frame of kind ${kind} where none may be`),
+        new KonorError('KONOR_LINK_MALFORMED', `the peer sent an unexpected frame of kind ${kind}`),
       )
     try {
       const handled = this.#handler.onMessage(frame.subarray(KIND_BYTES))
@@ -216,10 +216,10 @@ export class NoiseLink implements Link {
   #broken(cause: Error | undefined): KonorError {
     if (isKonorError(cause)) return cause
     if (this.#handler !== undefined)
-      return new KonorError('KONOR_LINK_BROKEN', `the link broke: ${cause?.message ?? 'closed'}`, { cause })
+      return new KonorError('KONOR_LINK_BROKEN', `the link failed: ${cause?.message ?? 'closed'}`, { cause })
     return new KonorError(
       'KONOR_LINK_REFUSED',
-      `${this.remoteAddress} closed the connection before the handshake was done: it is full, stopping, or no link`,
+      `${this.remoteAddress} closed the connection during the handshake: it is at its connection limit, is stopping, or is not a link port`,
       { cause },
     )
   }
@@ -240,12 +240,12 @@ export class NoiseLink implements Link {
 function tooLong(sizeBytes: number): KonorError {
   return new KonorError(
     'KONOR_LINK_OVERSIZED',
-    `a message of ${sizeBytes} bytes is over ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
+    `a message of ${sizeBytes} bytes exceeds the limit of ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
   )
 }
 
 function wrongPeer(cause: Error): KonorError {
-  return new KonorError('KONOR_LINK_WRONG_PEER', 'the peer answered without proof of the pinned key', {
+  return new KonorError('KONOR_LINK_WRONG_PEER', 'the peer did not prove that it has the pinned key', {
     cause,
   })
 }

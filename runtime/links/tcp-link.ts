@@ -60,9 +60,9 @@ function timedOut({ address, timeoutMs }: DialOptions): KonorError {
 function unreached({ address }: DialOptions, cause: NodeJS.ErrnoException | undefined): KonorError {
   // A listener that closes what it accepted may do so before this side saw the connection stand.
   if (cause?.code === 'ECONNRESET')
-    return new KonorError('KONOR_LINK_REFUSED', `${address} reset the connection at once`, { cause })
+    return new KonorError('KONOR_LINK_REFUSED', `${address} reset the connection immediately`, { cause })
   const why = cause?.message ?? 'closed'
-  return new KonorError('KONOR_LINK_UNREACHABLE', `no connection to ${address}: ${why}`, { cause })
+  return new KonorError('KONOR_LINK_UNREACHABLE', `cannot connect to ${address}: ${why}`, { cause })
 }
 
 /** The listening side of `tcp`. A crowd that never finishes its handshakes only pushes out its own. */
@@ -142,7 +142,7 @@ class TcpServer implements LinkServer {
     const [oldest] = this.#shaking.keys()
     if (oldest === undefined) return false
     this.#forget(oldest)
-    oldest.fail(new KonorError('KONOR_LINK_REFUSED', 'a newer connection took the place of this handshake'))
+    oldest.fail(new KonorError('KONOR_LINK_REFUSED', 'handshake dropped to make room for a newer connection'))
     return true
   }
 
@@ -165,7 +165,7 @@ class TcpServer implements LinkServer {
 }
 
 function acceptFailed(cause: Error): KonorError {
-  return new KonorError('KONOR_LINK_ACCEPT', `a connection could not be accepted: ${cause.message}`, {
+  return new KonorError('KONOR_LINK_ACCEPT', `cannot accept a connection: ${cause.message}`, {
     cause,
   })
 }

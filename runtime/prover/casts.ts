@@ -68,12 +68,12 @@ export function castsFor(asked: unknown, size: number): Casts {
 export function openingOf(cast: readonly CastNode[], size: number): string {
   const names = cast.map(({ node, labels, programs }) => {
     const marks = Object.entries(labels).map(([label, value]) => `${label}=${value}`)
-    if (programs === 'none') marks.push('no program')
+    if (programs === 'none') marks.push('no process')
     return marks.length === 0 ? node : `${node} (${marks.join(', ')})`
   })
   if (cast.length === size && names.every((name, place) => name === cast[place]?.node))
-    return 'a rollout begins'
-  return `a rollout begins in a group ${cast.length === 0 ? 'without nodes' : `of ${names.join(', ')}`}`
+    return 'a rollout starts'
+  return `a rollout starts in a group ${cast.length === 0 ? 'without nodes' : `of ${names.join(', ')}`}`
 }
 
 /** The values of every field of this name, however deep. */

@@ -84,14 +84,14 @@ export class Coverage {
         .map(({ name, where }) => `the guard ${name} in ${where}`),
       remarks: [
         ...guards.flatMap(remarkOn),
-        ...optional.map(path => `with these options no play reaches the state ${path}`),
+        ...optional.map(path => `with these options, no run reaches the state ${path}`),
       ],
     }
   }
 
   #watch(state: StateConfig, path: string): StateConfig {
     this.#states.set(path, state)
-    const where = path === '' ? 'the machine itself' : `the state ${path}`
+    const where = path === '' ? 'the root state' : `the state ${path}`
     const watchOne = (one: TransitionConfig | string): TransitionConfig => {
       if (typeof one === 'string') return { target: one }
       if (one.guard === undefined) return one
@@ -133,7 +133,7 @@ export class Coverage {
 /** A guard that was never asked lies behind a transition that is always taken. */
 function remarkOn({ name, where, outcomes }: WatchedGuard): readonly string[] {
   if (outcomes.size === 2) return []
-  const what = outcomes.size === 0 ? 'asked' : String(!outcomes.has(true))
+  const what = outcomes.size === 0 ? 'evaluated' : String(!outcomes.has(true))
   return [`the guard ${name} in ${where} was never ${what}`]
 }
 

@@ -13,15 +13,14 @@ export function withoutEnd(all: readonly Reached[]): Counterexample | undefined 
   const resting = all.filter(isAtRest)
   const byItself = ({ move }: Edge): boolean => move.by === 'time' || move.by === 'answer'
   const stuck = firstWithoutWayTo(resting, all, byItself)
-  if (stuck !== undefined) return [roundFrom(stuck), 'and nothing ends it any more']
+  if (stuck !== undefined) return [roundFrom(stuck), 'and the rollout never ends']
   for (const verdict of all.some(({ play }) => play.asked.includes('check')) ? VERDICTS : []) {
     const asking = firstWithoutWayTo(
       resting,
       all,
       edge => byItself(edge) && (edge.move.verdict ?? verdict) === verdict,
     )
-    if (asking !== undefined)
-      return [asking, `and as long as the checks are ${verdict}, nothing ends it any more`]
+    if (asking !== undefined) return [asking, `and the rollout never ends while the checks are ${verdict}`]
   }
   return undefined
 }
@@ -32,7 +31,7 @@ export function putOff(all: readonly Reached[]): Counterexample | undefined {
     for (const { move, to, begun } of from.next) {
       const [deadline] = begun
       if (move.by !== 'node' || deadline === undefined || !leadsTo(to, from)) continue
-      const end = `and the nodes can do so again and again: ${delayOf(deadline)} never comes`
+      const end = `and nodes can repeat this forever, so the deadline ${delayOf(deadline)} never expires`
       return [{ ...to, from, words: move.words }, end]
     }
   return undefined
@@ -45,7 +44,9 @@ function roundFrom(stuck: Reached): Reached {
   for (const at of seen) {
     const edge = at.next.find(({ move }) => move.by === 'time' || move.by === 'answer')
     if (edge === undefined) break
-    const words = seen.has(edge.to) ? `${edge.move.words}: it is where it was before` : edge.move.words
+    const words = seen.has(edge.to)
+      ? `${edge.move.words}, the policy is back in an earlier state`
+      : edge.move.words
     last = { ...edge.to, from: last, words }
     seen.add(edge.to)
   }
@@ -58,7 +59,10 @@ export function staysPaused(all: readonly Reached[]): Counterexample | undefined
     for (const { move, to } of from.next) {
       const isPaused = rolloutOf(to.play).paused && to.play.ending === null
       if (move.control === 'RESUME' && isPaused && !to.next.some(edge => edge.move.control === 'RESUME'))
-        return [{ ...to, from, words: move.words }, 'and it stays paused: no node gets it without `resume`']
+        return [
+          { ...to, from, words: move.words },
+          'and it stays paused: no node gets the candidate without the action `resume`',
+        ]
     }
   return undefined
 }

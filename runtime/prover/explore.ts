@@ -136,8 +136,8 @@ export function faultOf(thrown: unknown): string {
   if (isKonorError(thrown, 'KONOR_POLICY_REFUTED')) return thrown.message
   const message = thrown instanceof Error ? thrown.message : String(thrown)
   if (/infinite loop/i.test(message))
-    return 'the machine goes round by `always` without an end: let it wait in a state'
-  return `the machine cannot take that step: ${message}`
+    return 'the statechart loops forever through `always` transitions: add a state that waits'
+  return `the statechart fails on this step: ${message}`
 }
 
 /** Something that may happen next, and what causes it. */
@@ -186,18 +186,18 @@ function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly PlayMove[]
     ...move(words, make),
     isTrouble: true,
   })
-  if (told.offline) return [trouble('comes back', now => stage.liveness(now, node, false))]
+  if (told.offline) return [trouble('comes online', now => stage.liveness(now, node, false))]
   const offer = offerTo(play, one)
   const troubles =
     one.isUnstable === true
       ? processMoves(stage, one, offer === 'run')
       : [trouble('goes offline', now => stage.liveness(now, node, true))]
   if (told.programs === 'missing')
-    troubles.push(trouble('has its program again', now => stage.program(now, node, 'running')))
+    troubles.push(trouble('has its process again', now => stage.program(now, node, 'running')))
   else if (one.isFragile === true)
-    troubles.push(trouble('loses its program', now => stage.program(now, node, 'missing')))
+    troubles.push(trouble('loses its process', now => stage.program(now, node, 'missing')))
   if (offer === 'nothing' || phase === 'applied' || phase === 'rejected') return troubles
-  const runs = told.programs === 'running' ? 'applies it' : 'has it'
+  const runs = told.programs === 'running' ? 'applies it' : 'receives it'
   const refuses = move('rejects it', now => stage.report(now, node, 'rejected'))
   if (offer === 'run') return [move(runs, now => stage.report(now, node, 'applied')), refuses, ...troubles]
   if (phase === 'staged') return troubles
@@ -221,7 +221,7 @@ function processMoves(stage: Stage, { node, told }: PlayNode, mayRun: boolean): 
       isTrouble: true,
       make: fails,
     } as const
-    return [owing('has been up for the whole bake', undefined), crashes]
+    return [owing('completes the bake', undefined), crashes]
   }
   if (phase === 'applied') return [owing('restarts its process', 'uptime')]
   const mayHang = mayRun && (phase === undefined || phase === 'staged')
@@ -249,7 +249,7 @@ function personMoves(stage: Stage, play: Play): readonly PlayMove[] {
   return Object.entries(CONTROLS)
     .filter(([control]) => stage.takes(play, control))
     .map(([control, does]) => ({
-      words: `somebody ${does} it`,
+      words: `a user ${does} it`,
       by: 'person',
       control,
       make: now => stage.tell(now, { type: control }),

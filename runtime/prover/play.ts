@@ -286,7 +286,7 @@ class Draft {
   }
 
   finish(): Play {
-    if (this.#run === undefined) throw new TypeError('a rollout began without its policy')
+    if (this.#run === undefined) throw new TypeError('a rollout started without its policy')
     return {
       rollout: this.#rollout,
       run: this.#run,
@@ -391,6 +391,6 @@ class Draft {
 
 function runaway(): KonorError {
   const message =
-    'the machine asks for something at each answer (`FACTS`), without an end: let it wait in a state'
+    'the statechart loops forever by requesting an action on every `FACTS` event: add a state that waits'
   return new KonorError('KONOR_POLICY_REFUTED', message)
 }

@@ -72,19 +72,14 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'commits when time is up',
     'commits-on-proof',
-    /^a rollout begins; 10m later; it commits, and 0 of 4 nodes have applied it$/,
+    /^a rollout starts; 10m later; it commits, and 0 of 4 nodes have applied it$/,
     machine({ always: rejected, on: { ABORT }, after: { '10m': { target: 'settled', actions: 'commit' } } }),
   ],
-  [
-    'waits for ever',
-    'always-ends',
-    /nothing ends it any more$/,
-    machine({ always: [applied], on: { ABORT } }),
-  ],
+  ['waits for ever', 'always-ends', /the rollout never ends$/, machine({ always: [applied], on: { ABORT } })],
   [
     'has a dead end',
     'always-ends',
-    /^a rollout begins; n1 rejects it; and nothing ends it any more$/,
+    /^a rollout starts; n1 rejects it; and the rollout never ends$/,
     {
       ...machine({
         always: [{ guard: 'any-rejected', target: 'stuck' }, applied],
@@ -104,7 +99,7 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'loops',
     'always-ends',
-    /nothing ends it any more$/,
+    /the rollout never ends$/,
     {
       initial: 'ping',
       states: {
@@ -117,13 +112,13 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'ignores an abort',
     'abort-works',
-    /^a rollout begins; somebody aborts it, and it goes on$/,
+    /^a rollout starts; a user aborts it, but it continues$/,
     machine({ always: [rejected, applied], after: timeout }),
   ],
   [
     'ignores an abort while it is paused',
     'abort-works',
-    /somebody pauses it; somebody aborts it, and it goes on$/,
+    /a user pauses it; a user aborts it, but it continues$/,
     {
       initial: 'rolling',
       states: {
@@ -141,7 +136,7 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'takes an abort for a pause',
     'abort-works',
-    /somebody aborts it, and it goes on$/,
+    /a user aborts it, but it continues$/,
     machine({
       always: [rejected, applied],
       on: { ABORT: { actions: { type: 'pause', params: { reason: 'aborted' } } } },
@@ -151,7 +146,7 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'gives up and leaves the candidate where it is',
     'leaves-nobody-behind',
-    /rejects it; the policy is over, and nobody decided what becomes of the candidate$/,
+    /rejects it; the policy ends, and the candidate is neither committed nor rolled back$/,
     machine({
       always: [{ guard: 'any-rejected', target: 'undone' }, applied],
       on: { ABORT },
@@ -161,13 +156,13 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'is over before anything was decided',
     'leaves-nobody-behind',
-    /^a rollout begins; 10m later; the policy is over, and nobody decided/,
+    /^a rollout starts; 10m later; the policy ends, and the candidate is neither/,
     machine({ always: [rejected, applied], on: { ABORT }, after: { '10m': 'undone' } }),
   ],
   [
     'commits and never says that it is finished',
     'leaves-nobody-behind',
-    /never says that the rollout is finished$/,
+    /never marks the rollout as finished$/,
     {
       initial: 'rolling',
       states: {
@@ -180,7 +175,7 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'gives more time with every word of a node',
     'deadlines-hold',
-    /10m never comes$/,
+    /10m never expires$/,
     machine({
       always: [rejected, applied],
       on: { ABORT, FACTS: { target: 'rolling', reenter: true, actions: 'observe' } },
@@ -212,7 +207,7 @@ const BROKEN: readonly (readonly [string, PromiseName, RegExp, StateConfig])[] =
   [
     'waits for a promotion that no state takes',
     'always-ends',
-    /nothing ends it any more$/,
+    /the rollout never ends$/,
     {
       initial: 'first',
       states: {

@@ -19,15 +19,15 @@ export interface ProofOptions {
 
 /** What every policy has to keep. */
 export const POLICY_PROMISES = {
-  'commits-on-proof': 'commits only what a quorum holds, or what all have applied that were offered it',
-  'always-ends': 'always ends, or waits for a person or a deadline',
-  'leaves-nobody-behind': 'is over only when the candidate is committed, taken back or handed over',
-  'abort-works': 'ends when somebody aborts it, in every state',
-  'deadlines-hold': 'lets no node put a deadline off for ever',
+  'commits-on-proof': 'commits only when a quorum has the candidate, or all offered nodes have applied it',
+  'always-ends': 'always ends, or waits for a user or a deadline',
+  'leaves-nobody-behind': 'ends only after it commits, rolls back or proceeds to the next policy',
+  'abort-works': 'can be aborted in every state',
+  'deadlines-hold': 'lets no node postpone a deadline forever',
   'bakes-hold':
-    'starts no wave and commits nothing while a process has been up for less than its bake, unless a person promotes',
-  'can-succeed': 'lets nodes run the candidate and commits it, or hands it over, in some story',
-  'uses-every-state': 'has no state that nothing leads to',
+    'starts no wave and does not commit before every process completes its bake, unless a user promotes',
+  'can-succeed': 'can activate the candidate and then commit it or proceed to the next policy',
+  'uses-every-state': 'has no unreachable state',
 } as const
 export type PromiseName = keyof typeof POLICY_PROMISES
 
@@ -100,7 +100,7 @@ class Judge {
     if (!isLawful(play, play.committedOn)) return this.#refute('commits-on-proof', step, commitsWith(counts))
     if (2 * (held(counts) - counts.rejected) >= counts.nodes - counts.offline) return
     const message =
-      'it may commit when fewer than half of the nodes have it, and the others then get it all at once'
+      'the policy can commit when fewer than half of the nodes have the candidate, and the rest then get it all at once'
     this.#early ??= { message, ...storyOf(step, commitsWith(counts)) }
   }
 
@@ -110,14 +110,14 @@ class Judge {
       const left = leftOpen(play, this.#hasNext)
       return left === undefined
         ? undefined
-        : this.#refute('leaves-nobody-behind', now, `the policy is over, and ${left}`)
+        : this.#refute('leaves-nobody-behind', now, `the policy ends, and ${left}`)
     }
     try {
       const aborted = this.#stage.tell(play, { type: 'ABORT' })
       if (aborted.ending !== 'undone' || aborted.run.status !== 'done')
-        this.#refute('abort-works', now, 'somebody aborts it, and it goes on')
+        this.#refute('abort-works', now, 'a user aborts it, but it continues')
     } catch (thrown) {
-      this.#refute('abort-works', now, 'somebody aborts it', faultOf(thrown))
+      this.#refute('abort-works', now, 'a user aborts it', faultOf(thrown))
     }
   }
 
@@ -126,9 +126,9 @@ class Judge {
     const isWhole = !isBounded && !this.#hasFaulted
     if (isWhole) this.#judgeWhole(moments, gaps)
     if (gaps.orphans.length > 0)
-      this.#refute('uses-every-state', undefined, `nothing leads to ${statesNamed(gaps.orphans)}`)
+      this.#refute('uses-every-state', undefined, `no transition leads to ${statesNamed(gaps.orphans)}`)
     const bounded = isBounded
-      ? `nothing was found in ${moments.length} moments, and there are more`
+      ? `no violation in the first ${moments.length} states, but the search is incomplete`
       : notLookedAt(gaps)
     const otherwise = bounded === undefined && isWhole ? 'proved' : 'bounded'
     const promises = (Object.keys(POLICY_PROMISES) as PromiseName[]).map((name): PromiseVerdict => {
@@ -156,10 +156,10 @@ class Judge {
   #judgeBake(step: Reached): void {
     const { cutShort } = step.play
     if (cutShort === undefined) return
-    const end = `it advances, and a process on ${cutShort.node} has not stayed up for the bake`
+    const end = `it advances, but a process on ${cutShort.node} has not completed the bake`
     if (this.#hasBake) return this.#refute('bakes-hold', step, end)
     const message =
-      'it advances on a deadline, so a crash loop can pass: wait for the guard `offered-baked` as well'
+      'the policy advances on a deadline, so a crash loop can pass: also wait for the guard `offered-baked`'
     if (cutShort.isByDeadline) this.#timedBake ??= { message, ...storyOf(step, end) }
   }
 
@@ -172,9 +172,9 @@ class Judge {
     const { activated, committed, handedOver } = this.#seen
     if (handedOver || (activated && committed)) return
     const never = activated
-      ? `no story of a group with ${NODES_MIN} nodes or more that all stay ends in \`commit\``
-      : 'no story comes to `activate`: no node runs the candidate before it is decided'
-    const missed = unplayed.length > 0 ? [`no play reaches ${statesNamed(unplayed)}`] : []
+      ? `no run with ${NODES_MIN} or more nodes that stay online ends in \`commit\``
+      : 'no run reaches `activate`, so no node runs the candidate before the decision'
+    const missed = unplayed.length > 0 ? [`no run reaches ${statesNamed(unplayed)}`] : []
     this.#refute('can-succeed', undefined, never, ...missed)
   }
 
@@ -200,12 +200,12 @@ function commitsWith(counts: Counts): string {
 
 /** What a policy that is over has left undecided. */
 function leftOpen({ ending, rollout, nodes }: Play, hasNext: boolean): string | undefined {
-  if (ending === 'handed-over' && !hasNext) return 'hands over to nobody: `proceed` needs the option `then`'
-  if (rollout.value === 'committed') return 'never says that the rollout is finished'
+  if (ending === 'handed-over' && !hasNext) return 'it has no next policy: `proceed` needs the option `then`'
+  if (rollout.value === 'committed') return 'it never marks the rollout as finished'
   if (ending !== null) return undefined
   const ran = nodes.filter(one => one.ran).map(({ node }) => node)
-  if (ran.length === 0) return 'nobody decided what becomes of the candidate'
-  return `${ran.join(' and ')} ${ran.length === 1 ? 'keeps' : 'keep'} a candidate that is neither committed nor taken back`
+  if (ran.length === 0) return 'the candidate is neither committed nor rolled back'
+  return `${ran.join(' and ')} still ${ran.length === 1 ? 'runs' : 'run'} a candidate that is neither committed nor rolled back`
 }
 
 function statesNamed(paths: readonly string[]): string {
@@ -214,9 +214,9 @@ function statesNamed(paths: readonly string[]): string {
 
 function notLookedAt({ unplayed, untried: [untried] }: Gaps): string | undefined {
   if (unplayed.length > 0)
-    return `no play reaches ${statesNamed(unplayed)}, so nothing is known of what happens there`
+    return `no run reaches ${statesNamed(unplayed)}, so the behavior there is unchecked`
   return (
     untried &&
-    `${untried} leads to a commit and was true in no play, as with a number that a few nodes do not reach`
+    `${untried} leads to a commit but was never true, for example because it needs more nodes than the check uses`
   )
 }

@@ -196,7 +196,7 @@ test('a commit on the word of one node is a warning, whose story has nothing els
   t.is(verdict, 'proved')
   t.regex(
     warnings[0]?.story?.join('; ') ?? '',
-    /^a rollout begins; n. applies it; it commits, and 1 of 3 nodes has applied it$/,
+    /^a rollout starts; n. applies it; it commits, and 1 of 3 nodes has applied it$/,
   )
 })
 
@@ -207,7 +207,7 @@ test('what was not looked at is bounded, and a guard that was never true is told
     ofOne({ ...ONE, always: [never, ...[ONE.always ?? []].flat()] as never }, { behind: {} }),
   )
   t.is(found.verdict, 'bounded')
-  t.regex(found.bounded ?? '', /no play reaches the state behind/)
+  t.regex(found.bounded ?? '', /no run reaches the state behind/)
   t.true(found.warnings?.some(({ message }) => /calendar-open in the state one was never true/.test(message)))
 })
 
@@ -222,6 +222,6 @@ test('a policy that never activates, or hands over to nobody, is refuted with th
   )
   t.regex(
     reasons({ initial: 'over', states: { over: { type: 'final', entry: 'proceed' } } }),
-    /hands over to nobody/,
+    /has no next policy/,
   )
 })

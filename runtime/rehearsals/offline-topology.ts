@@ -36,21 +36,25 @@ export function offlineTopology(
   { nodes, processes, policy }: OfflineOptions,
 ): { readonly topology: RehearsalTopology; readonly change: RehearsalChange } {
   if (nodes > REHEARSAL_NODES_MAX)
-    throw new KonorError('KONOR_REHEARSAL_TOO_LARGE', `at most ${REHEARSAL_NODES_MAX} nodes are played`, {
-      details: { bound: 'REHEARSAL_NODES_MAX', max: REHEARSAL_NODES_MAX },
-    })
+    throw new KonorError(
+      'KONOR_REHEARSAL_TOO_LARGE',
+      `a rehearsal supports at most ${REHEARSAL_NODES_MAX} nodes`,
+      {
+        details: { bound: 'REHEARSAL_NODES_MAX', max: REHEARSAL_NODES_MAX },
+      },
+    )
   const declared = shapesOf(documents)
   const { policies } = declared
   const nameless: GroupShape = { name: NAMELESS, sets: declared.paths, policy: firstOf(policies) }
   const groups = declared.groups.length === 0 && declared.paths.length > 0 ? [nameless] : declared.groups
   if (groups.length === 0)
-    throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests hold no ConfigSet and no Group')
+    throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests contain no ConfigSet or Group')
   const chosen = groups.map(group => ({ ...group, policy: policy ?? group.policy }))
   for (const group of chosen)
     if (!builtInPolicies.has(group.policy) && !policies.some(({ name }) => name === group.policy))
       throw new KonorError(
         'KONOR_CLI_USAGE',
-        `the policy ${group.policy} is not in the manifests: add its document, or choose one with --policy`,
+        `the policy ${group.policy} is not in the manifests: add it, or choose one with --policy`,
       )
   const layered = new Set(chosen.flatMap(({ sets }) => sets))
   const moved = declared.paths.filter(path => layered.has(path))

@@ -136,7 +136,7 @@ test('processes that are to reject where none is are refused; where some are, th
   for (const request of [{ rejectShare: 0.1 }, { slowP99Ms: 5_000 }])
     await t.throwsAsync(refused.start([], request, 'key/admin'), { code: 'KONOR_REHEARSAL_NO_PROCESS' })
   const { notes } = await refused.start([], {}, 'key/admin')
-  t.deepEqual(notes.slice(1), ['no process reports in web: --reject and --slow cannot strike there'])
+  t.deepEqual(notes.slice(1), ['no process reports in web: --reject and --slow have no effect there'])
   const some = rehearsalsWith(hand.rehearser, new VirtualClock(), one)
   const started = await some.start([], { rejectShare: 0.1 }, 'key/admin')
   t.regex(started.notes[1] ?? '', /^no process reports on 1 of 2 nodes of web: --reject/)

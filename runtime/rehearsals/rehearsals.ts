@@ -189,7 +189,7 @@ export class Rehearsals {
       })
     } catch (error) {
       failure = error
-      logger.error({ err: error, rehearsal: played.view.id }, 'a rehearsal could not be played to its end')
+      logger.error({ err: error, rehearsal: played.view.id }, 'rehearsal failed')
     }
     cancelTimer()
     const report = reportOf(tally, { spec, seeds, version, limits, notes: played.view.notes })
@@ -207,7 +207,7 @@ export class Rehearsals {
   #of(id: string, principal: string): Played {
     const played = this.#played.get(id)
     if (played !== undefined && isVisibleTo(this.#options.callerOf(principal), played)) return played
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `this central knows no rehearsal ${id}`, {
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `rehearsal ${id} not found on this central`, {
       details: { id },
     })
   }
@@ -216,8 +216,8 @@ export class Rehearsals {
     const running = [...this.#played.values()].filter(({ view }) => view.state === 'running')
     const own = running.find(({ owner }) => owner === identity)
     if (own !== undefined || this.#preparing.has(identity)) {
-      const which = own?.view.id ?? 'one that is about to begin'
-      throw new KonorError('KONOR_REHEARSAL_BUSY', `a rehearsal runs already: ${which}`, {
+      const which = own?.view.id ?? 'one that is about to start'
+      throw new KonorError('KONOR_REHEARSAL_BUSY', `a rehearsal is already running: ${which}`, {
         details: { bound: 'REHEARSALS_RUNNING_MAX', max: 1 },
       })
     }
@@ -257,7 +257,7 @@ function refuseTooLarge({ nodes }: RehearsalTopology): void {
 }
 
 function tooLarge(bound: string, max: number, what: string): KonorError {
-  const message = `a central plays at most ${max} ${what}`
+  const message = `a rehearsal on central supports at most ${max} ${what}`
   return new KonorError('KONOR_REHEARSAL_TOO_LARGE', message, { details: { bound, max } })
 }
 

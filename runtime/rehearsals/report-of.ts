@@ -46,8 +46,8 @@ export function takenAsGiven({
   const asksCalendar = policies.some(({ uses }) => uses === 'constrained')
   const asksPeople = policies.some(({ with: options }) => options['promote'] === 'manual')
   return [
-    ...(asksCalendar ? ['the calendar is taken to be open'] : []),
-    ...(asksPeople ? ['whoever has to promote the change is taken to do so at once'] : []),
+    ...(asksCalendar ? ['the rehearsal assumes that the calendar is open'] : []),
+    ...(asksPeople ? ['the rehearsal assumes that manual promotions happen immediately'] : []),
   ]
 }
 

@@ -40,17 +40,17 @@ function problemOf(strike: Strike, { nodes }: RehearsalTopology): string | undef
     return '`at` and `for` of a loop must add up to 1s or more'
   if (isLoop(strike) && node === undefined)
     return nodes.some(hasProcess) ? undefined : 'no node reports a process'
-  if (kind === 'central-crash') return node === undefined ? undefined : 'a crash of central takes no node'
-  if (node === undefined) return `name the node, as in ${kind}=${nodes[0]?.name ?? 'n1'}`
+  if (kind === 'central-crash') return node === undefined ? undefined : 'central-crash does not accept a node'
+  if (node === undefined) return `specify the node, as in ${kind}=${nodes[0]?.name ?? 'n1'}`
   const shape = nodes.find(({ name }) => name === node)
-  if (shape === undefined) return `no group that the change moves has a node ${node}`
-  if (shape.liveness !== 'alive') return `${node} is ${shape.liveness} already, and stays away in every run`
+  if (shape === undefined) return `no group affected by the change has a node ${node}`
+  if (shape.liveness !== 'alive') return `${node} is already ${shape.liveness} and stays so in every run`
   return (kind === 'process-crash' || isLoop(strike)) && !hasProcess(shape)
     ? `no process reports on ${node}`
     : undefined
 }
 
-const NOT_THERE = '--reject and --slow cannot strike there'
+const NOT_THERE = '--reject and --slow have no effect there'
 /** Groups that one note names; the rest is counted. */
 const GROUPS_NAMED_MAX = 10
 
@@ -72,7 +72,9 @@ export function processNotes(spec: Struck): readonly string[] {
     liveness === 'alive' && missingIn !== undefined ? [name] : [],
   )
   return [
-    ...(missing.length === 0 ? [] : [`a program is gone on ${listOf(missing)}: it stays gone in every run`]),
+    ...(missing.length === 0
+      ? []
+      : [`a process is missing on ${listOf(missing)} and stays missing in every run`]),
     ...(empty.length === 0
       ? []
       : [`no process reports in ${listOf(empty.map(({ group }) => group))}: ${NOT_THERE}`]),
@@ -89,7 +91,7 @@ export function refuseWithoutProcesses(spec: Struck): void {
   const groups = processesOf(spec)
   if (groups.some(({ withProcesses }) => withProcesses > 0)) return
   const where = groups.length === 1 ? (groups[0]?.group ?? '') : `any of ${groups.length} groups`
-  const message = `no process reports in ${where} on a node that is there: --reject and --slow would strike nobody`
+  const message = `no process reports in ${where} on a live node, so --reject and --slow would have no effect`
   throw new KonorError('KONOR_REHEARSAL_NO_PROCESS', message)
 }
 

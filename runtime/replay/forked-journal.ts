@@ -31,9 +31,13 @@ export class ForkedDisk {
     if (seq === 0) return new ForkedDisk(base, GENESIS)
     for await (const { hash, timeline, epoch, timeMs } of base.read(seq, seq))
       return new ForkedDisk(base, { seq, hash, timeline, epoch, timeMs })
-    throw new KonorError('KONOR_REPLAY_BEYOND_HEAD', `there is no record ${seq} to continue from`, {
-      details: { seq },
-    })
+    throw new KonorError(
+      'KONOR_REPLAY_BEYOND_HEAD',
+      `cannot continue from record ${seq}: it does not exist`,
+      {
+        details: { seq },
+      },
+    )
   }
 
   head(): JournalHead {
@@ -64,13 +68,14 @@ export class ForkedJournal implements Journal {
     this.#assertOpen()
     const disk = this.#disk
     for (const { id } of records) {
-      if (await this.#isInBase(id)) throw conflict(`record id ${id} is in the journal already`, disk.head())
+      if (await this.#isInBase(id))
+        throw conflict(`record id ${id} already exists in the journal`, disk.head())
     }
     // From here to the end is one turn: another append comes before all of it or after.
     const head = disk.head()
     checkAppend(head, { expectedSeq, records, blobs })
     const taken = records.find(({ id }) => disk.seqById.has(id))
-    if (taken !== undefined) throw conflict(`record id ${taken.id} is in the journal already`, head)
+    if (taken !== undefined) throw conflict(`record id ${taken.id} already exists in the journal`, head)
     for (const { digest, bytes } of blobs) disk.blobs.set(digest, Uint8Array.from(bytes))
     for (const record of chainRecords(head, records)) {
       disk.records.push(copied(record))
@@ -136,7 +141,7 @@ export class ForkedJournal implements Journal {
   }
 
   #assertOpen(): void {
-    if (this.#closed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed; open it again')
+    if (this.#closed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed: reopen it')
   }
 }
 

@@ -33,7 +33,7 @@ export async function openReplay(
   if (records > recordsMax) {
     throw new KonorError(
       'KONOR_REPLAY_TOO_LONG',
-      `${records} records lie between ${seq} and the checkpoint before it; at most ${recordsMax} are folded here`,
+      `record ${seq} is ${records} records after the previous checkpoint: the replay limit is ${recordsMax}`,
       { details: { seq, checkpointSeq: checkpoint?.seq ?? 0, recordsMax } },
     )
   }
@@ -45,7 +45,7 @@ export async function openReplay(
 export async function refuseBeyondHead(journal: ReplayedJournal, seq: number): Promise<void> {
   const head = await journal.head()
   if (seq <= head.seq) return
-  const message = `the journal ends at ${head.seq}: there is no record ${seq}`
+  const message = `record ${seq} does not exist: the journal ends at ${head.seq}`
   throw new KonorError('KONOR_REPLAY_BEYOND_HEAD', message, { details: { seq, headSeq: head.seq } })
 }
 
@@ -79,6 +79,6 @@ function restore(kernel: Kernel, { seq, state }: Checkpoint): void {
   kernel.restore(state)
   const of = kernel.position.seq
   if (of === seq) return
-  const message = `the journal is damaged: its checkpoint at record ${seq} holds the state at ${of}`
+  const message = `the journal is damaged: its checkpoint at record ${seq} contains the state at ${of}`
   throw new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { seq, of } })
 }

@@ -116,7 +116,7 @@ test('a record that was changed under a chain made anew is named, with what diff
   const thrown = await thrownBy(stateAt(journal, (await journal.head()).seq))
   t.is(thrown.code, 'KONOR_KERNEL_DIVERGED')
   t.like(thrown.details, { seq: 3, output: 0, field: 'actor' })
-  t.regex(thrown.message, /record 3, output 0: it recorded another actor of audit of/)
+  t.regex(thrown.message, /record 3, output 0: the journal recorded a different actor for audit of/)
   t.is((await stateAt(journal, 2)).position.seq, 2)
 })
 

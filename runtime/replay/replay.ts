@@ -117,7 +117,7 @@ export class Replay {
       const details = { ...thrown.details, seq }
       if (thrown.code === 'KONOR_KERNEL_FOLD_VERSION')
         throw new KonorError(thrown.code, `record ${seq}: ${thrown.message}`, { cause: thrown, details })
-      const message = `the journal is damaged: record ${seq} holds no inputs that can be read`
+      const message = `the journal is damaged: cannot read the inputs of record ${seq}`
       throw new KonorError('KONOR_JOURNAL_CORRUPT', message, { cause: thrown, details })
     }
   }
@@ -135,7 +135,7 @@ export class Replay {
     if (got !== recorded) {
       throw new KonorError(
         'KONOR_KERNEL_DIVERGED',
-        `the state at record ${seq} is not the one that the journal names: every output came out as recorded, the state did not`,
+        `the replayed state at record ${seq} differs from the recorded state, although all outputs match`,
         { details: { seq, got, recorded } },
       )
     }
@@ -155,8 +155,9 @@ function explainDivergence(
   )
   const [then, now] = [named(recorded[k]), named(got[k])]
   const field = differingField(recorded[k], got[k])
-  const what = field === undefined ? `${then}, but now ${now}` : `another ${field} of ${then}`
-  return new KonorError('KONOR_KERNEL_DIVERGED', `record ${seq}, output ${k}: it recorded ${what}`, {
+  const what =
+    field === undefined ? `${then}, but the replay produced ${now}` : `a different ${field} for ${then}`
+  return new KonorError('KONOR_KERNEL_DIVERGED', `record ${seq}, output ${k}: the journal recorded ${what}`, {
     cause,
     details: {
       ...cause.details,
@@ -189,5 +190,5 @@ function same(a: unknown, b: unknown): boolean {
  * below. Undefined when it began at the first.
  */
 export function unverifiedRecords({ fromSeq }: Pick<ReplayChecks, 'fromSeq'>): string | undefined {
-  return fromSeq === 0 ? undefined : `records 1 to ${fromSeq} not verified: --from-start`
+  return fromSeq === 0 ? undefined : `records 1 to ${fromSeq} not verified: use --from-start`
 }

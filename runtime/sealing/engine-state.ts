@@ -12,7 +12,7 @@ export type SealedPart = 'state' | 'kept' | 'plan'
 /** Compresses and encrypts with the last of `keys`. */
 export function sealPart(keys: readonly ValueKey[], part: SealedPart, bytes: Uint8Array): string {
   const key = keys.at(-1)
-  if (key === undefined) throw new TypeError('a deployment has at least one state key')
+  if (key === undefined) throw new TypeError('a deployment must have at least one state key')
   return sealValue(key, part, gzipSync(bytes))[SEALED_KEY]
 }
 

@@ -27,9 +27,7 @@ export const RING_SECRET_BYTES = 32
 
 /** What to do about keys that are missing. */
 export function mendLost({ file }: Pick<KeyRing, 'file'>): string {
-  return file === undefined
-    ? 'name the file of their keys with --value-keys'
-    : `put their keys back into ${file}`
+  return file === undefined ? 'specify their key file with --value-keys' : `restore their keys to ${file}`
 }
 
 export function ringSecret(createdAt: string, secret: Uint8Array): RingSecret {

@@ -30,7 +30,7 @@ export function openAddress(seals: Seals, address: string): string {
   } catch (cause) {
     if (!isKonorError(cause, 'KONOR_SEAL_KEY_UNKNOWN')) throw cause
     const why = 'it was sealed for another host, or with a key that central does not have'
-    const message = `the sealed address of a webhook at ${origin} does not open: ${why}; give the address itself`
+    const message = `cannot decrypt the sealed URL of a webhook at ${origin}: ${why}. Specify the plain URL`
     throw new KonorError(cause.code, message, { cause })
   }
 }

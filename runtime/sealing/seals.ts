@@ -50,7 +50,7 @@ export class Seals {
 
   seal(path: string, entry: string, value: CborValue): SealedValue {
     const newest = this.keysOf(path).at(-1)
-    if (newest === undefined) throw new TypeError('a key ring holds one key at least')
+    if (newest === undefined) throw new TypeError('a key ring must contain at least one key')
     const sealed = sealValue(newest, entry, value)
     this.#opened.set(sealed, { path, entry, value })
     return sealed
@@ -102,11 +102,11 @@ export class Seals {
 
 function cannotOpen(path: string, entry: string, isKeyKnown: boolean): KonorError {
   const why = isKeyKnown
-    ? 'it was sealed as another entry'
+    ? 'it was sealed for another entry'
     : 'it was sealed for another ConfigSet, or with a key that central does not have'
   return new KonorError(
     'KONOR_SEAL_KEY_UNKNOWN',
-    `the sealed value of ${entry} in ${path} does not open: ${why}; give the value itself`,
+    `cannot decrypt the sealed value of ${entry} in ${path}: ${why}. Specify the plain value`,
     { details: { path, entry } },
   )
 }

@@ -103,15 +103,11 @@ function foldersOf(offer: Offer): readonly string[] {
   const add = (path: string, by: string, isFolder = true): boolean => {
     const place = join(offer.base, path)
     if (offer.root !== undefined && !isWithin(offer.root, existsSync(place) ? realpathSync(place) : place))
-      throw refusal(
-        offer,
-        `needs the folder ${path}, which is outside of the path of its source`,
-        MISSING_HELP,
-      )
+      throw refusal(offer, `needs the folder ${path}, which is outside the path of its source`, MISSING_HELP)
     const stats = statSync(place, { throwIfNoEntry: false })
     if (stats?.isDirectory() === true || (stats !== undefined && !isFolder)) return Boolean(found.add(path))
     if (offer.inline.some(one => isWithin(path, one))) return false
-    throw refusal(offer, `${by} the folder ${place}, and there is none`, MISSING_HELP)
+    throw refusal(offer, `${by} the folder ${place}, which does not exist`, MISSING_HELP)
   }
   const visit = (folder: string, root: string, by: string): void => {
     if (scanned.has(`${root}\0${folder}`) || !add(folder, by)) return
@@ -141,7 +137,7 @@ function isPackedUnasked({ base }: Offer, path: string, module: string): boolean
 }
 
 const MISSING_HELP =
-  'A folder is looked for from the folder of the manifest, for standard input from the current one. Or give its files as spec.files.'
+  "Folders are relative to the manifest's folder, or to the current directory for standard input. You can also list the files in spec.files."
 
 /**
  * Returns path → base64, and path → mode. A link is packed as its target. That target has to be packed as well, or be a
@@ -170,7 +166,7 @@ function pack(
     )
       throw refusal(
         offer,
-        `has a link that leaves its folders: ${place}`,
+        `has a symbolic link that points outside its folders: ${place}`,
         'Add its target to include, or replace the link with a copy.',
       )
     if (found.isDirectory() && !within.includes(real))
@@ -181,12 +177,8 @@ function pack(
     if (files.size >= OFFER_FILES_MAX || sizeBytes > OFFER_BYTES_MAX) {
       const bound =
         sizeBytes > OFFER_BYTES_MAX ? `${OFFER_BYTES_MAX / 2 ** 20} MiB` : `${OFFER_FILES_MAX} files`
-      const help = 'Take out what the module does not need, or name an absolute folder on the runner.'
-      throw refusal(
-        offer,
-        `has more than ${bound} with the folder ${join(offer.base, folder)}, at ${path}`,
-        help,
-      )
+      const help = 'Remove files that the module does not need, or specify an absolute path on the runner.'
+      throw refusal(offer, `exceeds ${bound} at ${path} in the folder ${join(offer.base, folder)}`, help)
     }
     const bytes = readFileSync(place)
     const mode = packedMode(bytes, found.mode, offer.root !== undefined)

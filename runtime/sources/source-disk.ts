@@ -61,7 +61,8 @@ async function readFolder({ spec: { url, path = '' }, has, known }: Look): Promi
   const listing = await listFolder(root)
   if (listing.mark === has) return undefined
   const files = await manifestsIn(root, listing, known)
-  if ((await listFolder(root)).mark !== listing.mark) throw unreadable(`${root} changed while it was read`)
+  if ((await listFolder(root)).mark !== listing.mark)
+    throw unreadable(`${root} changed while it was being read`)
   return { mark: listing.mark, files }
 }
 
@@ -74,7 +75,8 @@ async function readRepository(look: Look, home: string): Promise<SourceFiles | u
   if (commit === look.has) return undefined
   const { entry } = await (await CommitFiles.of(copy, url, commit)).find(path)
   // A mistyped path is no wish to remove everything.
-  if (entry?.children === undefined) throw unreadable(`there is no folder ${path} at ${commit.slice(0, 12)}`)
+  if (entry?.children === undefined)
+    throw unreadable(`folder ${path} not found at commit ${commit.slice(0, 12)}`)
   const sizes = sizesBelow(entry)
   refuseLarge(
     sizes.length,
@@ -117,5 +119,5 @@ async function secretIn(file: string): Promise<string> {
     throw unreadableFile(`cannot read ${file}`, cause)
   }
   if (/^.+$/.test(secret)) return secret
-  throw unreadable(`${file} should be a file that holds the secret alone, on one line`)
+  throw unreadable(`${file} must be a file that contains only the secret, on one line`)
 }

@@ -81,7 +81,7 @@ export async function manifestsIn(
   known: ReadonlySet<string>,
 ): Promise<readonly FoundFile[]> {
   const found = astray.map((file): FoundFile => {
-    return { file, text: '', fault: 'it is a link that leads nowhere, or out of the source' }
+    return { file, text: '', fault: 'it is a symbolic link that is broken or points outside the source' }
   })
   const modules: string[] = []
   let packedBytes = 0
@@ -122,7 +122,7 @@ export async function manifestsIn(
 export function refuseLarge(count: number, sizeBytes: number): void {
   if (count <= SOURCE_FILES_MAX && sizeBytes <= SOURCE_BYTES_MAX) return
   const bound = count > SOURCE_FILES_MAX ? `${SOURCE_FILES_MAX} files` : `${SOURCE_BYTES_MAX / 2 ** 20} MiB`
-  throw unreadable(`it has more than ${bound}: name a smaller folder as its path`)
+  throw unreadable(`it has more than ${bound}: set its path to a smaller folder`)
 }
 
 export function unreadable(message: string): KonorError {

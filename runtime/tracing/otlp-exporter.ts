@@ -104,9 +104,11 @@ export class OtlpExporter implements SpanSink {
     if (failure !== undefined)
       this.#logger.warn(
         { collector, why: failure.why },
-        failure.accepted === undefined ? 'the collector takes no spans' : 'the collector rejected spans',
+        failure.accepted === undefined
+          ? 'cannot export spans to the collector'
+          : 'the collector rejected spans',
       )
-    else if (this.#isFailing) this.#logger.info({ collector }, 'the collector takes spans again')
+    else if (this.#isFailing) this.#logger.info({ collector }, 'the collector is accepting spans again')
     this.#isFailing = failure !== undefined
     const backoffMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX)
     const isAvailable = failure === undefined || failure.accepted !== undefined
@@ -131,9 +133,12 @@ export class OtlpExporter implements SpanSink {
       const text = await textOf(response, ANSWER_BYTES_MAX).catch(() => undefined)
       if (ok) return partialSuccessIn(text ?? '', batch.length)
       const retryAfterMs = retryAfterMsOf(response.headers.get('retry-after'), this.#clock.wallMs())
-      return { why: `it answered ${status}`, isRetryable: RETRYABLE.has(status), retryAfterMs }
+      return { why: `it returned ${status}`, isRetryable: RETRYABLE.has(status), retryAfterMs }
     } catch (thrown) {
-      return { why: request.signal.aborted ? 'it did not answer in time' : codeOf(thrown), isRetryable: true }
+      return {
+        why: request.signal.aborted ? 'it did not respond in time' : codeOf(thrown),
+        isRetryable: true,
+      }
     } finally {
       cancel()
     }
@@ -152,6 +157,6 @@ function partialSuccessIn(text: string, spans: number): Failure | undefined {
 /** The code alone: a message of `fetch` may quote a header. */
 function codeOf(thrown: unknown): string {
   const { code } = ((thrown as Error).cause ?? {}) as { readonly code?: unknown }
-  if (typeof code !== 'string') return 'it cannot be reached'
-  return code.startsWith('HPE_') ? 'it speaks no HTTP/1.1: is that its port for gRPC?' : code
+  if (typeof code !== 'string') return 'it is unreachable'
+  return code.startsWith('HPE_') ? 'it does not use HTTP/1.1: check that this is not its gRPC port' : code
 }

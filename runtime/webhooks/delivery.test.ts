@@ -17,7 +17,7 @@ test('a permanent error of Slack is named, and no other text of a receiver is re
     const delivery = { url, headers: {}, body: '{}', signal: new AbortController().signal }
     return postJson(postOverHttp, delivery, new VirtualClock())
   }
-  t.like(await answerTo('/404/no_service'), { said: 'it answered 404 (no_service)', isPermanent: true })
-  t.deepEqual(await answerTo('/404/hunter2'), { isTaken: false, said: 'it answered 404', status: 404 })
+  t.like(await answerTo('/404/no_service'), { said: 'it returned 404 (no_service)', isPermanent: true })
+  t.deepEqual(await answerTo('/404/hunter2'), { isTaken: false, said: 'it returned 404', status: 404 })
   t.is((await answerTo('/500/no_service')).isPermanent, undefined)
 })

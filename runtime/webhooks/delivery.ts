@@ -63,7 +63,7 @@ export async function postJson(post: PostDelivery, delivery: DeliveryPost, clock
     const retryAfterMs = retryAfterMsOf(retryAfter, clock.wallMs())
     const wait = retryAfterMs === undefined ? {} : { retryAfterMs }
     const error = permanentErrorIn(status, body)
-    const said = `it answered ${status}${error === undefined ? '' : ` (${error})`}`
+    const said = `it returned ${status}${error === undefined ? '' : ` (${error})`}`
     const isPermanent = error !== undefined || status === 410
     return {
       isTaken: status >= 200 && status <= 299,
@@ -73,10 +73,10 @@ export async function postJson(post: PostDelivery, delivery: DeliveryPost, clock
       ...(isPermanent && { isPermanent }),
     }
   } catch (thrown) {
-    if (delivery.signal.aborted) return { isTaken: false, said: 'it did not answer in time' }
+    if (delivery.signal.aborted) return { isTaken: false, said: 'it did not respond in time' }
     // The message of a failed request may quote the address; its code does not.
     const code = (thrown as { readonly cause?: { readonly code?: unknown } }).cause?.code
-    return { isTaken: false, said: `it did not answer${typeof code === 'string' ? ` (${code})` : ''}` }
+    return { isTaken: false, said: `it did not respond${typeof code === 'string' ? ` (${code})` : ''}` }
   }
 }
 

@@ -18,7 +18,7 @@ export function noticeBody(notice: Notice, form: NoticeForm, options: NoticeBody
   return chatBody(
     linesOf(notice, link),
     form,
-    link === undefined ? undefined : { title: 'Open the request', url: link },
+    link === undefined ? undefined : { title: 'Open the change request', url: link },
   )
 }
 
@@ -45,16 +45,16 @@ function ownForm(notice: Notice, { deliveryId, cluster }: NoticeBodyOptions, lin
 }
 
 const DONE: Readonly<Record<Notice['event'], (by: string, notice: Notice) => string>> = {
-  submitted: (by, { needed }) => `${by} asks for ${needed === 1 ? 'an approval' : `${needed} approvals`}`,
-  approved: by => `${by} approved it: it can be published`,
-  rejected: by => `${by} sent it back`,
+  submitted: (by, { needed }) => `${by} requested ${needed === 1 ? 'an approval' : `${needed} approvals`}`,
+  approved: by => `${by} approved it. It is ready to publish`,
+  rejected: by => `${by} rejected it`,
   published: by => `${by} published it`,
 }
 
 function linesOf(notice: Notice, link: string | undefined): readonly string[] {
   const { event, request, title, by, reason, changes } = notice
   return [
-    title === '' ? `A change of ${changes.join(', ')}` : `${title} (${changes.join(', ')})`,
+    title === '' ? `Change request for ${changes.join(', ')}` : `${title} (${changes.join(', ')})`,
     `${DONE[event](by, notice)}${reason === null ? '' : `: ${reason}`}`,
     ...(link === undefined ? [`konor request show ${request}`] : []),
   ]

@@ -89,7 +89,7 @@ test('after a restore word of requests waits until the key of its webhook is bac
   await engine.quiet()
   t.deepEqual(told, [])
   t.deepEqual(warnings, [
-    'word of requests waits for the key of a webhook: put their keys back into data/values.keys',
+    "change request notifications are on hold because a webhook's key is missing: restore their keys to data/values.keys",
   ])
   secrets = leader.seals.ring.secrets()
   clock.advanceBy(KEY_LOOK_MS)

@@ -51,7 +51,10 @@ export function createNoticeStep(options: NoticeStepOptions): WebhookStep {
       while (lacksKey(options, effect)) {
         const { file } = seals.ring
         if (!isSaid)
-          logger.warn({ file }, `word of requests waits for the key of a webhook: ${mendLost(seals.ring)}`)
+          logger.warn(
+            { file },
+            `change request notifications are on hold because a webhook's key is missing: ${mendLost(seals.ring)}`,
+          )
         isSaid = true
         await nextLook()
       }
@@ -69,11 +72,13 @@ function letterFor(options: NoticeStepOptions, { data }: Effect, deliveryId: str
   const notice = data as unknown as Notice
   const { namespace, target } = notice
   const notify = notifyNamed(view, namespace, target, url => textsOf(seals, url))
-  if (notify === undefined) throw gone(`${namespace} names webhook ${target} no more`)
+  if (notify === undefined) throw gone(`${namespace} no longer has webhook ${target}`)
   const url = webhookUrl(openAddress(seals, notify.url))
   if (typeof url === 'string') throw gone(`webhook ${target} of ${namespace}: ${url}`)
   if (hosts !== undefined && !hosts.includes(url.host) && !hosts.includes(url.hostname))
-    throw gone(`this central sends nothing to ${url.host}, as ${namespace} wants: see --notify-host`)
+    throw gone(
+      `${namespace} has a webhook at ${url.host}, which this central does not allow: see --notify-host`,
+    )
   const about = { deliveryId, cluster: cluster(), ...(publicUrl === undefined ? {} : { publicUrl }) }
   return {
     webhook: { id: target, url },

@@ -115,14 +115,14 @@ async function deliver(
 
 /** The path and query of a webhook's URL are its secret: only its host is told. */
 function refused({ id, url }: Webhook, { said, retryAfterMs, isPermanent }: Answer): KonorError {
-  const message = `webhook ${id} at ${url.host} took no delivery: ${said}`
+  const message = `delivery to webhook ${id} at ${url.host} failed: ${said}`
   if (isPermanent) return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
   const details = retryAfterMs === undefined ? {} : { retryAfterMs }
   return new KonorError('KONOR_ANALYTICS_WEBHOOK', message, { details })
 }
 
 function unwanted({ id, url }: Webhook, said = 'it answered 410'): KonorError {
-  const message = `webhook ${id} at ${url.host} ${said.replace(/^it /, '')}: it gets no more until central starts again`
+  const message = `webhook ${id} at ${url.host} ${said.replace(/^it /, '')}: it is disabled until central restarts`
   return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
 }
 

@@ -100,7 +100,7 @@ test('each attempt carries the same bytes and the same id; what is not 2xx is to
   for (const status of [500, 302]) {
     const error = await t.throwsAsync(step.perform(effect), { code: 'KONOR_ANALYTICS_WEBHOOK' })
     t.true(isKonorError(error) && error.spec.retryable)
-    t.true(error?.message.includes(`answered ${status}`), error?.message)
+    t.true(error?.message.includes(`returned ${status}`), error?.message)
     t.false(error?.message.includes('of-theirs'), 'a path or query may be a secret')
   }
   await step.perform(effect)

@@ -29,7 +29,7 @@ export function createWebhookStep({ webhooks, cluster, ...options }: WebhookStep
       if (webhook === undefined)
         throw new KonorError(
           'KONOR_ANALYTICS_WEBHOOK_GONE',
-          `no webhook ${delivery.target} is configured any more`,
+          `webhook ${delivery.target} is no longer configured`,
         )
       return { webhook, body: bodyOf(delivery, deliveryId, cluster()) }
     },

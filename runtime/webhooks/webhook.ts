@@ -21,14 +21,14 @@ export function staysHere(host: string): boolean {
 
 /** The address of a receiver, or what is wrong with it: TLS unless it stays on this machine, and no credentials. */
 export function webhookUrl(text: string): URL | string {
-  if (isStandIn(text)) return 'this only stands for an address that central has: give the address itself'
+  if (isStandIn(text)) return 'this is a placeholder for a URL that central stores: specify the real URL'
   if (!URL.canParse(text)) return 'expected https://HOST/PATH'
   const url = new URL(text)
   const host = url.hostname.replaceAll(/^\[|\]$/g, '')
   if (url.protocol !== 'https:' && !(url.protocol === 'http:' && staysHere(host)))
-    return `${url.protocol}//${url.host} must be https, unless it is on this machine`
+    return `${url.protocol}//${url.host} must use https unless it is on this machine`
   if (url.username !== '' || url.password !== '')
-    return 'no user or password in the URL; receivers check the signature'
+    return 'the URL must not contain a user name or password: receivers verify the signature instead'
   return url
 }
 
@@ -45,7 +45,9 @@ export function webhookSecrets(text: string, file: string): readonly string[] {
   const secrets = lines.filter(line => line !== '')
   if (secrets.length > 0 && secrets.every(secret => secret.length >= WEBHOOK_SECRET_LENGTH_MIN))
     return secrets
-  throw usage(`--alert-webhook-secret-file ${file}: expected ${WEBHOOK_SECRET_LENGTH_MIN} characters or more`)
+  throw usage(
+    `--alert-webhook-secret-file ${file}: expected at least ${WEBHOOK_SECRET_LENGTH_MIN} characters`,
+  )
 }
 
 function usage(message: string): KonorError {

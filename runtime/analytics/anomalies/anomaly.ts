@@ -7,14 +7,14 @@ import { SKEW, type SkewConfig } from './skewed-versions.ts'
 
 /** What is raised, and what is said when it is over. */
 export const WHY_OVER = {
-  'degraded-group': 'the group is not degraded any more',
-  'failed-rollout': 'the group has a newer change, or is gone',
-  flapping: 'what was measured is ordinary again',
-  'missing-program': 'its programs are there again, or nobody expects them any more',
-  'rising-round-trip': 'what was measured is ordinary again',
-  'silent-group': 'what was measured is ordinary again',
-  'skewed-versions': 'what was measured is ordinary again',
-  'waiting-rollout': 'the rollout goes on, or is over',
+  'degraded-group': 'the group is no longer degraded',
+  'failed-rollout': 'the group has a newer change or was deleted',
+  flapping: 'measurements are back to normal',
+  'missing-program': 'its processes are running again or are no longer expected',
+  'rising-round-trip': 'measurements are back to normal',
+  'silent-group': 'measurements are back to normal',
+  'skewed-versions': 'measurements are back to normal',
+  'waiting-rollout': 'the rollout has resumed or ended',
 }
 export type AnomalyKind = keyof typeof WHY_OVER
 

@@ -58,10 +58,16 @@ export async function openSqliteHealthStore(options: SqliteHealthStoreOptions): 
     return new SqliteHealthStore(await openSound(file), options)
   } catch (err) {
     if (isKonorError(err) && UNAVAILABLE.has(err.code)) {
-      logger.warn({ err, file }, 'the history of health is busy or has no room: this run is kept in memory')
+      logger.warn(
+        { err, file },
+        'health history database is locked or full; keeping history in memory until restart',
+      )
       return createMemoryHealthStore(options.retention)
     }
-    logger.warn({ err, file }, 'the history of health cannot be read: it is moved aside and begun anew')
+    logger.warn(
+      { err, file },
+      'cannot read the health history database; moving it aside and creating a new one',
+    )
   }
   try {
     for (const suffix of ['-wal', '-shm']) await rm(`${file}${suffix}`, { force: true })
@@ -69,11 +75,9 @@ export async function openSqliteHealthStore(options: SqliteHealthStoreOptions): 
     options.onBegunAnew?.()
     return new SqliteHealthStore(await openSound(file), options)
   } catch (cause) {
-    throw new KonorError(
-      'KONOR_ANALYTICS_STORE',
-      `${file} cannot be written: check the disk and permissions`,
-      { cause },
-    )
+    throw new KonorError('KONOR_ANALYTICS_STORE', `cannot write ${file}: check the disk and permissions`, {
+      cause,
+    })
   }
 }
 
@@ -232,7 +236,7 @@ async function openSound(file: string): Promise<Connection> {
     const tables = await connection.all('SELECT name FROM sqlite_schema LIMIT 1')
     if (tables.length === 0) await connection.exec(`BEGIN; ${createTables()} COMMIT;`)
     else if (id !== HEALTH_APPLICATION_ID || format !== HEALTH_FORMAT)
-      throw new KonorError('KONOR_ANALYTICS_STORE', `${file} holds something else`)
+      throw new KonorError('KONOR_ANALYTICS_STORE', `${file} is not a supported health history database`)
     // Looks at the first and last page of each table: all of a file of a gigabyte would hold up a start for minutes.
     for (const resolution of RESOLUTIONS)
       await connection.get(`SELECT min(at), max(at) FROM ${TABLE[resolution]}`)

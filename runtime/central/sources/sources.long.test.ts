@@ -72,7 +72,7 @@ test('a repository on a host is followed with its token, woken by webhooks, and 
   await central.follow('main', { url: host.url, path: 'catalog', tokenFile, webhookSecretFile })
   const refused = await konor('source', 'sync', 'main')
   t.is(refused.code, 6)
-  t.regex(refused.err, /wants a valid token, see tokenFile/)
+  t.regex(refused.err, /requires a valid token: see tokenFile/)
   writeFileSync(tokenFile, `${TOKEN}\n`)
   const out = `added team/a\nadded offer/db\nread source main at ${first.slice(0, 12)}: 2 changed\n`
   t.like(await konor('source', 'sync', 'main'), { code: 0, out })

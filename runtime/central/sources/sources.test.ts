@@ -57,7 +57,7 @@ test('a bad file of a source is named and keeps what it had, while the others go
   symlinkSync(outside, join(url, 'linked'))
   for (const module of ['linked', `../../../../../../../..${outside}`]) {
     t.true((await change({ 'db.yaml': offer(module) })).includes('bad db.yaml:1'), module)
-    t.regex(JSON.stringify(await ask('GET', 'sources/main')), /outside of the path of its source/)
+    t.regex(JSON.stringify(await ask('GET', 'sources/main')), /outside the path of its source/)
   }
 })
 

@@ -57,7 +57,7 @@ test('an address passes by 2xx, fails by 500 and 503, and nothing else tells', a
     status = Number(given)
     t.like(await ask({ url: 'smoke' }), {
       verdict,
-      how: `answered ${given}`,
+      how: `returned ${given}`,
       value: status === 200 ? 0.25 : undefined,
     })
     t.deepEqual(asked.splice(0), [['/health', 'web', '5', 'Basic bWU6c2VjcmV0']])
@@ -66,15 +66,15 @@ test('an address passes by 2xx, fails by 500 and 503, and nothing else tells', a
 
 test('an address that is silent, or gone, is unknown', async t => {
   const { server, clock, ask } = await served(t, () => clock.advanceBy(URL_TIMEOUT_MS))
-  t.deepEqual(await ask({ url: 'smoke' }), { verdict: 'unknown', how: 'did not answer within 10 s' })
+  t.deepEqual(await ask({ url: 'smoke' }), { verdict: 'unknown', how: 'did not respond within 10 s' })
   server.removeAllListeners('request').on('request', ({ socket }) => socket.destroy())
-  t.deepEqual(await ask({ url: 'smoke' }), { verdict: 'unknown', how: 'cannot be reached' })
+  t.deepEqual(await ask({ url: 'smoke' }), { verdict: 'unknown', how: 'is unreachable' })
 })
 
 test('nothing is called or run but by a name that the operator gave', async t => {
   const { dir, ask } = scripted(t, 'touch ran')
   for (const probe of [{ program: join(dir, 'smoke') }, { program: 'constructor' }, { url: 'smoke' }])
-    t.regex((await ask(probe)).how, /^is not known to this central; start it with --check-/)
+    t.regex((await ask(probe)).how, /^is not configured on this central: start central with --check-/)
   t.false(existsSync(join(dir, 'ran')))
 })
 
@@ -82,7 +82,7 @@ test('a program is told what it judges and no variable of central, and its exit 
   const answerOf = (script: string) => scripted(t, script).ask({ program: 'smoke' })
   t.like(await answerOf('echo $KONOR_CHECK_GROUP $KONOR_CHECK_REVISION $(cat) $HOME; echo more; exit 1'), {
     verdict: 'failed',
-    how: 'exited with 1: web 5 n1 n2',
+    how: 'exited with code 1: web 5 n1 n2',
   })
   t.like(await answerOf('sleep 600 & echo 12'), { verdict: 'passed', value: 12 })
   t.like(await answerOf('true'), { verdict: 'passed', value: undefined })
@@ -103,7 +103,7 @@ test('programs that hang are ended in time, and only so many run at once', async
   await pollUntil('they run', () => pids().length === PROGRAMS_RUNNING_MAX)
   clock.advanceBy(PROGRAM_TIMEOUT_MS)
   for (const answer of await Promise.all(answers))
-    t.deepEqual(answer, { verdict: 'unknown', how: 'did not answer within 30 s' })
+    t.deepEqual(answer, { verdict: 'unknown', how: 'did not respond within 30 s' })
   await pollUntil('they have ended', () => !pids().some(isRunning))
   t.is(pids().length, PROGRAMS_RUNNING_MAX)
 })

@@ -51,7 +51,7 @@ async function within(timeoutMs: number, clock: Clock, closing: AbortSignal, ask
   try {
     const answer = await ask(AbortSignal.any([closing, attempt.signal]))
     if (!attempt.signal.aborted) return answer
-    return { verdict: 'unknown', how: `did not answer within ${timeoutMs / 1_000} s` }
+    return { verdict: 'unknown', how: `did not respond within ${timeoutMs / 1_000} s` }
   } catch {
     // The machine refused at once, as without memory for a process. The cause may hold the path.
     return { verdict: 'unknown', how: 'could not be started' }
@@ -96,13 +96,13 @@ async function askUrl(
   }
   try {
     const response = await outboundFetch(endpoint, { redirect: 'manual', headers, signal: ended })
-    const how = `answered ${response.status}`
+    const how = `returned ${response.status}`
     if (response.ok)
       return { verdict: 'passed', how, value: numberIn((await textOf(response, PROBE_BYTES_MAX)) ?? '') }
     await response.body?.cancel()
     return { verdict: UNWELL.has(response.status) ? 'failed' : 'unknown', how }
   } catch {
     // The cause is dropped: it may hold the address.
-    return { verdict: 'unknown', how: 'cannot be reached' }
+    return { verdict: 'unknown', how: 'is unreachable' }
   }
 }

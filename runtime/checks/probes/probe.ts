@@ -27,7 +27,7 @@ export const PROBE_BYTES_MAX = 64 * 1024
 /** For every name that central was not given. */
 export const notAllowed: AskProbe = async probe => {
   const flag = 'url' in probe ? '--check-url NAME=URL' : '--check-program NAME=PATH'
-  return { verdict: 'unknown', how: `is not known to this central; start it with ${flag}` }
+  return { verdict: 'unknown', how: `is not configured on this central: start central with ${flag}` }
 }
 
 /** The number that a text is; an empty text is none, though `Number` calls it 0. */

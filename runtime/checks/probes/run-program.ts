@@ -52,10 +52,10 @@ export function runProgram(path: string, subject: ProbeSubject, ended: AbortSign
 }
 
 function answerOf(code: number | null, signal: string | null, output: string): ProbeAnswer {
-  if (code === null) return unknown(`was ended by ${signal}`)
+  if (code === null) return unknown(`was killed by ${signal}`)
   const [line = ''] = output.trim().split(/\r?\n/, 1)
   const said = line === '' ? '' : `: ${visibleText(line).slice(0, LINE_SHOWN_MAX).toWellFormed()}`
-  const how = `exited with ${code}${said}`
+  const how = `exited with code ${code}${said}`
   if (code === 0) return { verdict: 'passed', how, value: numberIn(output) }
   return { verdict: code === 1 ? 'failed' : 'unknown', how }
 }

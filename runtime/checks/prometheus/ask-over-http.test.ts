@@ -61,19 +61,19 @@ test('the values of scalars and vectors are read', async t => {
 test('each way to fail is told in words, and none holds the credentials', async t => {
   const error = JSON.stringify({ status: 'error', errorType: 'bad_data', error: 'parse error: no "("' })
   const cases: [number, string, string][] = [
-    [200, success('vector', []), 'Prometheus at HOST knows no value for it'],
-    [200, success('scalar', [1, 'NaN']), 'Prometheus at HOST knows no value for it'],
-    [200, success('matrix', []), 'the query gives a matrix and not one number for each series'],
-    [400, error, 'Prometheus at HOST says: parse error: no "("'],
-    [401, '', 'Prometheus at HOST refuses the credentials of --prometheus (401)'],
-    [302, '', 'Prometheus at HOST answered 302'],
-    [503, 'down', 'Prometheus at HOST answered 503'],
-    [200, '<html>', 'Prometheus at HOST answered something else than the result of a query'],
-    [200, 'null', 'Prometheus at HOST answered something else than the result of a query'],
+    [200, success('vector', []), 'Prometheus at HOST returned no data for the query'],
+    [200, success('scalar', [1, 'NaN']), 'Prometheus at HOST returned no data for the query'],
+    [200, success('matrix', []), 'the query returns a matrix instead of one number per series'],
+    [400, error, 'Prometheus at HOST returned an error: parse error: no "("'],
+    [401, '', 'Prometheus at HOST rejected the credentials in --prometheus (401)'],
+    [302, '', 'Prometheus at HOST returned 302'],
+    [503, 'down', 'Prometheus at HOST returned 503'],
+    [200, '<html>', 'Prometheus at HOST did not return a query result'],
+    [200, 'null', 'Prometheus at HOST did not return a query result'],
     [
       200,
       ' '.repeat(ANSWER_BYTES_MAX + 1),
-      `Prometheus at HOST answered with more than ${ANSWER_BYTES_MAX} bytes`,
+      `Prometheus at HOST returned more than ${ANSWER_BYTES_MAX} bytes`,
     ],
   ]
   for (const [status, body, failure] of cases) t.is(await answerTo(t, status, body), failure)
@@ -82,12 +82,12 @@ test('each way to fail is told in words, and none holds the credentials', async 
 test('one that is not there, or does not answer, holds nobody up for long', async t => {
   const gone = `127.0.0.1:${await freePort()}`
   t.deepEqual(await ask(`http://me:secret@${gone}`, 'up'), {
-    failure: `Prometheus at ${gone} cannot be reached`,
+    failure: `Prometheus at ${gone} is unreachable`,
   })
   const clock = new VirtualClock()
   const host = await serve(t, () => clock.advanceBy(QUERY_TIMEOUT_MS))
   t.deepEqual(await ask(`http://${host}`, 'up', clock), {
-    failure: `Prometheus at ${host} did not answer within 10 s`,
+    failure: `Prometheus at ${host} did not respond within 10 s`,
   })
 })
 
@@ -132,13 +132,15 @@ testWithPrometheus('a real Prometheus is asked, with a password', async (t, prom
   await child.waitUntil('it answers', async () => 'values' in (await asked('vector(1)')))
   t.deepEqual(await asked('2 * 21'), { values: [42] })
   t.deepEqual(await asked('vector(7) or on() vector(8)'), { values: [7] })
-  t.deepEqual(await asked('nobody_measures_this'), { failure: `Prometheus at ${host} knows no value for it` })
+  t.deepEqual(await asked('nobody_measures_this'), {
+    failure: `Prometheus at ${host} returned no data for the query`,
+  })
   const wrong = await asked('sum(')
   t.true(
-    'failure' in wrong && wrong.failure.startsWith(`Prometheus at ${host} says: `),
+    'failure' in wrong && wrong.failure.startsWith(`Prometheus at ${host} returned an error: `),
     JSON.stringify(wrong),
   )
   t.deepEqual(await ask(`http://me:wrong@${host}`, '1'), {
-    failure: `Prometheus at ${host} refuses the credentials of --prometheus (401)`,
+    failure: `Prometheus at ${host} rejected the credentials in --prometheus (401)`,
   })
 })

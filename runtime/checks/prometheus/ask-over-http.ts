@@ -57,8 +57,8 @@ async function askOnce(
   } catch {
     // What was waited for so long already is not waited for again.
     if (attempt.signal.aborted)
-      return { failure: `${who} did not answer within ${QUERY_TIMEOUT_MS / 1_000} s` }
-    return { failure: `${who} cannot be reached`, passing: true }
+      return { failure: `${who} did not respond within ${QUERY_TIMEOUT_MS / 1_000} s` }
+    return { failure: `${who} is unreachable`, passing: true }
   } finally {
     cancel()
     closing.removeEventListener('abort', abort)
@@ -69,10 +69,10 @@ async function answerOf(response: Response, who: string): Promise<Attempted> {
   const { status } = response
   if (status === 401 || status === 403) {
     await response.body?.cancel()
-    return { failure: `${who} refuses the credentials of --prometheus (${status})` }
+    return { failure: `${who} rejected the credentials in --prometheus (${status})` }
   }
   const text = await textOf(response, ANSWER_BYTES_MAX)
-  if (text === undefined) return { failure: `${who} answered with more than ${ANSWER_BYTES_MAX} bytes` }
+  if (text === undefined) return { failure: `${who} returned more than ${ANSWER_BYTES_MAX} bytes` }
   const answer = readAnswer(status, text, who)
   return status >= 502 && 'failure' in answer ? { ...answer, passing: true } : answer
 }
@@ -87,18 +87,18 @@ const ERROR_LENGTH_MAX = 160
 function readAnswer(status: number, text: string, who: string): PrometheusAnswer {
   const body = recordOf(parsed(text))
   if (body?.['status'] === 'error' && typeof body['error'] === 'string')
-    return { failure: `${who} says: ${body['error'].slice(0, ERROR_LENGTH_MAX).toWellFormed()}` }
-  if (status !== 200) return { failure: `${who} answered ${status}` }
+    return { failure: `${who} returned an error: ${body['error'].slice(0, ERROR_LENGTH_MAX).toWellFormed()}` }
+  if (status !== 200) return { failure: `${who} returned ${status}` }
   const data = recordOf(body?.['data'])
   const { resultType, result } = data ?? {}
   if (body?.['status'] !== 'success' || !Array.isArray(result))
-    return { failure: `${who} answered something else than the result of a query` }
+    return { failure: `${who} did not return a query result` }
   if (resultType !== 'scalar' && resultType !== 'vector')
-    return { failure: `the query gives a ${String(resultType)} and not one number for each series` }
+    return { failure: `the query returns a ${String(resultType)} instead of one number per series` }
   const samples: readonly unknown[] =
     resultType === 'scalar' ? [result] : result.map(series => recordOf(series)?.['value'])
   const values = samples.map(valueOf).filter(value => !Number.isNaN(value))
-  return values.length === 0 ? { failure: `${who} knows no value for it` } : { values }
+  return values.length === 0 ? { failure: `${who} returned no data for the query` } : { values }
 }
 
 /** A sample is `[time, "text of a number"]`. */

@@ -9,7 +9,7 @@ export type AskPrometheus = (query: string, closing: AbortSignal) => Promise<Pro
 
 /** For a central that was not told where Prometheus is. */
 export const noPrometheus: AskPrometheus = async () => ({
-  failure: 'this central knows no Prometheus; start it with --prometheus URL',
+  failure: 'Prometheus is not configured: start central with --prometheus URL',
 })
 
 /**

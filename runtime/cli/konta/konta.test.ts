@@ -102,7 +102,7 @@ test('the token goes to its host alone, and is in no error and no file', async t
   t.is(code, 6)
   const basic = Buffer.from('x-access-token:very-secret').toString('base64')
   t.is(asked[0], `Basic ${basic}`)
-  t.regex(stderr, /127\.0\.0\.1:\d+\/infra\.git does not answer/)
+  t.regex(stderr, /cannot access \S*127\.0\.0\.1:\d+\/infra\.git: /)
   const files = readdirSync(home, { recursive: true, withFileTypes: true }).filter(entry => entry.isFile())
   const texts = files.map(entry => readFileSync(join(entry.parentPath, entry.name), 'latin1'))
   t.true(files.length > 2)
@@ -127,7 +127,7 @@ test('a repository that does not answer is told by the status, too', async t => 
   t.is((await run('run')).code, 6)
   const { code, stderr } = await run('status')
   t.is(code, 0)
-  t.regex(stderr, /repository not followed since \d.*: \/nowhere does not answer/)
+  t.regex(stderr, /repository not followed since \d.*: cannot access \/nowhere: /)
 })
 
 test('where a group says which commit may run, the difference is to that one', async t => {
@@ -184,7 +184,7 @@ test('a webhook of the settings hears once that the repository cannot be read', 
   const { run } = konta(t, `${repository}notify: [{ url: "http://127.0.0.1:${port}/", form: slack }]\n`)
   for (let time = 0; time < 2; time++) t.is((await run('run')).code, 6)
   t.is(heard.length, 1)
-  t.regex(heard[0] ?? '', /"text":".*does not answer/)
+  t.regex(heard[0] ?? '', /"text":".*cannot access/)
   const { stderr } = await konta(t, `${repository}notify: [{ url: nowhere }]\n`).run('run')
   t.regex(stderr, /notify\[0\]\.url: expected https/)
 })

@@ -26,8 +26,8 @@ test('a change in one line: from, to, and what a typing mistake would look like'
     'hook {"$secret":"vault://a#b"} → {"$secret":"vault://a#c"}',
     'same unchanged: 1',
     'password unchanged (sealed)',
-    'password sealed anew, its value stayed',
-    'password changed, its value is sealed',
+    'password re-sealed, value unchanged',
+    'password changed (sealed value)',
   ])
   t.regex(lines.at(-1) ?? '', /^long …x+a → …x+b$/)
 })

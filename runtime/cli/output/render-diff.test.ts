@@ -46,7 +46,7 @@ test('a tree shows the paths in it that differ, also where it is JSON in one lon
   t.deepEqual(rendered(changed('flags', before, after)), paths)
   t.deepEqual(rendered(changed('flags', JSON.stringify(before), JSON.stringify(after))), paths)
   t.deepEqual(rendered(changed('order', { a: 1, b: 2 }, { b: 2, a: 1 })), [
-    '~order: has its members in another order',
+    '~order: has its keys in a different order',
   ])
 })
 
@@ -62,21 +62,21 @@ test('what nobody sees is told: ends of lines, blanks, characters without a widt
     ),
     [
       '~ends: all lines end in CRLF now',
-      '~last: the last line has no line break now',
-      '~blank: 1 line changed; one line differs in blanks at the end alone',
+      '~last: newline removed at end of file',
+      '~blank: 1 line changed; one line differs only in trailing whitespace characters',
       '@@ -1,2 +1,2 @@',
       '-a·b',
       '+a·b·',
       ' c',
-      '~tab: 1 line changed; one line differs in blanks alone',
+      '~tab: 1 line changed; one line differs only in whitespace characters',
       '@@ -1,2 +1,2 @@',
       '-\\ta:·1',
       '+····a:·1',
       ' b: 2',
       '-mark: "\\ufeffa"',
-      '+mark: "a"  # only characters that are not seen differ',
+      '+mark: "a"  # only invisible characters differ',
       '-dash: "--flag"',
-      '+dash: "\\u2013-flag"  # only characters that look alike differ',
+      '+dash: "\\u2013-flag"  # only look-alike characters differ',
     ],
   )
 })

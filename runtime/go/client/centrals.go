@@ -29,7 +29,7 @@ func parseCentrals(given string) (*centrals, error) {
 		text = strings.TrimRight(strings.TrimSpace(text), "/")
 		if _, ok := parseAddress(text); !ok {
 			// The text stays out of the error: it may be a key in the wrong place, or hold a password.
-			return nil, fmt.Errorf("address %d is not that of a central: expected http(s)://HOST:PORT", number+1)
+			return nil, fmt.Errorf("address %d is not a valid URL for central: expected http(s)://HOST:PORT", number+1)
 		}
 		known.urls = append(known.urls, text)
 	}

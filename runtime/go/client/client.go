@@ -66,7 +66,7 @@ func New(config Config) (*Client, error) {
 		return nil, err
 	}
 	if strings.ContainsFunc(config.APIKey, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, errors.New("the API key holds a space, a line break or a character beyond ASCII")
+		return nil, errors.New("the API key contains a space, a line break or a non-ASCII character")
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute}
 	if len(config.CA) > 0 {
@@ -75,7 +75,7 @@ func New(config Config) (*Client, error) {
 			roots = x509.NewCertPool()
 		}
 		if !roots.AppendCertsFromPEM(config.CA) {
-			return nil, errors.New("the CA holds no certificate in PEM form")
+			return nil, errors.New("the CA contains no PEM certificate")
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: roots}
 	}
@@ -158,7 +158,7 @@ func (asked Request) build(ctx context.Context) (*http.Request, error) {
 	if asked.Body != nil {
 		var err error
 		if body, err = json.Marshal(asked.Body); err != nil {
-			return nil, fmt.Errorf("the body of %s %s: %w", asked.Method, asked.Path, err)
+			return nil, fmt.Errorf("cannot encode the body of %s %s: %w", asked.Method, asked.Path, err)
 		}
 	}
 	request, err := http.NewRequestWithContext(ctx, asked.Method, asked.Path, bytes.NewReader(body))

@@ -50,7 +50,7 @@ type UnreachableError struct {
 }
 
 func (e *UnreachableError) Error() string {
-	return fmt.Sprintf("no central answers at %s: %v", strings.Join(e.URLs, ", "), e.Err)
+	return fmt.Sprintf("cannot reach central at %s: %v", strings.Join(e.URLs, ", "), e.Err)
 }
 
 func (e *UnreachableError) Unwrap() error { return e.Err }
@@ -63,7 +63,7 @@ type UnexpectedAnswerError struct {
 }
 
 func (e *UnexpectedAnswerError) Error() string {
-	return fmt.Sprintf("%s answered %d, and not as a central does: %v", e.URL, e.Status, e.Err)
+	return fmt.Sprintf("%s returned %d, which is not a valid response from central: %v", e.URL, e.Status, e.Err)
 }
 
 func (e *UnexpectedAnswerError) Unwrap() error { return e.Err }

@@ -164,7 +164,7 @@ func (r *eventReader) read(response *http.Response, yield func(Notice, error) bo
 	return &UnreachableError{URLs: []string{response.Request.URL.Host}, Err: cause}
 }
 
-var errStreamEnded = errors.New("the stream of events ended")
+var errStreamEnded = errors.New("the event stream ended")
 
 // moveTo notes the position, and its index: a central that lags has to catch up before it may go on from there.
 func (r *eventReader) moveTo(id string) {

@@ -18,7 +18,7 @@ const (
 )
 
 // ErrNeedsPerson is why a wait with [WaitOptions.StopForPerson] ended.
-var ErrNeedsPerson = errors.New("it waits for a person")
+var ErrNeedsPerson = errors.New("it needs manual action")
 
 // WaitOptions change how a job is waited for. The context bounds the wait.
 type WaitOptions struct {
@@ -32,7 +32,7 @@ type WaitOptions struct {
 type JobFailedError struct{ Job *api.Job }
 
 func (e *JobFailedError) Error() string {
-	return fmt.Sprintf("job %s ended %s%s", e.Job.ID, e.Job.State, reasonsOf(e.Job))
+	return fmt.Sprintf("job %s ended as %s%s", e.Job.ID, e.Job.State, reasonsOf(e.Job))
 }
 
 // JobOpenError is a job that had not ended when the wait did. It goes on in the cluster.
@@ -44,7 +44,7 @@ type JobOpenError struct {
 }
 
 func (e *JobOpenError) Error() string {
-	return fmt.Sprintf("job %s was last seen %s (%v)%s", e.Job.ID, e.Job.State, e.Err, reasonsOf(e.Job))
+	return fmt.Sprintf("the last known state of job %s is %s (%v)%s", e.Job.ID, e.Job.State, e.Err, reasonsOf(e.Job))
 }
 
 func (e *JobOpenError) Unwrap() error { return e.Err }

@@ -106,7 +106,7 @@ func (r requester) tryEach(asked *exchange) (*http.Response, error) {
 	if r.config.Token != nil {
 		token, err := r.config.Token(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("no token to sign in with: %w", err)
+			return nil, fmt.Errorf("cannot get a bearer token: %w", err)
 		}
 		asked.request.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -119,7 +119,7 @@ func (r requester) tryEach(asked *exchange) (*http.Response, error) {
 			return r.judge(asked, response)
 		}
 		if ctx.Err() != nil {
-			return nil, fmt.Errorf("while asking %s: %w", addresses[at], ctx.Err())
+			return nil, fmt.Errorf("request to %s: %w", addresses[at], ctx.Err())
 		}
 		if !asked.isRepeatable && !wasNeverSent(silence) {
 			break
@@ -135,7 +135,7 @@ func (r requester) tryEach(asked *exchange) (*http.Response, error) {
 	return nil, &UnreachableError{URLs: addresses, Err: silence}
 }
 
-var errTooSlow = errors.New("no answer in time")
+var errTooSlow = errors.New("no response in time")
 
 // tryAt asks one central. All of an answer is read here, so that one which is cut off counts as none.
 func (r requester) tryAt(address string, asked *exchange) (*http.Response, error) {
@@ -163,7 +163,7 @@ func (r requester) tryAt(address string, asked *exchange) (*http.Response, error
 	}
 	isOfGateway := response.StatusCode >= http.StatusBadGateway && response.StatusCode <= http.StatusGatewayTimeout
 	if isOfGateway && response.Header.Get("Konor-Index") == "" && !isProblem(response) {
-		return nil, fmt.Errorf("it answered %d: no central is behind it", response.StatusCode)
+		return nil, fmt.Errorf("it returned %d: no central is available behind this address", response.StatusCode)
 	}
 	response.Body = io.NopCloser(bytes.NewReader(body))
 	return response, nil
@@ -219,7 +219,7 @@ func isProblem(response *http.Response) bool {
 func refusalIn(response *http.Response) (*RefusedError, error) {
 	defer response.Body.Close()
 	if !isProblem(response) {
-		return nil, errors.New("it has no problem document")
+		return nil, errors.New("the response has no problem document")
 	}
 	body, err := io.ReadAll(response.Body)
 	if err != nil {

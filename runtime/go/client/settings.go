@@ -39,7 +39,7 @@ func (s Settings) Resolve() (Config, error) {
 	config := Config{URL: cmp.Or(s.URL, named.URL, os.Getenv("KONOR_URL"), current.URL, defaultURL)}
 	if file := cmp.Or(s.CAFile, os.Getenv("NODE_EXTRA_CA_CERTS")); file != "" {
 		if config.CA, err = os.ReadFile(file); err != nil {
-			return Config{}, fmt.Errorf("the file of the CA: %w", err)
+			return Config{}, fmt.Errorf("cannot read the CA file: %w", err)
 		}
 	}
 	config.APIKey = s.APIKey
@@ -62,7 +62,7 @@ func readKey(file string) (string, error) {
 	text, err := os.ReadFile(file)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		// The name stays out of the error: people put the key itself in its place.
-		return "", fmt.Errorf("the file of the API key cannot be read: %w", failed.Err)
+		return "", fmt.Errorf("cannot read the API key file: %w", failed.Err)
 	}
 	return string(text), err
 }
@@ -76,7 +76,7 @@ func readContexts(name string) (named, current savedContext, err error) {
 	}
 	if text, err := os.ReadFile(file); err == nil {
 		if err := json.Unmarshal(text, &saved); err != nil {
-			return named, current, fmt.Errorf("%s is not readable; correct or delete it: %w", file, err)
+			return named, current, fmt.Errorf("cannot read %s (fix or delete it): %w", file, err)
 		}
 	}
 	if name == "" {
@@ -84,7 +84,7 @@ func readContexts(name string) (named, current savedContext, err error) {
 	}
 	named, isKnown := saved.Contexts[name]
 	if !isKnown {
-		err = fmt.Errorf("there is no context %q in %s", name, file)
+		err = fmt.Errorf("context %q not found in %s", name, file)
 	}
 	return named, current, err
 }

@@ -12,9 +12,9 @@ import (
 )
 
 var (
-	errMoved     = errors.New("somebody has changed it since the plan was made")
-	errRefused   = errors.New("the policy let it through, and programs refused it")
-	errUnsettled = errors.New("it is declared, and not known to run")
+	errMoved     = errors.New("it was changed after the plan was created")
+	errRefused   = errors.New("the policy committed it, but processes rejected it")
+	errUnsettled = errors.New("it is declared, but not confirmed to be running")
 )
 
 // await follows a job, and those that roll out what its deployments gave out.
@@ -39,7 +39,7 @@ func (c *cluster) await(ctx context.Context, job *api.Job) error {
 			err = c.await(ctx, rollout)
 		}
 		if err != nil {
-			return fmt.Errorf("the engine is through; the rollout of its outputs: %w", err)
+			return fmt.Errorf("the engine finished, but its outputs did not roll out: %w", err)
 		}
 	}
 	return nil
@@ -58,27 +58,27 @@ func isOpen(err error) bool {
 
 // explain says of an error what became of the change, and what to do.
 func explain(title string, err error) (summary, detail string) {
-	const goesOn = "The job goes on in the cluster, and the next apply waits for it again."
+	const goesOn = "The job continues in the cluster, and the next apply waits for it again."
 	_, isFailed := errors.AsType[*client.JobFailedError](err)
 	_, isJobOpen := errors.AsType[*client.JobOpenError](err)
-	what, advice := "was refused", ""
+	what, advice := "was rejected", ""
 	switch {
 	case errors.Is(err, errMoved) || client.HasCode(err, client.CodeVersionMoved):
-		what, advice = "conflicts with a change made meanwhile", "Nothing was overwritten. Plan again to see that change."
+		what, advice = "conflicts with a concurrent change", "Nothing was overwritten. Plan again to see that change."
 	case client.HasCode(err, client.CodeRequestNeeded):
-		what, advice = "needs approvals", "Nothing was changed. Once such a request is published, the plan has no changes."
+		what, advice = "needs approvals", "Nothing was changed. After a change request with this change is published, the plan shows no changes."
 	case isFailed || errors.Is(err, errRefused):
 		what = "failed"
 	case errors.Is(err, client.ErrNeedsPerson):
-		what, advice = "waits for a person", goesOn
+		what, advice = "needs manual action", goesOn
 	case isJobOpen && errors.Is(err, context.DeadlineExceeded):
-		what, advice = "was not through within the timeout", goesOn
+		what, advice = "did not finish within the timeout", goesOn
 	case isJobOpen:
-		what, advice = "could not be followed to its end", goesOn
+		what, advice = "could not be tracked to completion", goesOn
 	case errors.Is(err, errUnsettled):
-		what = "does not run as declared"
+		what = "is not running as declared"
 	case isOpen(err):
-		what, advice = "got no answer", "It is not known whether central took the change. The next plan shows it."
+		what, advice = "got no response", "Central may or may not have accepted the change. The next plan shows the result."
 	}
 	return title + " " + what, strings.TrimSpace(err.Error() + "\n\n" + advice)
 }

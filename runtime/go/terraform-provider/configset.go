@@ -19,24 +19,24 @@ import (
 const changedByHand = "(changed outside of Terraform)"
 
 var forceDestroy = attribute{
-	name: "force_destroy", shape: aFlag, role: local, fallback: false, about: "Delete it although it is in use.",
+	name: "force_destroy", shape: aFlag, role: local, fallback: false, about: "Delete the ConfigSet even if it is in use.",
 }
 
 var configSetKind = kind{
 	singular: "configset",
-	about:    "All entries at a path.",
+	about:    "A ConfigSet: all entries at one path.",
 	namedBy:  "path",
 	attributes: []attribute{
-		nameAttribute("path", "Such as /shop/web."),
-		{name: "entries", shape: anyObject, fallback: noMembers, about: "Key → any value."},
-		{name: "sealed_entries", shape: aTextMap, fallback: noMembers, isSensitive: true, about: "Key → text that central seals."},
-		{name: "sealed_entries_wo", shape: aTextMap, role: writeOnly, isSensitive: true, about: "The same, kept out of plan and state."},
-		{name: "sealed_entries_wo_version", shape: aNumber, about: "Change it to write sealed_entries_wo again."},
+		nameAttribute("path", "Path of the ConfigSet, such as /shop/web."),
+		{name: "entries", shape: anyObject, fallback: noMembers, about: "Map of keys to values of any type."},
+		{name: "sealed_entries", shape: aTextMap, fallback: noMembers, isSensitive: true, about: "Map of keys to secret strings that central stores as sealed values."},
+		{name: "sealed_entries_wo", shape: aTextMap, role: writeOnly, isSensitive: true, about: "Like sealed_entries, but write-only: not stored in the plan or state."},
+		{name: "sealed_entries_wo_version", shape: aNumber, about: "Change this number to write sealed_entries_wo again."},
 		labels,
 		forceDestroy,
 		{name: "write_only_keys", shape: aTextList, role: derived, fallback: noItems, about: "The keys of sealed_entries_wo."},
-		{name: "sealed_versions", shape: aNumberMap, role: mark, fallback: noMembers, about: "Sealed key → the version that changed it last."},
-		{name: "version", shape: aNumber, role: observed, about: "The version of the path."},
+		{name: "sealed_versions", shape: aNumberMap, role: mark, fallback: noMembers, about: "Map of each sealed key to the version that last changed it."},
+		{name: "version", shape: aNumber, role: observed, about: "Current version of the ConfigSet."},
 		unsettled,
 	},
 	inUse:   createFirst,
@@ -118,7 +118,7 @@ func lookAtConfigSet(ctx context.Context, c *cluster, known record) (*sight, err
 	}
 	for _, item := range head.Items {
 		if !norm.NFC.IsNormalString(item.Key) {
-			return nil, fmt.Errorf("the key %+q is not in Unicode's form NFC, and Terraform would make another key of it: "+
+			return nil, fmt.Errorf("the key %+q is not in Unicode NFC form, and Terraform would normalize it to a different key: "+
 				"rename or remove it with `konor config`", item.Key)
 		}
 	}

@@ -13,26 +13,26 @@ import (
 // creationFailed is the only way to know of a taint: Terraform does not tell a provider why it deletes.
 var creationFailed = attribute{
 	name: "creation_failed", shape: aFlag, role: observed, fallback: false,
-	about: "Its first apply failed, and none has followed.",
+	about: "Set when the first apply failed and no later apply has run.",
 }
 
 var deploymentKind = kind{
 	singular: "deployment",
-	about:    "One order from the catalog.",
+	about:    "A deployment of an offer from the catalog.",
 	namedBy:  "path",
 	attributes: []attribute{
-		nameAttribute("path", "Such as /shop/orders-db."),
-		{name: "uses", isRequired: true, replaces: true, about: "An offer of the catalog."},
-		{name: "offer_version", shape: aNumber, about: "Pins the offer; otherwise the version that made it, or the newest."},
-		{name: "with", shape: anyObject, fallback: noMembers, about: "What is chosen in the form of the offer."},
-		{name: "for_groups", shape: aTextList, fallback: noItems, about: "Groups whose processes get what it gives out."},
-		{name: "share", shape: aTextList, fallback: noItems, about: "Teams whose deployments may refer to it."},
-		{name: "prefix", about: "Stands before the name of each output."},
-		{name: "upgrade", about: "`first` or `never`: when upgrades of the offer come here."},
+		nameAttribute("path", "Path of the deployment, such as /shop/orders-db."),
+		{name: "uses", isRequired: true, replaces: true, about: "Name of the offer in the catalog."},
+		{name: "offer_version", shape: aNumber, about: "Offer version to pin. Defaults to the deployed version, or to the newest version for a new deployment."},
+		{name: "with", shape: anyObject, fallback: noMembers, about: "Input values for the offer's form."},
+		{name: "for_groups", shape: aTextList, fallback: noItems, about: "Groups whose processes receive the outputs."},
+		{name: "share", shape: aTextList, fallback: noItems, about: "Teams whose deployments may reference this deployment."},
+		{name: "prefix", about: "Prefix for the name of each output."},
+		{name: "upgrade", about: "`first` or `never`: when offer upgrades reach this deployment."},
 		labels,
-		{name: "outputs", shape: anyObject, role: observed, fallback: noMembers, about: "What it gives out in plain."},
-		{name: "sealed_outputs", shape: aTextList, role: observed, fallback: noItems, about: "The names of its sealed outputs."},
-		{name: "state", role: observed, about: "As `konor get deployments` shows it."},
+		{name: "outputs", shape: anyObject, role: observed, fallback: noMembers, about: "Outputs that are not sealed."},
+		{name: "sealed_outputs", shape: aTextList, role: observed, fallback: noItems, about: "Names of the sealed outputs."},
+		{name: "state", role: observed, about: "State of the deployment, as shown by `konor get deployments`."},
 		creationFailed,
 		unsettled,
 	},
@@ -56,7 +56,7 @@ func lookAtDeployment(ctx context.Context, c *cluster, known record) (*sight, er
 		return nil, err
 	}
 	if view.Shared != nil {
-		return nil, fmt.Errorf("%s is only shared with this key, which needs a role there to manage it", view.Path)
+		return nil, fmt.Errorf("%s is only shared with this API key: managing it requires a role in its Namespace", view.Path)
 	}
 	outputs, sealed := map[string]any{}, map[string]any{}
 	for name, text := range view.Outputs {
@@ -75,8 +75,8 @@ func lookAtDeployment(ctx context.Context, c *cluster, known record) (*sight, er
 		found.record["offer_version"] = plain(view.Version)
 	}
 	if known["creation_failed"] == true && view.SeenAt != nil {
-		found.keep = "Terraform tainted it when its first apply failed, but its engine has made it, and it may hold data. " +
-			"To keep it: terraform untaint, then apply. To be rid of it: konor delete deployment " + view.Path
+		found.keep = "Terraform tainted it when its first apply failed, but the engine has created it, and it may contain data. " +
+			"To keep it, run terraform untaint and apply again. To delete it, run konor delete deployment " + view.Path
 	}
 	if found.unsettled = troubleOf(&view); found.unsettled != "" {
 		return found, findWayOn(ctx, c, &view, found)
@@ -118,7 +118,7 @@ func standingOfOutputs(ctx context.Context, c *cluster, view *api.Deployment) (s
 // troubleOf says why the engine has not made what is ordered.
 func troubleOf(view *api.Deployment) string {
 	if view.WaitsFor != nil && view.State != api.DeploymentStateReady && view.State != api.DeploymentStateCommitted {
-		return fmt.Sprintf("it is %s, and waits for %s", view.State, *view.WaitsFor)
+		return fmt.Sprintf("it is %s and is waiting for %s", view.State, *view.WaitsFor)
 	}
 	return valueAt(view.Held)
 }

@@ -12,16 +12,16 @@ import (
 
 var groupKind = kind{
 	singular: "group",
-	about:    "Nodes that run the same ConfigSets, by the same policy.",
+	about:    "A group: nodes that run the same ConfigSets under the same policy.",
 	namedBy:  "name",
 	attributes: []attribute{
-		nameAttribute("name", "Such as shop."),
-		{name: "sets", shape: aTextList, isRequired: true, about: "Paths of ConfigSets; a later one overrides."},
-		{name: "policy", isRequired: true, about: "A built-in or declared policy."},
-		{name: "absent_after", fallback: "1h", about: "How long a node may be offline before the group does without it."},
-		{name: "processes", shape: aTextList, fallback: noItems, about: "Programs that each node should run."},
-		{name: "nodes", shape: aTextMap, fallback: noMembers, about: "Takes the nodes that have all these labels."},
-		{name: "nodes_of", about: "The Namespace whose machines `nodes` selects."},
+		nameAttribute("name", "Name of the group, such as shop."),
+		{name: "sets", shape: aTextList, isRequired: true, about: "Paths of the ConfigSets. Later sets override earlier ones."},
+		{name: "policy", isRequired: true, about: "Name of a built-in or declared policy."},
+		{name: "absent_after", fallback: "1h", about: "How long a node may be offline before rollouts stop waiting for it."},
+		{name: "processes", shape: aTextList, fallback: noItems, about: "Processes that each node is expected to run."},
+		{name: "nodes", shape: aTextMap, fallback: noMembers, about: "Selects the nodes that have all of these labels."},
+		{name: "nodes_of", about: "The Namespace from which `nodes` selects."},
 		labels,
 		forceDestroy,
 		unsettled,
@@ -91,7 +91,7 @@ func ownSets(ctx context.Context, c *cluster, group *api.Group, known []any) ([]
 // unlayered finds a path that a group should run and does not, or the reverse. Versions are for the ConfigSet to tell.
 func unlayered(group *api.Group, sets []string) (path, why string) {
 	if group.Committed == nil {
-		return "", "it has committed no revision yet"
+		return "", "it has no committed revision yet"
 	}
 	for _, path := range sets {
 		if _, runs := group.Committed.Pins[path]; !runs {
@@ -100,7 +100,7 @@ func unlayered(group *api.Group, sets []string) (path, why string) {
 	}
 	for path := range group.Committed.Pins {
 		if !slices.Contains(group.Sets, path) {
-			return path, "it still runs a ConfigSet that was taken out"
+			return path, "it still runs a ConfigSet that was removed"
 		}
 	}
 	return "", ""

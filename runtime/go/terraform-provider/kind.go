@@ -22,8 +22,8 @@ const (
 )
 
 // createFirst is needed since Terraform destroys a resource before it updates those that referred to it.
-const createFirst = "Terraform deletes a resource before it changes those that use it. Change them in an apply of their own, " +
-	"or give this one `lifecycle { create_before_destroy = true }` and apply that before you remove it."
+const createFirst = "Terraform deletes a resource before it updates the resources that use it. Update them in a separate apply, " +
+	"or add `lifecycle { create_before_destroy = true }` to this resource and apply that before you remove it."
 
 // kind is what differs between the resources. Their life is the same: see [managed].
 type kind struct {
@@ -112,8 +112,8 @@ type attribute struct {
 var (
 	noItems   = []any{}
 	noMembers = map[string]any{}
-	labels    = attribute{name: "labels", shape: aTextMap, fallback: noMembers, about: "Labels of the document."}
-	unsettled = attribute{name: "unsettled", role: observed, about: "Why what is declared does not run; empty when it does."}
+	labels    = attribute{name: "labels", shape: aTextMap, fallback: noMembers, about: "Labels of the resource."}
+	unsettled = attribute{name: "unsettled", role: observed, about: "Why the declared state is not running. Empty when it is."}
 )
 
 func nameAttribute(name, about string) attribute {
@@ -170,10 +170,10 @@ func (k kind) fill(given record) {
 // checkName refuses what would lead to another route. Central checks the rest.
 func (k kind) checkName(name string) error {
 	if k.namedBy == "path" && (!strings.HasPrefix(name, "/") || strings.HasPrefix(name, "//")) {
-		return fmt.Errorf("%q is no path: expected one such as /shop/orders", name)
+		return fmt.Errorf("%q is not a valid path such as /shop/orders", name)
 	}
 	if k.namedBy == "name" && (strings.Trim(name, ".") == "" || strings.Contains(name, "/")) {
-		return fmt.Errorf("%q is no name: expected one such as shop", name)
+		return fmt.Errorf("%q is not a valid name such as shop", name)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (m *managed) Configure(_ context.Context, request resource.ConfigureRequest
 
 func (m *managed) ImportState(ctx context.Context, request resource.ImportStateRequest, response *resource.ImportStateResponse) {
 	if err := m.checkName(request.ID); err != nil {
-		response.Diagnostics.AddError("This is not the id of a "+m.singular, err.Error())
+		response.Diagnostics.AddError("Invalid ID for a "+m.singular, err.Error())
 		return
 	}
 	resource.ImportStatePassthroughID(ctx, path.Root(m.namedBy), request, response)
@@ -57,7 +57,7 @@ func (m *managed) Read(ctx context.Context, request resource.ReadRequest, respon
 	found, err := m.find(ctx, prior)
 	switch {
 	case err != nil:
-		response.Diagnostics.AddError(m.title(prior)+" cannot be read", err.Error())
+		response.Diagnostics.AddError(m.title(prior)+" could not be read", err.Error())
 	case found == nil:
 		response.State.RemoveResource(ctx)
 	default:
@@ -83,7 +83,7 @@ func (m *managed) Create(ctx context.Context, request resource.CreateRequest, re
 	}
 	if found != nil || (job == nil && client.HasCode(err, client.CodeVersionMoved)) {
 		hint := "Nothing was changed. To manage it here, import it:\n\n  terraform import konorkestra_%s.NAME %s"
-		response.Diagnostics.AddError(title+" exists already", fmt.Sprintf(hint, m.singular, wanted[m.namedBy]))
+		response.Diagnostics.AddError(title+" already exists", fmt.Sprintf(hint, m.singular, wanted[m.namedBy]))
 		return
 	}
 	if job == nil && !isOpen(err) {
@@ -106,10 +106,10 @@ func (m *managed) Create(ctx context.Context, request resource.CreateRequest, re
 	case isGone:
 		response.Diagnostics.AddError(summary, detail)
 	case isOpen(err) || errors.Is(err, errUnsettled):
-		response.Diagnostics.AddWarning(summary, detail+"\n\nIt is in the state, and not tainted.")
+		response.Diagnostics.AddWarning(summary, detail+"\n\nIt is in the state and is not tainted.")
 	default:
-		response.Diagnostics.AddError(summary, detail+"\n\nTerraform marks it as tainted, and will want to replace it. "+
-			"After `terraform untaint` the next apply tries it again in place.")
+		response.Diagnostics.AddError(summary, detail+"\n\nTerraform marks it as tainted and will plan to replace it. "+
+			"To retry it in place instead, run `terraform untaint` and apply again.")
 	}
 }
 
@@ -259,9 +259,9 @@ func (m *managed) outcome(ctx context.Context, wanted record, failure error) (re
 	switch {
 	case failure != nil:
 	case err != nil:
-		failure = fmt.Errorf("%w: its job succeeded, and then it could not be read: %v", errUnsettled, err)
+		failure = fmt.Errorf("%w: its job succeeded, but reading it back failed: %v", errUnsettled, err)
 	case found == nil:
-		failure = errors.New("its job succeeded, and then somebody deleted it")
+		failure = errors.New("its job succeeded, but it was then deleted")
 	case found.unsettled != "" && found.job == "":
 		failure = fmt.Errorf("%w: %s", errUnsettled, found.unsettled)
 	}

@@ -75,7 +75,7 @@ func (a attribute) check(planned record) error {
 	}
 	for key, text := range planned.object(a.name) {
 		if a.shape == aTextMap && text == nil {
-			return fmt.Errorf("%s: expected text for %q, found null", a.name, key)
+			return fmt.Errorf("%s: expected a string for %q, found null", a.name, key)
 		}
 	}
 	return nil

@@ -41,7 +41,7 @@ func TestAPlanIsAtRestOnlyWhileWhatIsDeclaredRuns(t *testing.T) {
 
 func TestMistakesAreNamedInThePlan(t *testing.T) {
 	for config, want := range map[string]string{
-		`{"path": "shop"}`:                                                     "is no path",
+		`{"path": "shop"}`:                                                     "is not a valid path",
 		`{"path": "/a", "entries": "text"}`:                                    "entries: expected an object",
 		`{"path": "/a", "sealed_entries": {"pin": null}}`:                      `"pin", found null`,
 		`{"path": "/a", "entries": {"k": 1}, "sealed_entries_wo": {"k": "x"}}`: `"k" is in both`,
@@ -68,12 +68,12 @@ func TestOnlyAChangeThatMayStillComeIsOpen(t *testing.T) {
 		isOpen bool
 		said   string
 	}{
-		{&client.JobOpenError{Job: job, Err: client.ErrNeedsPerson}, true, "waits for a person"},
+		{&client.JobOpenError{Job: job, Err: client.ErrNeedsPerson}, true, "needs manual action"},
 		{&client.JobOpenError{Job: job, Err: context.DeadlineExceeded}, true, "timeout"},
-		{&client.UnreachableError{}, true, "no answer"},
+		{&client.UnreachableError{}, true, "no response"},
 		{&client.JobFailedError{Job: job}, false, "failed"},
 		{&client.RefusedError{Problem: api.Problem{Code: client.CodeRequestNeeded}}, false, "needs approvals"},
-		{&client.RefusedError{Problem: api.Problem{Status: 429, Retryable: true}}, false, "refused"},
+		{&client.RefusedError{Problem: api.Problem{Status: 429, Retryable: true}}, false, "rejected"},
 	} {
 		if summary, _ := explain("It", one.err); isOpen(one.err) != one.isOpen || !strings.Contains(summary, one.said) {
 			t.Fatal(one.err, summary)

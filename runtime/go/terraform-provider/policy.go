@@ -12,15 +12,15 @@ import (
 
 var policyKind = kind{
 	singular: "policy",
-	about:    "A name for a built-in policy with options, or for a machine of your own.",
+	about:    "A rollout policy: a built-in policy with options, or a custom statechart.",
 	namedBy:  "name",
 	attributes: []attribute{
-		nameAttribute("name", "Such as careful."),
-		{name: "uses", about: "A built-in policy."},
-		{name: "with", shape: anyObject, fallback: noMembers, about: "Its options."},
-		{name: "machine", shape: anyObject, about: "A statechart of your own, in the place of `uses`."},
-		{name: "unverified", about: "Why it is to be used although it is refuted."},
-		{name: "machine_digest", role: mark, about: "Of the machine as central has it."},
+		nameAttribute("name", "Name of the policy, such as careful."),
+		{name: "uses", about: "Name of a built-in policy."},
+		{name: "with", shape: anyObject, fallback: noMembers, about: "Options for the policy."},
+		{name: "machine", shape: anyObject, about: "A custom statechart. Use it instead of `uses`."},
+		{name: "unverified", about: "Reason to accept the policy although it fails the policy check."},
+		{name: "machine_digest", role: mark, about: "Digest of the statechart that central stores."},
 		unsettled,
 	},
 	inUse: createFirst,

@@ -42,25 +42,25 @@ func (konorProvider) Schema(_ context.Context, _ provider.SchemaRequest, respons
 		return schema.StringAttribute{Optional: true, Description: about}
 	}
 	response.Schema.Attributes = map[string]schema.Attribute{
-		"url":          optional("The address of a central, or several with commas between; otherwise KONOR_URL."),
-		"api_key":      schema.StringAttribute{Optional: true, Sensitive: true, Description: "Otherwise KONOR_API_KEY."},
-		"api_key_file": optional("A file that holds the API key; otherwise KONOR_API_KEY_FILE."),
-		"ca_file":      optional("Certificates to trust beside those of the system; otherwise NODE_EXTRA_CA_CERTS."),
-		"context":      optional("An address and a key saved by `konor context set`; otherwise KONOR_CONTEXT."),
-		"timeout":      optional("How long one change is waited for; otherwise KONOR_TIMEOUT, or " + defaultTimeout + "."),
+		"url":          optional("URL of central, or several separated by commas. Defaults to KONOR_URL."),
+		"api_key":      schema.StringAttribute{Optional: true, Sensitive: true, Description: "The API key. Defaults to KONOR_API_KEY."},
+		"api_key_file": optional("A file that contains the API key. Defaults to KONOR_API_KEY_FILE."),
+		"ca_file":      optional("Certificates to trust in addition to the system's. Defaults to NODE_EXTRA_CA_CERTS."),
+		"context":      optional("A context saved by `konor context set`. Defaults to KONOR_CONTEXT."),
+		"timeout":      optional("How long to wait for each change. Defaults to KONOR_TIMEOUT, or " + defaultTimeout + "."),
 	}
 }
 
 func (konorProvider) Configure(_ context.Context, request provider.ConfigureRequest, response *provider.ConfigureResponse) {
 	if !request.Config.Raw.IsFullyKnown() {
 		// To fall back on the variables would plan against another cluster than the one that is meant.
-		response.Diagnostics.AddError("The provider block is not known yet",
-			"It depends on a resource that does not exist. Apply that one first, with -target.")
+		response.Diagnostics.AddError("The provider configuration is not known yet",
+			"It depends on a resource that does not exist yet. Apply that resource first with -target.")
 		return
 	}
 	connected, err := connect(recordOf(request.Config.Raw))
 	if err != nil {
-		response.Diagnostics.AddError("The provider block is not usable", err.Error())
+		response.Diagnostics.AddError("Invalid provider configuration", err.Error())
 		return
 	}
 	response.ResourceData = connected

@@ -110,7 +110,7 @@ func plain(answered any) any {
 		err = decoder.Decode(&value)
 	}
 	if err != nil {
-		panic(fmt.Sprintf("a %T that came as JSON is none: %v", answered, err))
+		panic(fmt.Sprintf("cannot decode a %T from JSON: %v", answered, err))
 	}
 	return plainOf(valueOf(value, tftypes.DynamicPseudoType))
 }

@@ -38,9 +38,9 @@ export class FrameStream {
     this.#unfinished = unfinished
     socket.pause()
     socket.on('data', chunk => this.#arrived(chunk))
-    socket.on('end', () => this.#fail('it ended too early'))
-    socket.on('error', cause => this.#fail('it broke', cause))
-    socket.on('close', () => this.#fail('it was closed'))
+    socket.on('end', () => this.#fail('closed early by the peer'))
+    socket.on('error', cause => this.#fail('connection error', cause))
+    socket.on('close', () => this.#fail('connection closed'))
     socket.on('drain', () => {
       this.#room?.resolve()
       this.#room = undefined
@@ -50,7 +50,7 @@ export class FrameStream {
   /** Ends the stream unless what follows is done within this time. */
   limit(timeoutMs: number): void {
     this.#cancelTimeout()
-    this.#cancelTimeout = this.#clock.startTimer(timeoutMs, () => this.#fail('it took too long'))
+    this.#cancelTimeout = this.#clock.startTimer(timeoutMs, () => this.#fail('timed out'))
   }
 
   /** Exactly so many bytes. One read at a time. Throws `KONOR_GOSSIP_STREAM`. */
@@ -66,7 +66,7 @@ export class FrameStream {
   async readFrame(sizeBytesMax: number): Promise<Buffer> {
     const sizeBytes = (await this.read(LENGTH_BYTES)).readUInt32BE(0)
     if (sizeBytes > sizeBytesMax)
-      throw streamFailed(`a frame of ${sizeBytes} bytes where ${sizeBytesMax} may be`)
+      throw streamFailed(`a frame of ${sizeBytes} bytes exceeds the limit of ${sizeBytesMax}`)
     return this.read(sizeBytes)
   }
 
@@ -99,7 +99,7 @@ export class FrameStream {
 
   end(given?: Error): void {
     if (this.#ended !== undefined) return
-    const error = given ?? streamFailed('it was ended')
+    const error = given ?? streamFailed('closed locally')
     this.#ended = error
     this.#cancelTimeout()
     this.#unfinished.give(this.#heldBytes)
@@ -119,7 +119,7 @@ export class FrameStream {
 
   #arrived(chunk: Buffer): void {
     if (this.#ended !== undefined || this.#wanted === undefined) return
-    if (!this.#unfinished.take(chunk.length)) return this.end(streamFailed('there is no memory for it now'))
+    if (!this.#unfinished.take(chunk.length)) return this.end(streamFailed('receive buffers are full'))
     this.#chunks.push(chunk)
     this.#heldBytes += chunk.length
     this.#serve()

@@ -23,7 +23,10 @@ export function readGossipAddress(text: string): GossipAddress | undefined {
 export function parseGossipAddress(text: string): GossipAddress {
   const address = readGossipAddress(text)
   if (address !== undefined) return address
-  throw new KonorError('KONOR_GOSSIP_ADDRESS', `${JSON.stringify(text)} is no gossip address: write IP:PORT`)
+  throw new KonorError(
+    'KONOR_GOSSIP_ADDRESS',
+    `${JSON.stringify(text)} is not a valid gossip address: expected IP:PORT`,
+  )
 }
 
 export function formatGossipAddress({ host, port }: GossipAddress): string {

@@ -108,7 +108,7 @@ export class GossipStreams {
   async *request(to: string, request: StreamRequest): AsyncGenerator<Uint8Array, void, undefined> {
     if (this.#asking >= REQUESTS_OUT_MAX || this.#closed) {
       this.#counts.refused++
-      throw streamFailed('too many requests are under way, or this host is closing')
+      throw streamFailed('too many concurrent requests, or this host is closing')
     }
     const address = parseGossipAddress(to)
     this.#asking++
@@ -136,7 +136,7 @@ export class GossipStreams {
   async #dial(to: string, timeoutMs: number, message: Message | undefined): Promise<Speaker> {
     if (this.#outgoing >= STREAMS_OUT_MAX || this.#closed) {
       this.#counts.refused++
-      throw streamFailed('too many are under way, or this host is closing')
+      throw streamFailed('too many concurrent streams, or this host is closing')
     }
     const address = parseGossipAddress(to)
     this.#outgoing++
@@ -158,7 +158,7 @@ export class GossipStreams {
     const { seal, speaker } = await this.#meet(stream)
     stream.writeFrame(message === undefined ? NOTHING : this.#sealed(seal, message))
     if (!seal.openTaken(await stream.readFrame(STREAM_HELLO_BYTES_MAX), speaker))
-      throw streamFailed('who answered is not who it said to be')
+      throw streamFailed("the responder's identity does not match")
     return speaker
   }
 
@@ -170,7 +170,7 @@ export class GossipStreams {
     const peerNonce = await stream.read(STREAM_NONCE_BYTES)
     const seal = new StreamSeal(credentials, 'dialer', nonce, peerNonce)
     const speaker = seal.openHello(await stream.readFrame(STREAM_HELLO_BYTES_MAX))
-    if (speaker === undefined) throw streamFailed('who answered is no member')
+    if (speaker === undefined) throw streamFailed('the responder is not a member')
     stream.writeFrame(seal.hello())
     return { seal, speaker }
   }
@@ -182,18 +182,18 @@ export class GossipStreams {
     for (let index = 0; index < REPLY_PIECES_MAX; index++) {
       stream.limit(this.#progressTimeoutMs)
       const reply = seal.openReply(await stream.readFrame(REPLY_FRAME_BYTES_MAX), speaker, index)
-      if (reply === undefined) throw streamFailed('the answer is not of the protocol')
+      if (reply === undefined) throw streamFailed('invalid response')
       if (reply.outcome === 'refused') throw requestRefused(request.name, codeOf(reply.bytes))
       if (reply.outcome === 'last') return
       yield reply.bytes
     }
-    throw streamFailed('the answer has no end')
+    throw streamFailed('the response is too long')
   }
 
   #sealed(seal: StreamSeal, message: Message): Uint8Array {
     const packet = seal.message(message)
     if (packet.length <= STREAM_MESSAGE_BYTES_MAX) return packet
-    throw new KonorError('KONOR_GOSSIP_OVERSIZED', `a ${message.kind} of ${packet.length} bytes: send less`)
+    throw new KonorError('KONOR_GOSSIP_OVERSIZED', `a ${message.kind} of ${packet.length} bytes is too large`)
   }
 
   async #accept(socket: ByteStream): Promise<void> {
@@ -239,7 +239,7 @@ export class GossipStreams {
     stream.write(nonce)
     stream.writeFrame(seal.hello())
     const speaker = seal.openHello(await stream.readFrame(STREAM_HELLO_BYTES_MAX))
-    if (speaker === undefined) throw streamFailed('who called is no member')
+    if (speaker === undefined) throw streamFailed('the caller is not a member')
     this.#strangers.delete(stream)
     stream.limit(STREAM_MESSAGE_TIMEOUT_MS)
     const packet = await stream.readFrame(STREAM_MESSAGE_BYTES_MAX)
@@ -247,7 +247,7 @@ export class GossipStreams {
       const opened = seal.openMessage(packet, speaker)
       const request = opened === undefined ? seal.openRequest(packet, speaker) : undefined
       if (request !== undefined) return this.#answer(stream, seal, request, speaker)
-      if (opened === undefined) throw streamFailed('its message is not of the protocol')
+      if (opened === undefined) throw streamFailed('invalid message')
       onMessage(opened.message, opened.speaker, fromHost)
     }
     stream.writeFrame(seal.taken())

@@ -175,7 +175,7 @@ test('neither who reads nothing nor who answers nothing holds a stream for ever'
   mute.desk.serve('wait', wait.handler)
   let isRefused = false
   const asked = a.ask(mute, 'wait').finally(() => (isRefused = true))
-  const refusal = t.throwsAsync(asked, { code: 'KONOR_GOSSIP_STREAM', message: /took too long/ })
+  const refusal = t.throwsAsync(asked, { code: 'KONOR_GOSSIP_STREAM', message: /timed out/ })
   await pollUntil('the handler has begun', () => wait.begun() === 1)
   await inTime('the asker gave up', () => isRefused)
   await refusal

@@ -97,7 +97,10 @@ export class UdpHost<M extends MemberPort = MemberPort> {
       onDue: lagMs => this.#tick(lagMs),
       onSuspended: driftMs => {
         this.#counts.suspends++
-        this.#logger.warn({ driftMs: Math.round(driftMs) }, 'the machine slept; the member begins anew')
+        this.#logger.warn(
+          { driftMs: Math.round(driftMs) },
+          'the machine was suspended; restarting gossip membership',
+        )
         this.#step({ kind: 'suspended' })
       },
     })
@@ -124,7 +127,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     // refused.
     let living: HostSide | undefined
     const alive = (): HostSide => {
-      if (living === undefined) throw new Error('The host serves nobody before its member exists.')
+      if (living === undefined) throw new Error('The host cannot serve requests before its member exists.')
       return living
     }
     const { clusterId, identity, keyring, random, clock, sockets: network = nodeSockets } = options
@@ -275,7 +278,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
       // A defect of the core or of a handler; one message must not end the process that it came to.
       this.#counts.failed++
       this.#deadline.set(Math.max(this.member.nextWakeMs, nowMs + RETRY_MS))
-      this.#logger.error({ error, input: input.kind }, 'a gossip input could not be handled')
+      this.#logger.error({ error, input: input.kind }, 'cannot handle a gossip input')
     }
   }
 
@@ -290,7 +293,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     } catch (error) {
       if (!isKonorError(error, 'KONOR_GOSSIP_OVERSIZED')) throw error
       this.#counts.oversized++
-      this.#logger.error({ error, to: output.to }, 'a gossip message does not fit a datagram')
+      this.#logger.error({ error, to: output.to }, 'a gossip message does not fit in a datagram')
     }
   }
 

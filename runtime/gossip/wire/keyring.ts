@@ -42,15 +42,17 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
 
   function install(groupKey: Uint8Array): string {
     if (groupKey.length !== GROUP_KEY_BYTES)
-      throw invalid(`a group key has ${GROUP_KEY_BYTES} bytes, this one ${groupKey.length}: make a new one`)
+      throw invalid(
+        `a group key must have ${GROUP_KEY_BYTES} bytes, but this one has ${groupKey.length}: create a new one`,
+      )
     const keyId = keyIdOf(groupKey)
     const held = keys.get(keyId)
     if (held !== undefined && Buffer.compare(held, groupKey) !== 0)
-      throw invalid(`another key is already called ${keyId}: make a new one`)
+      throw invalid(`another key already has the ID ${keyId}: create a new one`)
     if (held === undefined && keys.size >= KEYS_MAX)
       throw new KonorError(
         'KONOR_GOSSIP_KEYS_FULL',
-        `the keyring holds ${KEYS_MAX} keys: remove what is unused`,
+        `the keyring already has ${KEYS_MAX} keys: remove unused keys`,
       )
     // A copy: the caller may wipe its key.
     keys.set(keyId, Uint8Array.from(groupKey))
@@ -66,11 +68,12 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
     },
     install,
     use(keyId) {
-      if (!keys.has(keyId)) throw invalid(`key ${keyId} is not installed: install it before it is used`)
+      if (!keys.has(keyId)) throw invalid(`key ${keyId} is not installed: install it first`)
       become(keyId)
     },
     remove(keyId) {
-      if (keyId === state.primary) throw invalid(`key ${keyId} is in use: use another before it is removed`)
+      if (keyId === state.primary)
+        throw invalid(`key ${keyId} is the primary key: switch to another key before removing it`)
       keys.delete(keyId)
       become(state.primary)
     },

@@ -314,7 +314,7 @@ export class PacketChannel {
     if (body.length + this.#sealer.prefixBytes > BODY_BYTES_MAX)
       throw new KonorError(
         'KONOR_GOSSIP_OVERSIZED',
-        `a ${message.kind} of ${body.length} bytes does not fit a datagram: send less, or on the stream`,
+        `a ${message.kind} of ${body.length} bytes does not fit in a datagram: send less, or use a stream`,
       )
     return body
   }

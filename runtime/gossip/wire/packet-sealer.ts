@@ -87,7 +87,7 @@ export class PacketSealer {
 
   #packetKey(keyId: string, pair: PairKeys | undefined): Uint8Array {
     const groupKey = this.#keyring.find(keyId)
-    if (groupKey === undefined) throw new Error('The primary key of a keyring is always in it.')
+    if (groupKey === undefined) throw new Error('A keyring must contain its primary key.')
     if (pair !== undefined) return pair.outgoing(keyId, groupKey)
     const cached = this.#packetKeys.get(keyId)
     if (cached !== undefined) return cached

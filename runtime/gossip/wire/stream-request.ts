@@ -89,7 +89,7 @@ function decoded<T>(
 
 /** What a request that was understood and not served is called. */
 export function requestRefused(name: string, code: string): KonorError {
-  return new KonorError('KONOR_GOSSIP_REQUEST_REFUSED', `the member does not answer ${name}: ${code}`, {
+  return new KonorError('KONOR_GOSSIP_REQUEST_REFUSED', `the member rejected the request ${name}: ${code}`, {
     details: { name, code },
   })
 }

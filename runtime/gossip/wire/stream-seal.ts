@@ -146,7 +146,8 @@ export class StreamSeal {
   }
 
   #sealBody(body: Uint8Array): Uint8Array {
-    if (this.#pair === undefined) throw new Error('On a stream nothing is said to who has not said hello.')
+    if (this.#pair === undefined)
+      throw new Error('Cannot send on a stream before the peer has sent its hello.')
     return this.#credentials.sealer.seal(body, this.#ownContext, this.#pair)
   }
 

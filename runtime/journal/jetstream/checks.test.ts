@@ -30,7 +30,7 @@ test('a stream that may lose what it took is described by what is wrong with it'
   const wanted = logStream(logNames('x'))
   const good = { ...wanted, num_replicas: 3 } as StreamConfig
   t.deepEqual(faultsOf(good, wanted), [])
-  t.deepEqual(faultsOf({ ...good, storage: StorageType.Memory }, wanted), ['storage memory and not file'])
+  t.deepEqual(faultsOf({ ...good, storage: StorageType.Memory }, wanted), ['storage memory instead of file'])
   t.is(faultsOf({ ...good, deny_delete: false, max_age: 5, subjects: ['a'] }, wanted).length, 3)
   t.deepEqual(faultsOf({ ...good, deny_purge: true }, wanted), [], 'as earlier versions made it')
 })
@@ -50,8 +50,11 @@ test('a server that is silent counts as away long before it is called offline', 
   const heard = (activeMs: number) => ({ name: `n${activeMs}`, current: true, active: activeMs * 1e6 })
   const standing = (leader: string | undefined, ...ages: readonly number[]) =>
     logStatusOf(3, { ...(leader === undefined ? {} : { leader }), replicas: ages.map(heard) } as ClusterInfo)
-  t.like(standing('n', 5, 1_500), { hasQuorum: true, detail: '3 of 3 servers hold the log' })
-  t.like(standing('n', 5, 9_000), { hasQuorum: true, detail: '2 of 3 servers hold the log; away: n9000' })
+  t.like(standing('n', 5, 1_500), { hasQuorum: true, detail: '3 of 3 replicas are online' })
+  t.like(standing('n', 5, 9_000), {
+    hasQuorum: true,
+    detail: '2 of 3 replicas are online; unavailable: n9000',
+  })
   t.deepEqual(standing('n', 5, 9_000).servers, { there: 2, away: 1 })
   t.false(standing('n', 9_000, 9_001).hasQuorum)
   t.is(standing(undefined, 5, 6, 7).hasQuorum, undefined, 'they are choosing')

@@ -81,8 +81,8 @@ test('a client that was refused twice comes back with the credentials that were 
   await pollUntil('it is let in', () => said.length > 1)
 
   t.deepEqual([...new Set(door.tokens)], ['first', 'second'])
-  t.regex(said[0] ?? '', /refuses this client/)
-  t.regex(said[1] ?? '', /lets this client in again/)
+  t.regex(said[0] ?? '', /rejected this client/)
+  t.regex(said[1] ?? '', /accepted this client again/)
   await connection.close()
   await told
 })

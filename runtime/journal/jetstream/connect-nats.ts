@@ -45,11 +45,7 @@ export async function connectNats(address: NatsAddress, clientName: string): Pro
     const reason = cause instanceof Error ? cause.message : String(cause)
     // A server that is too slow to look at the credentials has refused nothing.
     if (cause instanceof AuthorizationError && !/timeout/i.test(reason))
-      throw new KonorError(
-        'KONOR_JOURNAL_DENIED',
-        `the log service at ${at} refuses this client: ${reason}`,
-        { cause },
-      )
-    throw unreachable(`no server of the log service answers at ${at}: ${reason}`, cause)
+      throw new KonorError('KONOR_JOURNAL_DENIED', `NATS at ${at} rejected this client: ${reason}`, { cause })
+    throw unreachable(`no NATS server is reachable at ${at}: ${reason}`, cause)
   }
 }

@@ -152,7 +152,7 @@ export class JetStreamLogService implements LogService {
     try {
       this.#connection.publish(this.#names.wordSubject, word)
     } catch (cause) {
-      throw unreachable('the connection to the log service is closed', cause)
+      throw unreachable('the connection to NATS is closed', cause)
     }
   }
 
@@ -174,7 +174,7 @@ export class JetStreamLogService implements LogService {
       const { config, cluster } = await this.#manager.streams.info(this.#names.log)
       return logStatusOf(config.num_replicas, cluster)
     } catch {
-      return { hasQuorum: undefined, detail: 'no server answers as the leader of the log' }
+      return { hasQuorum: undefined, detail: 'no NATS server responds as the stream leader' }
     }
   }
 
@@ -192,7 +192,7 @@ export class JetStreamLogService implements LogService {
   /** Calls `onLost` when the connection ended for good though nobody closed it: no later try can succeed. */
   watchLoss(onLost: (cause: KonorError) => void): void {
     void this.#connection.closed().then(cause => {
-      if (!this.#isClosing) onLost(unreachable('the client of the log service gave up its connection', cause))
+      if (!this.#isClosing) onLost(unreachable('the NATS client stopped reconnecting', cause))
     })
   }
 
@@ -222,7 +222,7 @@ export class JetStreamLogService implements LogService {
 
   async #purge(stream: string, below: { readonly seq: number; readonly filter?: string }): Promise<void> {
     const answer = await this.#ask(this.#manager.streams.purge(stream, below))
-    if (answer?.success !== true) throw unreachable(`the log service does not purge ${stream}`)
+    if (answer?.success !== true) throw unreachable(`NATS did not purge ${stream}`)
   }
 
   #subjectOf(key: string): string {
@@ -235,7 +235,7 @@ export class JetStreamLogService implements LogService {
     } catch (cause) {
       // Not `KONOR_JOURNAL_DENIED`, which would end a central: a permission may be given back while it runs.
       const denied = deniedIn(cause, this.#names)
-      throw unreachable(denied === undefined ? 'the log service does not answer' : lackOf([denied]), cause)
+      throw unreachable(denied === undefined ? 'NATS is not responding' : lackOf([denied]), cause)
     }
   }
 }
@@ -286,10 +286,10 @@ async function readBatch(
       })
     }
   } catch (cause) {
-    throw unreachable(`no replica of the log service answers with message ${fromSeq}`, cause)
+    throw unreachable(`no NATS replica returned message ${fromSeq}`, cause)
   }
   if (messages.length > 0) return messages
-  throw unreachable(`no replica of the log service answers with message ${fromSeq} in time`)
+  throw unreachable(`no NATS replica returned message ${fromSeq} in time`)
 }
 
 /** What a publication came to that was not acknowledged. */

@@ -48,6 +48,6 @@ export function natsSizeBytes(text: string): number {
   const power = unit === '' ? 0 : 'kmgt'.indexOf(unit.toLowerCase()) + 1
   const bytes = Number(digits) * (binary === undefined ? 1_000 : 1_024) ** power
   if (bytes > 0) return bytes
-  const expected = 'expected a size as NATS takes it, such as 50GB'
+  const expected = 'expected a size in NATS format, such as 50GB'
   throw new KonorError('KONOR_CLI_USAGE', `--nats-max-file-store: ${expected}, got ${JSON.stringify(text)}`)
 }

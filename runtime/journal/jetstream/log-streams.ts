@@ -73,10 +73,10 @@ export function faultsOf(config: StreamConfig, wanted: StreamSettings): string[]
   ]
   const faults = must
     .filter(key => wanted[key] !== undefined && config[key] !== wanted[key])
-    .map(key => `${key} ${String(config[key])} and not ${String(wanted[key])}`)
-  if (config.subjects?.join() !== wanted.subjects.join()) faults.push('other subjects')
+    .map(key => `${key} ${String(config[key])} instead of ${String(wanted[key])}`)
+  if (config.subjects?.join() !== wanted.subjects.join()) faults.push('different subjects')
   if (wanted.republish !== undefined && config.republish?.dest !== wanted.republish.dest)
-    faults.push('no republish of what it stores')
+    faults.push('no matching republish setting')
   if ((config as { persist_mode?: string }).persist_mode === 'async') faults.push('persist_mode async')
   return faults
 }
@@ -92,6 +92,6 @@ async function findOrAdd(manager: JetStreamManager, wanted: StreamSettings): Pro
   } catch (cause) {
     if (!(cause instanceof JetStreamApiError)) throw cause
     if (cause.code === NOT_CLUSTERED) return await manager.streams.add({ ...wanted, num_replicas: 1 })
-    throw unreachable(`the log service cannot keep ${REPLICAS} replicas now: ${cause.message}`, cause)
+    throw unreachable(`NATS cannot provide ${REPLICAS} replicas now: ${cause.message}`, cause)
   }
 }

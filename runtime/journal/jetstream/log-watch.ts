@@ -34,7 +34,7 @@ export class LogWatch {
   /** The looks in a row that found no quorum: when the first one began, and how many a leader answered. */
   #trouble: { readonly sinceMs: number; answered: number } | undefined
   #isLost = false
-  status: LogStatus = { hasQuorum: true, detail: 'was opened' }
+  status: LogStatus = { hasQuorum: true, detail: 'stream opened' }
 
   /** @param onChange Called when `isLost` has changed. */
   constructor(service: LogStatusSource, clock: Clock, onChange: () => void = () => {}) {
@@ -83,15 +83,15 @@ const SILENT_NS = 4_000_000_000
 /** How many of the servers of a log are there, by what the one that answered has heard of the others. */
 export function logStatusOf(count: number, cluster: ClusterInfo | undefined): LogStatus {
   if (cluster !== undefined && count > 1 && cluster.leader === undefined)
-    return { hasQuorum: undefined, detail: `none of the ${count} servers that hold the log leads` }
+    return { hasQuorum: undefined, detail: `none of the stream's ${count} servers is its leader` }
   const away = (cluster?.replicas ?? [])
     .filter(({ offline, active }) => offline === true || active > SILENT_NS)
     .map(({ name }) => name)
   const there = count - away.length
-  const missing = away.length === 0 ? '' : `; away: ${away.join(', ')}`
+  const missing = away.length === 0 ? '' : `; unavailable: ${away.join(', ')}`
   return {
     hasQuorum: there > count / 2,
-    detail: `${there} of ${count} servers hold the log${missing}`,
+    detail: `${there} of ${count} replicas are online${missing}`,
     servers: { there, away: away.length },
   }
 }

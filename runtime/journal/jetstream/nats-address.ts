@@ -27,8 +27,8 @@ interface Given {
 /** Reads `nats://H:P[,nats://H:P…]`; the scheme may be left out after the first. Throws `KONOR_CLI_USAGE`. */
 export function natsAddressOf(url: string, { name = 'konor', credsFile, tlsCaFile }: Given): NatsAddress {
   if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(name)) {
-    const expected = 'the name of a journal has lower-case letters, digits and -, at most 63'
-    throw new KonorError('KONOR_CLI_USAGE', `${expected}; got ${JSON.stringify(name)}`)
+    const expected = 'a journal name must be at most 63 lowercase letters, digits and hyphens'
+    throw new KonorError('KONOR_CLI_USAGE', `${expected}, got ${JSON.stringify(name)}`)
   }
   return {
     servers: url.split(',').map(serverOf),

@@ -10,7 +10,7 @@ export function readCredentials(file: string): Buffer {
   try {
     credsAuthenticator(credentials)()
   } catch (cause) {
-    throw new KonorError('KONOR_JOURNAL_DENIED', `${file} holds no credentials of NATS`, { cause })
+    throw new KonorError('KONOR_JOURNAL_DENIED', `${file} does not contain NATS credentials`, { cause })
   }
   return credentials
 }
@@ -21,7 +21,7 @@ export function readAuthority(file: string): string {
   try {
     void new X509Certificate(pem)
   } catch (cause) {
-    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} holds no certificate in PEM`, { cause })
+    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} does not contain a PEM certificate`, { cause })
   }
   return pem
 }

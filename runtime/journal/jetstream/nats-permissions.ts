@@ -74,12 +74,12 @@ export function violationIn(
 /** For logs, readiness and errors. */
 export function lackOf(permissions: readonly Permission[]): string {
   const list = permissions.map(({ operation, subject }) => `${operation} to ${subject}`).join(', ')
-  return `the user of NATS lacks the permission to ${list}`
+  return `the NATS user lacks permission to ${list}`
 }
 
 export function permissionsMissing(permissions: readonly Permission[], cause?: unknown): KonorError {
   return new KonorError('KONOR_JOURNAL_DENIED', lackOf(permissions), {
-    help: 'Allow it in the `permissions` of that user. The guide "Several centrals" lists all subjects that a central needs.',
+    help: 'Add it to the `permissions` of that user. The high availability guide lists all subjects that central needs.',
     details: { missing: permissions.map(({ operation, subject }) => ({ operation, subject })) },
     ...(cause === undefined ? {} : { cause }),
   })

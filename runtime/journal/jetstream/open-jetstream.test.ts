@@ -22,11 +22,11 @@ testWithNats('a log whose servers start later is waited for, and that is said', 
   const logger = { ...silentLogger, warn: (_: object, message: string) => void said.push(message) }
   const opening = awaitJetStream(natsAddressOf(url, { name: undefined }), 'test', ports(logger))
   await pollUntil('the wait is said', () => said.length > 0)
-  t.regex(said[0] ?? '', /no server of the log service answers at .*: .*refused; asking again for 30 s/)
+  t.regex(said[0] ?? '', /no NATS server is reachable at .*: .*refused; retrying for 30 s/)
   server?.start()
   const service = await opening
   await service.close()
-  t.is(said.filter(message => message.includes('asking again')).length, 1)
+  t.is(said.filter(message => message.includes('retrying for')).length, 1)
 })
 
 test('a log that refuses the credentials is not asked again', async t => {

@@ -42,11 +42,11 @@ export async function openJetStream(
     if (config.num_replicas < 3)
       logger.warn(
         { stream: config.name, replicas: config.num_replicas },
-        'the log is on too few servers to lose one of them: three are needed',
+        'the journal stream has too few replicas to survive a server failure; use three',
       )
     logger.warn(
       { stream: config.name },
-      'clients are not told whether servers sync what they acknowledge: set sync_interval: always on each',
+      'central cannot verify that NATS syncs writes before it acknowledges them; set sync_interval: always on each server',
     )
     return new JetStreamLogService({ connection, manager, names, canCut: !config.deny_purge })
   } catch (cause) {
@@ -55,7 +55,7 @@ export async function openJetStream(
     const denied = deniedIn(cause, names)
     if (denied !== undefined) throw permissionsMissing([denied], cause)
     const reason = cause instanceof Error ? cause.message : String(cause)
-    throw unreachable(`the log service cannot be opened now: ${reason}`, cause)
+    throw unreachable(`cannot open the journal on NATS: ${reason}`, cause)
   }
 }
 
@@ -66,10 +66,10 @@ export function checkServer(version: string, payloadBytesMax: number): void {
   const isOld = at >= 0 && !((parts[at] ?? 0) > (OLDEST_SERVER[at] ?? 0))
   if (isOld)
     throw unsafe(
-      `nats-server ${version} may lose what it acknowledged: ${OLDEST_SERVER.join('.')} is the oldest`,
+      `nats-server ${version} can lose acknowledged writes: use ${OLDEST_SERVER.join('.')} or later`,
     )
   if (payloadBytesMax < PAYLOAD_BYTES_LEAST)
-    throw unsafe(`max_payload is ${payloadBytesMax}; a journal needs ${PAYLOAD_BYTES_LEAST}`)
+    throw unsafe(`max_payload is ${payloadBytesMax}, but the journal needs at least ${PAYLOAD_BYTES_LEAST}`)
 }
 
 function unsafe(message: string): KonorError {
@@ -97,7 +97,7 @@ export function awaitJetStream(
       return await openJetStream(address, clientName, logger)
     } catch (thrown) {
       if (!isLogged && isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'))
-        logger.warn({}, `${thrown.message}; asking again for ${PATIENCE_MS / 1_000} s`)
+        logger.warn({}, `${thrown.message}; retrying for ${PATIENCE_MS / 1_000} s`)
       isLogged = true
       throw thrown
     }
@@ -110,13 +110,13 @@ export async function tellRefusals(connection: NatsConnection, logger: Logger): 
   for await (const event of connection.status()) {
     if (event.type === 'reconnect' && isRefused) {
       isRefused = false
-      logger.info({}, 'the log service lets this client in again')
+      logger.info({}, 'NATS accepted this client again')
     }
     if (event.type !== 'error' || isRefused || !isRefusal(event.error)) continue
     isRefused = true
     logger.error(
       { reason: event.error.message },
-      'the log service refuses this client: it is asked again, with what the file of credentials holds then',
+      'NATS rejected this client; retrying, and rereading the credentials file each time',
     )
   }
 }

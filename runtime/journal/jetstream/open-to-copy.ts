@@ -37,8 +37,8 @@ export async function openStreamToFill(address: NatsAddress, ports: Ports): Prom
   // A leader has written its claim, and none leads on an unfinished copy.
   if (isEmpty || isUnfinished || !(await hearLeader(service, ports.clock))) return target
   await target.journal.close()
-  throw new KonorError('KONOR_JOURNAL_LOCKED', 'a central leads on the journal that is to be written', {
-    help: 'Stop all centrals of that journal first, or name another one with `--journal-name`.',
+  throw new KonorError('KONOR_JOURNAL_LOCKED', 'the target journal has an active leader', {
+    help: 'Stop all centrals that use that journal, or choose another journal with `--journal-name`.',
   })
 }
 

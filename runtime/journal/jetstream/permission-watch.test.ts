@@ -51,9 +51,7 @@ testWithNats(
       servers[0]?.reconfigure(() => before)
       await until(0)
     }
-    const lacks = vital.map(
-      one => `the user of NATS lacks the permission to ${one.operation} to ${one.subject}`,
-    )
+    const lacks = vital.map(one => `the NATS user lacks permission to ${one.operation} to ${one.subject}`)
     t.deepEqual(said, lacks)
     await service.tell(Uint8Array.of(1, 2, 3))
     await pollUntil('a subscription that was taken away hears again', () => heard.includes(3))
@@ -68,6 +66,6 @@ testWithNats('a permission that opening needs is named in the error', async (t, 
   ] as const)
     await t.throwsAsync(open(t, program, withoutPermission(permissionsOfGuide(), operation, subject)), {
       code: 'KONOR_JOURNAL_DENIED',
-      message: `the user of NATS lacks the permission to ${operation} to ${subject}`,
+      message: `the NATS user lacks permission to ${operation} to ${subject}`,
     })
 })

@@ -62,13 +62,13 @@ export class PermissionWatch {
       await connection.flush()
       await connection.flush()
     } catch (err) {
-      return logger.debug({ err }, 'permissions cannot be tried out now')
+      return logger.debug({ err }, 'cannot probe NATS permissions')
     }
     for (const [key, refused] of this.#refused) {
       const { operation, subject, isVital } = refused.permission
       if (!isVital || refused.round >= round) continue
       this.#refused.delete(key)
-      logger.info({ operation, subject }, `the user of NATS may ${operation} to ${subject} again`)
+      logger.info({ operation, subject }, `the NATS user can ${operation} to ${subject} again`)
     }
   }
 

@@ -70,10 +70,10 @@ function appendError(error: unknown, head: JournalHead): unknown {
     // The one constraint that a checked append can meet is the index of record ids: a sequence beyond the
     // head that is there already is damage.
     const cause = error.cause instanceof Error ? error.cause.message : ''
-    if (cause.includes('record.id')) return conflict('a record id is in the journal already', head, error)
+    if (cause.includes('record.id')) return conflict('a record id already exists in the journal', head, error)
     return new KonorError(
       'KONOR_JOURNAL_CORRUPT',
-      'the journal is damaged: it holds a record beyond its head',
+      'the journal is damaged: it contains a record beyond its head',
       {
         cause: error,
       },
@@ -84,7 +84,7 @@ function appendError(error: unknown, head: JournalHead): unknown {
     // commit's last page is the one that seals it, and it is written last.
     return new KonorError(
       'KONOR_JOURNAL_AMBIGUOUS',
-      'the disk failed under an append; look up its record ids before anything else is appended',
+      'the disk failed during an append: check whether its records were written before appending more',
       { cause: error, details: { seq: head.seq } },
     )
   }

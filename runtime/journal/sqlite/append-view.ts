@@ -110,7 +110,7 @@ function joined(blobs: readonly BlobRow[]): { readonly places: string; readonly 
   let at = 1
   for (const { line, index, namedSeq } of blobs) {
     const [blob, base] = [line[index], index > 0 ? line[index - 1] : undefined]
-    if (blob === undefined) throw new RangeError(`a line of ${line.length} blobs has none at ${index}`)
+    if (blob === undefined) throw new RangeError(`a chain of ${line.length} blobs has no blob at ${index}`)
     const stored = blob.packed ?? blob.bytes
     places.push([namedSeq, at, stored.length, blob.packed ? Number(base !== undefined) : null])
     for (const piece of base ? [blob.digest, stored, base.digest] : [blob.digest, stored]) {

@@ -167,7 +167,7 @@ test('more blobs than one statement takes are stored with their records, or not 
   const blobs = Array.from({ length: 2_500 }, (_, index) => sampleBlob(index, 40))
   await appendWith(journal, [])
   const twice = journal.append({ expectedSeq: 1, records: [sampleDraft(1, { timeMs: 1e12 })], blobs })
-  await t.throwsAsync(twice, { code: 'KONOR_JOURNAL_CONFLICT', message: /in the journal already/ })
+  await t.throwsAsync(twice, { code: 'KONOR_JOURNAL_CONFLICT', message: /already exists in the journal/ })
   t.is(await storedBytes(journal), 0)
   await appendWith(journal, blobs)
   t.is(await storedBytes(journal), 40 * new Set(blobs.map(({ digest }) => digest)).size)

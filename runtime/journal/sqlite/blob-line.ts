@@ -115,7 +115,7 @@ function madeFrom(line: Line, key: number, encoded: Uint8Array): Pick<LineBlob, 
 function damaged(key: number, cause?: unknown): KonorError {
   return new KonorError(
     'KONOR_JOURNAL_CORRUPT',
-    `the journal is damaged: blob row ${key} cannot be put together`,
+    `the journal is damaged: cannot reconstruct blob row ${key}`,
     {
       ...(cause === undefined ? {} : { cause }),
       details: { key },

@@ -11,7 +11,7 @@ export async function readBlob(connection: Connection, digest: Digest): Promise<
   if (row === undefined) return undefined
   const blob = (await soundLine(connection, row))?.at(-1)
   if (blob !== undefined) return blob.bytes
-  const what = `the journal is damaged: blob ${digest} is not what its digest says`
+  const what = `the journal is damaged: blob ${digest} does not match its digest`
   throw new KonorError('KONOR_JOURNAL_CORRUPT', what, { details: { digest } })
 }
 

@@ -139,7 +139,7 @@ export class Connection {
       // SQLite rolls back by itself after a full disk or a failed write; then there is nothing left to roll back.
       const { message } = error instanceof Error ? error : new Error(String(error))
       if (message.includes('no transaction is active')) return
-      throw new KonorError('KONOR_JOURNAL_IO', 'a failed transaction could not be rolled back; start again', {
+      throw new KonorError('KONOR_JOURNAL_IO', 'cannot roll back a failed transaction: restart central', {
         cause: new AggregateError([cause, error], message, { cause: error }),
       })
     }
@@ -257,7 +257,7 @@ export function digestBytes(digest: Digest): Buffer {
 function damaged(column: string, expected: string): KonorError {
   return new KonorError(
     'KONOR_JOURNAL_CORRUPT',
-    `the journal is damaged: column ${column} does not hold ${expected}`,
+    `the journal is damaged: column ${column} does not contain ${expected}`,
     {
       details: { column },
     },

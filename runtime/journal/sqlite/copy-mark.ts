@@ -6,7 +6,7 @@ import { withCodedErrors } from './journal-error.ts'
 import { isThere } from './open-database.ts'
 
 const TEXT =
-  'Of `konor journal copy`. Called "copying", it has not finished, and the same command goes on with it.\n'
+  'Written by `konor journal copy`. While this file is named "copying", the copy is unfinished. Run the same command to resume it.\n'
 
 /** Whether a copy into this journal has begun and not ended. A backup has no such mark. */
 export function hasCopyMark(paths: JournalPaths): Promise<boolean> {

@@ -44,9 +44,9 @@ export function applyDifference(before: Uint8Array, difference: Difference): Uin
   for (let step = 0; step < difference.length; step += 3) {
     const [same, left, fresh] = difference.slice(step, step + 3)
     if (typeof same !== 'number' || typeof left !== 'number' || !(fresh instanceof Uint8Array))
-      throw new RangeError('a difference has steps of two lengths and bytes')
+      throw new RangeError('each step of a delta must have two lengths and bytes')
     if (same < 0 || left < 0 || from + same + left > before.length)
-      throw new RangeError('a difference goes beyond the bytes that it was made from')
+      throw new RangeError('a delta extends beyond its base')
     pieces.push(before.subarray(from, from + same), fresh)
     from += same + left
   }

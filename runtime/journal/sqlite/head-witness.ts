@@ -44,7 +44,7 @@ export class HeadWitness {
     if (newest !== undefined) return newest
     throw new KonorError(
       'KONOR_JOURNAL_CORRUPT',
-      `the journal's head file is damaged: ${file}; restore a backup`,
+      `the journal's head file is damaged: ${file}. Restore a backup`,
     )
   }
 
@@ -94,7 +94,7 @@ function openIfThere(file: string): number | undefined {
     return openSync(file, constants.O_RDONLY)
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
-    throw new KonorError('KONOR_JOURNAL_IO', `the journal's head file cannot be read: ${file}`, {
+    throw new KonorError('KONOR_JOURNAL_IO', `cannot read the journal's head file ${file}`, {
       cause: error,
     })
   }

@@ -4,17 +4,17 @@ import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/kono
 const STATEMENT_CHARS_SHOWN = 80
 
 const codes: Readonly<Record<string, readonly [ErrorCode, string]>> = {
-  SQLITE_BUSY: ['KONOR_JOURNAL_LOCKED', 'another process holds the journal; stop it first'],
-  SQLITE_LOCKED: ['KONOR_JOURNAL_LOCKED', 'another process holds the journal; stop it first'],
-  SQLITE_FULL: ['KONOR_JOURNAL_FULL', 'no space is left for the journal; free some and try again'],
+  SQLITE_BUSY: ['KONOR_JOURNAL_LOCKED', 'another process has locked the journal: stop it first'],
+  SQLITE_LOCKED: ['KONOR_JOURNAL_LOCKED', 'another process has locked the journal: stop it first'],
+  SQLITE_FULL: ['KONOR_JOURNAL_FULL', 'no disk space left for the journal: free some and try again'],
   SQLITE_NOTADB: ['KONOR_JOURNAL_FOREIGN', 'the file is not a journal, or its first page is damaged'],
-  SQLITE_CORRUPT: ['KONOR_JOURNAL_CORRUPT', 'the journal is damaged; restore a backup'],
+  SQLITE_CORRUPT: ['KONOR_JOURNAL_CORRUPT', 'the journal is damaged: restore a backup'],
   // Our statements are constant: one that does not fit the file means that the file's schema was damaged.
-  SQLITE_ERROR: ['KONOR_JOURNAL_CORRUPT', 'the journal does not have the tables that it should have'],
-  SQLITE_CONSTRAINT: ['KONOR_JOURNAL_CONFLICT', 'the record is in the journal already'],
-  SQLITE_MISMATCH: ['KONOR_JOURNAL_CORRUPT', 'the journal does not have the columns that it should have'],
-  SQLITE_TOOBIG: ['KONOR_JOURNAL_CORRUPT', 'the journal names a value that is larger than any may be'],
-  SQLITE_NOMEM: ['KONOR_JOURNAL_IO', 'there is not enough memory to read or write the journal'],
+  SQLITE_ERROR: ['KONOR_JOURNAL_CORRUPT', 'the journal does not have the expected tables'],
+  SQLITE_CONSTRAINT: ['KONOR_JOURNAL_CONFLICT', 'the record already exists in the journal'],
+  SQLITE_MISMATCH: ['KONOR_JOURNAL_CORRUPT', 'the journal does not have the expected columns'],
+  SQLITE_TOOBIG: ['KONOR_JOURNAL_CORRUPT', 'the journal contains a value that exceeds the size limit'],
+  SQLITE_NOMEM: ['KONOR_JOURNAL_IO', 'not enough memory to read or write the journal'],
 }
 
 /** A failure of SQLite as an error of the journal, its cause kept. What is not known by name is the disk's fault. */
@@ -22,7 +22,7 @@ export function journalError(cause: Error, doing: string): KonorError {
   const sqliteCode = 'code' in cause && typeof cause.code === 'string' ? cause.code : 'SQLITE_IOERR'
   const [code, advice] = codes[sqliteCode] ?? [
     'KONOR_JOURNAL_IO',
-    'the disk refused; check it and the kernel log',
+    'disk I/O error: check the disk and the kernel log',
   ]
   const statement = doing.length > STATEMENT_CHARS_SHOWN ? `${doing.slice(0, STATEMENT_CHARS_SHOWN)}…` : doing
   return new KonorError(code, `${advice} (${cause.message})`, { cause, details: { sqliteCode, statement } })

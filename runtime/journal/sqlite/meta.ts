@@ -49,6 +49,6 @@ function sealOf({ timeline, anchor }: JournalMeta): Digest {
 function damagedMeta(): KonorError {
   return new KonorError(
     'KONOR_JOURNAL_CORRUPT',
-    'the journal is damaged: its meta row is not what its seal says',
+    'the journal is damaged: its meta row does not match its checksum',
   )
 }

@@ -24,7 +24,7 @@ export interface DatabaseOptions {
  */
 export async function openDatabase(file: string, options: DatabaseOptions): Promise<Connection> {
   if (!options.create && !(await isThere(file))) {
-    throw new KonorError('KONOR_JOURNAL_MISSING', `there is no journal at ${file}`)
+    throw new KonorError('KONOR_JOURNAL_MISSING', `no journal found at ${file}`)
   }
   const connection = await Connection.open(file, options)
   try {
@@ -34,7 +34,7 @@ export async function openDatabase(file: string, options: DatabaseOptions): Prom
     if (isNew && !options.create) {
       throw new KonorError(
         'KONOR_JOURNAL_CORRUPT',
-        `${file} is empty, though a journal was there; restore a backup`,
+        `${file} is empty but used to contain a journal: restore a backup`,
       )
     }
     if (options.reading === undefined) await setPragmas(connection, options)
@@ -55,14 +55,14 @@ async function identify(connection: Connection, file: string): Promise<boolean> 
     const tables = await connection.all('SELECT name FROM sqlite_schema LIMIT 1')
     if (tables.length === 0) return true
   }
-  if (applicationId !== APPLICATION_ID) throw foreign(file, 'it is a database of another program')
+  if (applicationId !== APPLICATION_ID) throw foreign(file, 'it is a database of another application')
   if (formatVersion > FORMAT_VERSION) {
     throw new KonorError(
       'KONOR_JOURNAL_NEWER_FORMAT',
-      `${file} has format ${formatVersion}; this version knows ${FORMAT_VERSION}`,
+      `${file} has format ${formatVersion}, but this version supports up to ${FORMAT_VERSION}`,
     )
   }
-  if (formatVersion < 1) throw foreign(file, 'it names no format')
+  if (formatVersion < 1) throw foreign(file, 'it has no format version')
   return false
 }
 
@@ -70,10 +70,7 @@ async function setPragmas(connection: Connection, { sizeBytesMax }: DatabaseOpti
   await connection.exec(`PRAGMA page_size = ${PAGE_BYTES}`)
   const mode = await connection.get('PRAGMA journal_mode = WAL')
   if (mode === undefined || textIn(mode, 'journal_mode') !== 'wal') {
-    throw new KonorError(
-      'KONOR_JOURNAL_IO',
-      'the file system of the journal does not allow a write-ahead log',
-    )
+    throw new KonorError('KONOR_JOURNAL_IO', "the journal's file system does not support a write-ahead log")
   }
   await connection.exec(`
     PRAGMA synchronous = FULL;
@@ -115,10 +112,7 @@ async function assertSchema(connection: Connection): Promise<void> {
   const vacuum = await pragma(connection, 'auto_vacuum')
   const pageBytes = await pragma(connection, 'page_size')
   if (same && vacuum === 0 && pageBytes === PAGE_BYTES) return
-  throw new KonorError(
-    'KONOR_JOURNAL_CORRUPT',
-    'the journal is damaged: its schema is not the one it was made with',
-  )
+  throw new KonorError('KONOR_JOURNAL_CORRUPT', 'the journal is damaged: its schema was modified')
 }
 
 async function pragma(connection: Connection, name: string): Promise<number> {

@@ -40,8 +40,8 @@ export async function openReadOnly(paths: JournalPaths): Promise<ReadOnlyDatabas
     connection: await openDatabase(database, { create: false, reading: hasLog ? 'with-log' : 'still' }),
     async assertUnchanged() {
       if ((await lastChanges(paths)) === before) return
-      throw new KonorError('KONOR_JOURNAL_BUSY', `${database} was written to while it was read`, {
-        help: 'A central has started on it meanwhile. What was read does not count: run the command again.',
+      throw new KonorError('KONOR_JOURNAL_BUSY', `${database} changed while it was being read`, {
+        help: 'A central started on this journal, so the output is not reliable. Run the command again.',
       })
     },
   }

@@ -96,12 +96,12 @@ export async function askStill(door: string): Promise<(() => Promise<void>) | un
     socket.once('close', () => resolve(false))
   })
   if (!opened) return undefined
-  if ((await nextLine(socket)) !== STILL) throw busy('somebody else looks at it, or the central is busy')
+  if ((await nextLine(socket)) !== STILL) throw busy('another reader is using it, or central is busy')
   return async () => {
     socket.write(LOOKED)
     const answer = await nextLine(socket)
     socket.destroy()
-    if (answer !== WAS_STILL) throw busy('the central went on with it, or ended')
+    if (answer !== WAS_STILL) throw busy('central resumed writing or exited')
   }
 }
 
@@ -119,6 +119,6 @@ async function nextLine(socket: Socket): Promise<string> {
 function busy(why: string): KonorError {
   return new KonorError(
     'KONOR_JOURNAL_BUSY',
-    `the journal of the running central cannot be read now: ${why}; try again`,
+    `cannot read the journal of the running central: ${why}. Try again`,
   )
 }

@@ -59,12 +59,12 @@ export async function openStore(dataDir: string, options: StoreOptions = {}): Pr
   const witnessed = HeadWitness.read(paths.witness)
   const acknowledged = witnessed !== undefined && witnessed.seq > 0
   if (acknowledged && !(await isThere(paths.database))) {
-    throw lost(`its database is gone, though record ${witnessed.seq} was acknowledged`, witnessed.seq)
+    throw lost(`its database is missing, but record ${witnessed.seq} was acknowledged`, witnessed.seq)
   }
   if (await isReadOnly(paths))
     throw new KonorError(
       'KONOR_JOURNAL_IO',
-      `${paths.directory} is read-only: by its mount, or for this user`,
+      `${paths.directory} is read-only: check the mount options and this user's permissions`,
     )
   if (create) await makeDirectories(dataDir, paths)
   const spare = await spareLog(paths)
@@ -75,7 +75,7 @@ export async function openStore(dataDir: string, options: StoreOptions = {}): Pr
   } catch (error) {
     if (spare !== undefined) {
       if (isKonorError(error, 'KONOR_JOURNAL_CORRUPT'))
-        logger.error({ spare }, 'the log as the crash left it is kept')
+        logger.error({ spare }, 'kept a copy of the write-ahead log from the crash')
       else await rm(spare)
     }
     throw error
@@ -195,7 +195,7 @@ export async function closeStore(store: SqliteStore): Promise<void> {
 /** The head as the rows have it. A journal always keeps its last record as a row. */
 export async function readHead(connection: Connection, meta: JournalMeta): Promise<JournalHead> {
   const last = await readLast(connection)
-  if (last === undefined && meta.anchor.seq > 0) throw lost('it holds no record', meta.anchor.seq)
+  if (last === undefined && meta.anchor.seq > 0) throw lost('it contains no records', meta.anchor.seq)
   const { seq, hash, timeline, epoch, timeMs } = last ?? GENESIS
   return { seq, hash, timeline: Math.max(timeline, meta.timeline), epoch, timeMs }
 }
@@ -206,16 +206,16 @@ async function assertWitnessed(
   witnessed: Witnessed | undefined,
 ): Promise<void> {
   if (witnessed === undefined) {
-    if (head.seq > 0) throw lost('its head file is gone, so its end is in doubt', head.seq)
+    if (head.seq > 0) throw lost('its head file is missing, so its last record cannot be verified', head.seq)
     return
   }
   if (witnessed.seq > head.seq) {
-    throw lost(`it ends at record ${head.seq}, though record ${witnessed.seq} was acknowledged`, head.seq + 1)
+    throw lost(`it ends at record ${head.seq}, but record ${witnessed.seq} was acknowledged`, head.seq + 1)
   }
   if (witnessed.seq === 0) return
   const row = await readHashAt(connection, witnessed.seq)
   if (row === undefined || digestIn(row, 'hash') !== witnessed.hash) {
-    throw lost(`record ${witnessed.seq} is not the one that was acknowledged`, witnessed.seq)
+    throw lost(`record ${witnessed.seq} differs from the acknowledged record`, witnessed.seq)
   }
 }
 
@@ -225,7 +225,7 @@ async function makeDirectories(dataDir: string, paths: DataPaths): Promise<void>
 }
 
 function lost(what: string, seq: number): KonorError {
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `the journal is damaged: ${what}; restore a backup`, {
+  return new KonorError('KONOR_JOURNAL_CORRUPT', `the journal is damaged: ${what}. Restore a backup`, {
     details: { seq },
   })
 }

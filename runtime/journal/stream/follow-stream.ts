@@ -151,7 +151,7 @@ class Following {
     const last = await service.last()
     if (last === undefined || last.seq < this.#nextSeq || this.#isDraining || this.#isStopped) return
     await readKnownFrom(service, this.#nextSeq, 1, waits)
-    logger.warn({ message: this.#nextSeq }, 'the consumer of the log stands still: another one begins')
+    logger.warn({ message: this.#nextSeq }, 'journal stream consumer stalled; starting a new one')
     this.#consume()
   }
 

@@ -123,6 +123,6 @@ export class MemoryLogService implements LogService {
 
   #assertFits(bytes: Uint8Array): void {
     if (bytes.length > this.payloadBytesMax)
-      throw new RangeError(`a payload of ${bytes.length} bytes; at most ${this.payloadBytesMax} fit`)
+      throw new RangeError(`a payload of ${bytes.length} bytes exceeds the limit of ${this.payloadBytesMax}`)
   }
 }

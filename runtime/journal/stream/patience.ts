@@ -50,10 +50,7 @@ export class Waits {
         this.#wakers.add(wake)
       })
     if (this.#isClosed)
-      throw new KonorError(
-        'KONOR_JOURNAL_CLOSED',
-        'the journal was closed while it waited for its log service',
-      )
+      throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal was closed while it waited for NATS')
   }
 }
 

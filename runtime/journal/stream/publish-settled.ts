@@ -30,7 +30,10 @@ export async function publishSettled(service: LogService, draft: LogDraft, waits
     switch (outcome.kind) {
       case 'stored':
         if (outcome.seq === draft.expectedSeq + 1) return outcome
-        throw damagedMessage(outcome.seq, `it is acknowledged where ${draft.expectedSeq + 1} is next`)
+        throw damagedMessage(
+          outcome.seq,
+          `NATS acknowledged it, but message ${draft.expectedSeq + 1} was expected`,
+        )
       case 'wrong-last': {
         const { lastSeq } = outcome
         if (lastSeq > draft.expectedSeq) {
@@ -74,12 +77,12 @@ function outOfPatience(
   { unanswered, behind, lastSeq }: { unanswered: number; behind: number; lastSeq: number },
 ): KonorError {
   if (unanswered > 0)
-    return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'the log service does not say what became of an append')
+    return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'NATS did not confirm whether the append succeeded')
   if (behind > 0)
     return new KonorError(
       'KONOR_JOURNAL_CORRUPT',
-      `the log has lost its end: it is at message ${lastSeq}, and has acknowledged ${expectedSeq}`,
+      `the journal stream lost messages: it ends at message ${lastSeq}, but NATS acknowledged ${expectedSeq}`,
       { details: { message: expectedSeq } },
     )
-  return unreachable('the log service takes nothing now; nothing was written')
+  return unreachable('NATS is not accepting writes, and nothing was written')
 }

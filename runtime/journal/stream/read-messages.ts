@@ -45,9 +45,9 @@ export async function readKnownFrom(
     if (anchor === undefined) continue
     if (anchor.messageSeq > fromSeq) throw compacted(anchor.seq, { message: anchor.messageSeq })
     if (++holes >= HOLE_SIGHTINGS && waits.nowMs() >= sureAtMs)
-      throw damagedMessage(fromSeq, `it is gone, and message ${first} is there`)
+      throw damagedMessage(fromSeq, `it is missing, but message ${first} exists`)
   } while (await patience.pause())
-  throw unreachable(`no replica of the log service shows message ${fromSeq}`)
+  throw unreachable(`no NATS replica returned message ${fromSeq}`)
 }
 
 /** The anchor that `readKnownFrom` ran into. Every other failure is thrown on. */
@@ -82,7 +82,7 @@ export async function findMessage(
     const middle = (low + high) >> 1
     try {
       const [raw] = await readKnownFrom(service, middle, 1, waits)
-      if (raw === undefined) throw damagedMessage(middle, 'it is gone')
+      if (raw === undefined) throw damagedMessage(middle, 'it is missing')
       if (lastSeqOf(decodeMessage(raw)) < seq) low = middle + 1
       else high = middle
     } catch (thrown) {

@@ -8,10 +8,10 @@ export function unreachable(what: string, cause?: unknown): KonorError {
 
 /** What helps when the storage of the log service is full. A reload is enough only for a limit that was set. */
 export const MAKE_ROOM =
-  'Make room, and start NATS again; to raise a `max_file_store` or a limit of the account, a reload is enough'
+  'Free up disk space and restart NATS. To raise `max_file_store` or an account limit, a reload is enough'
 
 export function full(): KonorError {
-  const message = `the log service has no room for more; nothing was written. ${MAKE_ROOM}`
+  const message = `NATS storage is full, and nothing was written. ${MAKE_ROOM}`
   return new KonorError('KONOR_JOURNAL_FULL', message)
 }
 

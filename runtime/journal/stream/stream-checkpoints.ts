@@ -101,7 +101,7 @@ export class StreamCheckpoints {
       this.#known = { ...after, revision: outcome.revision }
       return await this.#removeDropped(before, after)
     } while (await patience.pause())
-    throw unreachable('the log service does not take a checkpoint')
+    throw unreachable('NATS did not accept a checkpoint')
   }
 
   async #removeDropped(before: StoredList, after: CheckpointList): Promise<void> {

@@ -47,19 +47,19 @@ export async function takeMessage(
   const message = decodeMessage(raw)
   const { seq, messageId, base, isCopying } = message
   if (end !== undefined && seq !== end.messageSeq + 1)
-    throw damagedMessage(end.messageSeq + 1, `message ${seq} stands in its place`)
+    throw damagedMessage(end.messageSeq + 1, `found message ${seq} instead`)
   // The copy of a journal whose old history was dropped begins at its anchor.
   const beginsCopy = isCopying && end?.chain.seq === 0
   if (end !== undefined && !beginsCopy && (base.hash !== end.chain.hash || base.seq !== end.chain.seq))
     throw damagedMessage(
       seq,
-      `it follows another record than ${end.chain.seq} as it was read before: the log was cut, or has split`,
+      `it does not follow the previously read record ${end.chain.seq}: the stream was truncated or has diverged`,
     )
   const records = recordsOf(message, await rowsIn(message, values))
   const last = records.at(-1)
   // Appends are settled by it.
   if (last !== undefined && last.hash !== messageId)
-    throw damagedMessage(seq, 'its id is not that of its records')
+    throw damagedMessage(seq, 'its id does not match its records')
   // A restored history goes on in a timeline that no record is of yet.
   const before = end === undefined || base.timeline > end.chain.timeline ? base : end.chain
   return { end: endAfter(end, { messageSeq: seq, chain: last ?? before, isCopying }, records), records }

@@ -107,7 +107,7 @@ export class StreamHistory implements History {
   /** The list of checkpoints is later than all that is swept: a replica that shows nothing more lags. */
   async #valuesAfter(revision: number): Promise<readonly KeyedValue[]> {
     const values = await this.#parts.service.readValues(revision + 1, VALUES_AT_ONCE)
-    if (values.length === 0) throw unreachable(`no replica of the log service shows values after ${revision}`)
+    if (values.length === 0) throw unreachable(`no NATS replica returned values after ${revision}`)
     return values
   }
 
@@ -119,7 +119,7 @@ export class StreamHistory implements History {
       await insist(waits.begin(), async () => {
         const tree = await treeOfBlob(service, digest)
         if (tree !== undefined && !(await values.collect(PART_PREFIX, tree, needed)))
-          throw unreachable(`the log service does not show the parts of blob ${digest}`)
+          throw unreachable(`NATS did not return the parts of blob ${digest}`)
       })
       if ((index + 1) % VALUES_AT_ONCE === 0) await between()
     }

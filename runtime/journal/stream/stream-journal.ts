@@ -251,17 +251,18 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     }
     throw new KonorError(
       'KONOR_JOURNAL_BUSY',
-      'others keep taking the place of an append; nothing was written',
+      'an append repeatedly conflicted with other writers, and nothing was written',
     )
   }
 
   #check(request: AppendRequest): void {
     const { tail } = this.#writer
-    if (tail.end.isCopying && !this.#isCopier) throw unfinishedCopy('on the log service')
-    if (this.#isCopier && !tail.end.isCopying) throw conflict('another copy has ended meanwhile', tail.head)
+    if (tail.end.isCopying && !this.#isCopier) throw unfinishedCopy('on NATS')
+    if (this.#isCopier && !tail.end.isCopying) throw conflict('another copy finished first', tail.head)
     checkAppend(tail.head, request)
     for (const { id } of request.records)
-      if (tail.seqOf(id) !== undefined) throw conflict(`record id ${id} is in the journal already`, tail.head)
+      if (tail.seqOf(id) !== undefined)
+        throw conflict(`record id ${id} already exists in the journal`, tail.head)
   }
 
   /**
@@ -297,6 +298,6 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   }
 
   #assertOpen(): void {
-    if (this.#isClosed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed; open it again')
+    if (this.#isClosed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed: reopen it')
   }
 }

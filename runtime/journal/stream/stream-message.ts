@@ -80,17 +80,20 @@ export function decodeMessage({ seq, messageId, bytes }: LogMessage): StreamMess
   try {
     value = decodeCanonical(bytes)
   } catch (cause) {
-    throw damagedMessage(seq, 'its bytes cannot be read', cause)
+    throw damagedMessage(seq, 'it cannot be decoded', cause)
   }
   const [format, end, count, kind, content, valuesAfter, isCopying] = arrayOf(value)
   if (typeof format === 'number' && format > FORMAT)
-    throw new KonorError('KONOR_JOURNAL_NEWER_FORMAT', `message ${seq} of the log has format ${format}`)
+    throw new KonorError(
+      'KONOR_JOURNAL_NEWER_FORMAT',
+      `message ${seq} of the journal stream has the unsupported format ${format}`,
+    )
   const base = baseOf(arrayOf(end))
   const body = bodyOf(kind, content)
   if (format !== FORMAT || base === undefined || body === undefined || !isCount(count))
-    throw damagedMessage(seq, 'it is not a message of this journal')
+    throw damagedMessage(seq, 'it does not belong to this journal')
   if (body.kind === 'rows' && arrayOf(body.rows).length !== count)
-    throw damagedMessage(seq, `it does not hold the ${count} records that it says`)
+    throw damagedMessage(seq, `it does not contain the ${count} records that it declares`)
   const marks = { valuesAfter: isCount(valuesAfter) ? valuesAfter : 0, isCopying: isCopying === true }
   return { seq, messageId, base, count, body, ...marks }
 }
@@ -110,16 +113,20 @@ export function recordsOf({ seq: messageSeq, base, count }: StreamMessage, rows:
     end = record
   }
   if (records.length !== count)
-    throw damagedMessage(messageSeq, `it holds ${records.length} records, not ${count}`)
+    throw damagedMessage(messageSeq, `it contains ${records.length} records, not ${count}`)
   return records
 }
 
 /** What a reader throws where the log does not hold. */
 export function damagedMessage(seq: number, problem: string, cause?: unknown): KonorError {
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `message ${seq} of the log is damaged: ${problem}`, {
-    ...(cause === undefined ? {} : { cause }),
-    details: { message: seq },
-  })
+  return new KonorError(
+    'KONOR_JOURNAL_CORRUPT',
+    `message ${seq} of the journal stream is damaged: ${problem}`,
+    {
+      ...(cause === undefined ? {} : { cause }),
+      details: { message: seq },
+    },
+  )
 }
 
 function recordOf(row: readonly CborValue[], end: ChainEnd): JournalRecord | undefined {

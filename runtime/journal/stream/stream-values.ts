@@ -119,7 +119,7 @@ export class StreamValues {
       if (outcome.kind === 'stored') return this.#saw(outcome)
       if (outcome.kind === 'full') throw full()
     } while (await patience.pause())
-    throw unreachable('the log service takes nothing now; nothing was written')
+    throw unreachable('NATS is not accepting writes, and nothing was written')
   }
 
   /**
@@ -139,7 +139,7 @@ export class StreamValues {
   ): Promise<void> {
     const key = `${prefix}.${digest}`
     const bytes = await this.#find(key, patience)
-    if (bytes === undefined) throw unreachable(`no replica of the log service shows the value ${key}`)
+    if (bytes === undefined) throw unreachable(`no NATS replica returned the value ${key}`)
     if (digestOfBytes(bytes) !== digest)
       throw new KonorError('KONOR_JOURNAL_CORRUPT', `the value ${key} is damaged`, { details: { digest } })
     if (depth === 0) return onPart(bytes)

@@ -92,7 +92,7 @@ export class StreamWriter {
   assertTraceable(recordId: string): void {
     if (!this.#untraceable.some(({ id }) => id === recordId)) return
     const message =
-      'this central was away for longer than history is kept: whether its append happened is unknown'
+      'this central was disconnected for longer than the retention period, so the outcome of its append is unknown'
     throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', message)
   }
 
@@ -106,14 +106,18 @@ export class StreamWriter {
       const messageId = `barrier-${Buffer.from(this.#random.bytes(BARRIER_ID_BYTES)).toString('hex')}`
       const { chain } = this.tail.end
       const { timeline = 0, isCopying = this.tail.end.isCopying, expectedSeq = chain.seq } = barrier
-      if (expectedSeq !== chain.seq) throw conflict('a central has written meanwhile', this.tail.head)
+      if (expectedSeq !== chain.seq)
+        throw conflict('another central wrote to the journal first', this.tail.head)
       const base = { ...chain, timeline: Math.max(chain.timeline, timeline) }
       const bytes = encodeMessage(base, 0, { kind: 'rows', rows: [] }, { valuesAfter: 0, isCopying })
       if (!(await this.publish({ messageId, bytes, records: [], isCopying }))) continue
       this.tail.advance({ end: { ...this.tail.end, chain: base }, records: [] })
       return
     }
-    throw new KonorError('KONOR_JOURNAL_BUSY', 'others keep taking the place of a barrier; try again')
+    throw new KonorError(
+      'KONOR_JOURNAL_BUSY',
+      'a barrier repeatedly conflicted with other writers: try again',
+    )
   }
 
   async #publishDraft(message: OwnMessage & LogDraft): Promise<boolean> {

@@ -77,7 +77,7 @@ export function loadHyperswarm(): SwarmLibrary {
     }
   } catch (cause) {
     const why = cause instanceof Error ? cause.message.split('\n')[0] : String(cause)
-    throw new KonorError('KONOR_LINK_SWARM_MISSING', `hyperswarm cannot be loaded: ${why}`, { cause })
+    throw new KonorError('KONOR_LINK_SWARM_MISSING', `cannot load hyperswarm: ${why}`, { cause })
   }
 }
 

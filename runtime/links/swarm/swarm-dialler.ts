@@ -61,13 +61,13 @@ export class SwarmDialler {
 
   #nobody(cause: unknown): KonorError {
     const isAlone = this.#dht.toArray().length === 0
-    const why = isAlone ? 'no node of the swarm answers' : 'no central is found in the swarm'
+    const why = isAlone ? 'no swarm node is reachable' : 'central not found in the swarm'
     return new KonorError('KONOR_LINK_UNREACHABLE', why, { cause })
   }
 }
 
 function timedOut(timeoutMs: number): KonorError {
-  return new KonorError('KONOR_LINK_TIMEOUT', `no central answered through the swarm within ${timeoutMs} ms`)
+  return new KonorError('KONOR_LINK_TIMEOUT', `no central responded through the swarm within ${timeoutMs} ms`)
 }
 
 /** Peers of a topic that are tried at once: more than a cluster has centrals, and some that are gone. */

@@ -50,7 +50,10 @@ export function openSwarmDoor(options: SwarmDoorOptions): SwarmDoor {
       if (swarm.server.relayAddresses.length > 0)
         return options.logger.info({}, 'agents can find this central through the swarm')
       if (tries === 1)
-        options.logger.warn({}, 'no node of the swarm answers: agents cannot find this central there yet')
+        options.logger.warn(
+          {},
+          'no swarm node is reachable; agents cannot find this central through the swarm yet',
+        )
       // By itself the swarm would try again only after ten minutes, and without the nodes that introduce central to
       // agents.
       await swarm.destroy()

@@ -59,19 +59,18 @@ export class AuditFile implements AuditLog {
   async close(): Promise<void> {
     await this.flush()
     this.#cancelRetry?.()
-    if (this.#isFailing)
-      this.#logger.error({ file: this.#path }, 'lines of the audit log are lost at shutdown')
+    if (this.#isFailing) this.#logger.error({ file: this.#path }, 'audit log lines were lost at shutdown')
   }
 
   async #drain(): Promise<void> {
     try {
       do await this.#append()
       while (this.#text !== '' || this.#unwritten.length > 0)
-      if (this.#isFailing) this.#logger.info({ file: this.#path }, 'the audit log is written again')
+      if (this.#isFailing) this.#logger.info({ file: this.#path }, 'audit log is writable again')
       this.#isFailing = false
     } catch (err) {
       if (!this.#isFailing)
-        this.#logger.error({ err, file: this.#path }, 'the audit log cannot be written. Central keeps trying')
+        this.#logger.error({ err, file: this.#path }, 'cannot write the audit log; retrying')
       this.#isFailing = true
       this.#cancelRetry = this.#clock.startTimer(RETRY_MS, () => void this.flush())
     }

@@ -76,13 +76,16 @@ export async function readCloudMetadata(
       redirect: 'error',
       signal: over.signal,
     })
-    if (!response.ok) throw new Error(`the metadata service answered ${response.status} to ${path}`)
+    if (!response.ok) throw new Error(`the metadata service returned ${response.status} for ${path}`)
     return textOf(response)
   }
   try {
     return textsIn(await cloud(ask))
   } catch (err) {
-    logger.warn({ err, provider }, 'the metadata service of the cloud did not answer: going on without')
+    logger.warn(
+      { err, provider },
+      'cloud metadata service did not respond; continuing without cloud metadata',
+    )
     return {}
   } finally {
     cancel()
@@ -99,7 +102,7 @@ async function textOf(response: Response): Promise<string> {
   for await (const part of response.body ?? []) {
     const bytes = part as Uint8Array
     sizeBytes += bytes.length
-    if (sizeBytes > METADATA_BYTES_MAX) throw new Error('the metadata service answered more than it may')
+    if (sizeBytes > METADATA_BYTES_MAX) throw new Error("the metadata service's response is too large")
     parts.push(bytes)
   }
   return Buffer.concat(parts).toString('utf8').trim()

@@ -56,7 +56,7 @@ function parseArmed(text: string | undefined): { point: FaultPoint; nth: number 
   const nth = Number(nthText)
   assert(
     point !== undefined && rest.length === 0 && Number.isSafeInteger(nth) && nth > 0,
-    `KONOR_FAULT_POINT=${text}: give one of the registered points, NAME or NAME:NTH with NTH from 1`,
+    `KONOR_FAULT_POINT=${text}: expected a registered fault point as NAME or NAME:NTH, where NTH starts at 1`,
   )
   return { point, nth }
 }

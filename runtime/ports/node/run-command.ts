@@ -80,7 +80,7 @@ export function runCommand(
       signal('SIGTERM')
       kill = setTimeout(() => signal('SIGKILL'), GRACE_MS)
     }
-    const late = setTimeout(() => end(`it took longer than ${timeoutMs / 1_000} s`), timeoutMs)
+    const late = setTimeout(() => end(`timed out after ${timeoutMs / 1_000} s`), timeoutMs)
     const silence = setTimeout(() => end(`it made no progress for ${silenceMs / 1_000} s`), silenceMs)
     let isOver = false
     void stalled?.then(reason => (reason === undefined || isOver ? undefined : end(reason)))
@@ -110,5 +110,5 @@ export function accountHome(): string {
 /** The last line that says something: most programs give their reason there. */
 export function reasonOf({ stderr, stdout }: CommandResult): string {
   const lines = `${stdout}\n${stderr}`.split(/[\r\n]/).map(line => line.trim())
-  return lines.findLast(line => line !== '') ?? 'it gave no reason'
+  return lines.findLast(line => line !== '') ?? 'no error output'
 }

@@ -47,7 +47,7 @@ export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
       if (receiver === undefined)
         throw new KonorError(
           'KONOR_ANALYTICS_WEBHOOK_GONE',
-          `no receiver ${bulletin.receiver} is configured any more`,
+          `receiver ${bulletin.receiver} is no longer configured`,
         )
       const pause = pauses.get(receiver)
       if (pause !== undefined && clock.monotonicMs() < pause.untilMs) throw undelivered(receiver, pause)
@@ -56,11 +56,14 @@ export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
       onAttempt?.(isTaken ? 'delivered' : 'failed')
       const about = { receiver: receiver.name, kind: bulletin.kind, answer: said }
       if (isTaken) {
-        logger.info({ ...about, event: bulletin.event, alerts: bulletin.count }, 'a receiver took an alert')
+        logger.info(
+          { ...about, event: bulletin.event, alerts: bulletin.count },
+          'alert notification delivered',
+        )
         return () => ({ event: { type: 'DELIVERED' } })
       }
       const when = isPermanent ? ' in an hour, or after a reload or a successful konor alert test' : ''
-      logger.warn(about, `receiver ${receiver.name} took no alert; it is tried again${when}`)
+      logger.warn(about, `cannot notify receiver ${receiver.name}; retrying${when}`)
       throw undelivered(receiver, answer)
     },
     test: summary =>
@@ -73,7 +76,7 @@ export function createBulletinStep(options: BulletinStepOptions): BulletinStep {
           if (receiver.type !== 'pagerduty' || isRefused) return { ...view, taken: isTaken, answer: said }
           // A test must leave no incident open, and a trigger whose answer was lost may have opened one.
           const end = await send(receiver, { ...bulletin, event: 'over' })
-          const left = isTaken && !end.isTaken ? ', so resolve the incident by hand' : ''
+          const left = isTaken && !end.isTaken ? ', so resolve the incident manually' : ''
           const answer = `trigger: ${said}; resolve: ${end.said}${left}`
           return { ...view, taken: isTaken && end.isTaken, answer }
         }),
@@ -87,7 +90,7 @@ function undelivered(
   { said, retryAfterMs }: Pick<Answer, 'said' | 'retryAfterMs'>,
 ): KonorError {
   const details = retryAfterMs === undefined ? {} : { retryAfterMs }
-  return new KonorError('KONOR_ANALYTICS_WEBHOOK', `receiver ${name} took no alert: ${said}`, { details })
+  return new KonorError('KONOR_ANALYTICS_WEBHOOK', `cannot notify receiver ${name}: ${said}`, { details })
 }
 
 function testBulletin(receiver: string, summary: string, atMs: number): Bulletin {

@@ -31,68 +31,73 @@ interface KindWords {
 
 const KINDS: Readonly<Record<string, KindWords>> = {
   'conflicting-deployment': {
-    title: 'a delivery met a change in Git',
-    advice: 'take that change back in Git, or konor rollout retry NAME to overwrite it through the gate.',
+    title: 'GitOps delivery conflicts with a change in Git',
+    advice:
+      'Revert the change in Git. To overwrite it instead, run konor rollout retry NAME and approve the plan.',
   },
   'degraded-group': {
-    title: 'a group is degraded',
+    title: 'group is degraded',
     advice:
-      'konor describe group NAME shows the nodes that refuse; mend the value, or konor rollout undo NAME.',
+      'Run konor describe group NAME to see which nodes rejected the revision. Fix the value, or run konor rollout undo NAME.',
   },
   'drifted-deployment': {
-    title: 'a deployment has drifted',
-    advice: 'konor rollout retry NAME puts it right; nothing does unasked. To keep the change, order it.',
+    title: 'deployment has drifted',
+    advice:
+      'Drift is not repaired automatically. To repair it, run konor rollout retry NAME. To keep the change, deploy it.',
   },
-  'expiring-certificate': { title: 'the certificate of central ends soon' },
-  'expiring-token': { title: 'a token for new nodes expires' },
+  'expiring-certificate': { title: "central's TLS certificate expires soon" },
+  'expiring-token': { title: 'join token is expiring' },
   'failed-rollout': {
-    title: 'a change was rolled back',
-    advice: 'mend the value and set it again. If the cause was elsewhere: konor rollout retry NAME.',
+    title: 'change was rolled back',
+    advice: 'Fix the value and apply it again. If the value was not the cause, run konor rollout retry NAME.',
   },
   flapping: {
-    title: 'a node comes and goes',
-    advice: 'check its network and its load; konor node health NAME shows what it measured.',
+    title: 'node is flapping',
+    advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",
   },
-  'log-storage': { title: 'the storage of NATS fills up', advice: 'give NATS more room for its files.' },
-  'low-disk': { title: 'the disk of central is nearly full' },
+  'log-storage': { title: 'NATS storage is filling up', advice: 'Increase the file storage of NATS.' },
+  'low-disk': { title: "central's disk is nearly full" },
   'missing-program': {
-    title: 'a program does not run',
-    advice: 'start it again; until then rollouts wait for it. konor describe group NAME shows where.',
+    title: 'process is not running',
+    advice:
+      'Restart the process. Rollouts wait until it runs. Run konor describe group NAME to see the affected nodes.',
   },
   'offline-nodes': {
     title: 'nodes are offline',
-    advice: 'check the machines and their agents. For one that is gone for good: konor node remove NODE.',
+    advice: 'Check the machines and their agents. If a node is permanently gone, run konor node remove NODE.',
   },
-  'old-backup': { title: 'the last backup is old' },
-  'other-versions': { title: 'agents run another version than central', advice: 'upgrade them.' },
+  'old-backup': { title: 'backup is overdue' },
+  'other-versions': { title: 'agent versions differ from central', advice: 'Upgrade the agents.' },
   'rising-round-trip': {
-    title: 'a node answers slowly',
-    advice: 'check its network and its load; konor node health NAME shows what it measured.',
+    title: 'node latency is high',
+    advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",
   },
-  'second-central': { title: 'the cluster has a second central' },
+  'second-central': { title: 'second central detected' },
   'silent-group': {
-    title: 'a group has fallen silent',
-    advice: 'check the machines and their network; konor get nodes -o wide shows when each was heard.',
+    title: 'nodes in a group are not reporting',
+    advice:
+      'Check the machines and their network. Run konor get nodes -o wide to see when each node was last seen.',
   },
   'skewed-versions': {
-    title: 'agents of a group run several versions',
-    advice: 'finish the upgrade; konor get nodes -o wide shows the versions.',
+    title: 'agents in a group run different versions',
+    advice: 'Finish the agent upgrade. Run konor get nodes -o wide to see the versions.',
   },
-  'source-behind': { title: 'a source is behind' },
-  test: { title: 'this is a test', advice: 'nothing.' },
+  'source-behind': { title: 'source is out of sync' },
+  test: { title: 'test notification', advice: 'Nothing.' },
   'undone-upgrade': {
-    title: 'an upgrade did not hold',
+    title: 'offer upgrade failed',
     advice:
-      'mend the module and apply the offer. If the cause was elsewhere: konor rollout retry offer/NAME.',
+      'Fix the module and apply the offer again. If the module was not the cause, run konor rollout retry offer/NAME.',
   },
   'unlooked-deployments': {
-    title: 'looks for drift fail',
-    advice: 'konor describe deployment PATH says why; check the runners of NAME, and their keys.',
+    title: 'drift checks are failing',
+    advice:
+      'Run konor describe deployment PATH to see the error. Check the runners of NAME and their credentials.',
   },
-  'waiting-rollout': { title: 'a rollout waits for a person' },
+  'waiting-rollout': { title: 'rollout needs manual action' },
 }
 
-const STANDS = { over: 'Over', passed: 'Came and went', warning: 'Warning', critical: 'Critical' }
+const STANDS = { over: 'Resolved', passed: 'Raised and resolved', warning: 'Warning', critical: 'Critical' }
 
 export function bulletinWords(bulletin: Bulletin, { name, publicUrl }: Sender): BulletinWords {
   const { event, kind, severity, count, subjects } = bulletin
@@ -116,7 +121,7 @@ function happened({ count, summaries, changes }: Bulletin): readonly string[] {
   const unsaid = count - said.length
   return [
     ...said,
-    ...(said.length > 0 && unsaid > 0 ? [`• and ${unsaid} more: konor get alerts`] : []),
+    ...(said.length > 0 && unsaid > 0 ? [`• and ${unsaid} more: run konor get alerts`] : []),
     ...changes.map(({ job, by, message }) =>
       cutText(`Changed by ${by} in job ${job}${message === null ? '' : `: “${message}”`}`, CHANGE_LENGTH_MAX),
     ),
@@ -125,7 +130,7 @@ function happened({ count, summaries, changes }: Bulletin): readonly string[] {
 
 function closing({ event, kind, reason, raisedAtMs }: Bulletin, names: readonly string[]): readonly string[] {
   const since = `Raised at ${new Date(raisedAtMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`
-  if (event !== 'raised') return [`${since} It is over${reason === null ? '' : `: ${reason}`}.`]
+  if (event !== 'raised') return [`${since} Resolved${reason === null ? '' : `: ${reason}`}.`]
   const only = names.length === 1 ? names[0] : undefined
   const advice = KINDS[kind]?.advice?.replaceAll('NAME', () => only ?? 'NAME')
   return [...(advice === undefined ? [] : [`What to do: ${advice}`]), since]

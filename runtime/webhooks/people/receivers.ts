@@ -58,12 +58,12 @@ export function parseReceivers(text: string, file: string, readCa: (file: string
   }
   const all = valueOf(text, refuse) ?? ''
   // A file that was cut off while it was written must not silence every receiver.
-  if (all === '') refuse('it is empty; for no receivers at all, write {}')
-  if (!isMap(all)) return refuse('expected names, each with a type, as in ops: { type: slack, url: … }')
+  if (all === '') refuse('the file is empty. To configure no receivers, write {}')
+  if (!isMap(all)) return refuse('expected a map of names to receivers, such as ops: { type: slack, url: … }')
   if (Object.keys(all).length > RECEIVERS_MAX) refuse(`at most ${RECEIVERS_MAX} receivers`)
   return Object.entries(all).map(([name, fields], index) => {
     if (!NAME.test(name))
-      refuse(`receiver ${index + 1}: expected a name of up to 30 letters in lower case, digits and hyphens`)
+      refuse(`receiver ${index + 1}: expected a name of up to 30 lowercase letters, digits and hyphens`)
     return receiverOf(name, isMap(fields) ? fields : {}, readCa, why => refuse(`${name}: ${why}`))
   })
 }
@@ -72,11 +72,11 @@ function valueOf(text: string, refuse: Refuse): unknown {
   // Every value is text, so that a password of digits keeps its zeros.
   const document = parseDocument(text, { schema: 'failsafe', logLevel: 'error' })
   const [fault] = [...document.errors, ...document.warnings]
-  if (fault !== undefined) refuse(`line ${fault.linePos?.[0].line ?? 1} is not YAML (${fault.code})`)
+  if (fault !== undefined) refuse(`line ${fault.linePos?.[0].line ?? 1} is not valid YAML (${fault.code})`)
   try {
     return document.toJS()
   } catch {
-    return refuse('a value that begins with * needs quotes')
+    return refuse('a value that starts with * must be quoted')
   }
 }
 
@@ -89,18 +89,18 @@ function receiverOf(
   const type = choiceOf(fields, 'type', ['slack', 'teams', 'pagerduty', 'mail'], refuse)
   const known = ['type', 'severity', ...FIELDS[type]]
   if (Object.keys(fields).some(field => !known.includes(field)))
-    refuse(`the fields of ${type} are ${known.join(', ')}, and it has another`)
+    refuse(`unknown field. The fields of type ${type} are ${known.join(', ')}`)
   const severity = choiceOf({ severity: 'warning', ...fields }, 'severity', ['warning', 'critical'], refuse)
   if (type === 'mail') return { name, severity, ...mailOf(fields, readCa, refuse) }
   const url = webhookUrl(
     textOf(type === 'pagerduty' ? { url: PAGERDUTY_URL, ...fields } : fields, 'url', refuse),
   )
   if (typeof url === 'string')
-    return refuse('url: expected https://HOST/PATH without a user, or http on this machine')
+    return refuse('url: expected https://HOST/PATH without credentials, or http on this machine')
   if (type !== 'pagerduty') return { name, severity, type, url }
   const routingKey = textOf(fields, 'routingKey', refuse)
   if (!/^\w{32}$/.test(routingKey))
-    refuse('routingKey: expected the 32 characters of an integration key for Events API v2')
+    refuse('routingKey: expected a 32-character integration key for Events API v2')
   return { name, severity, type, url, routingKey }
 }
 
@@ -114,7 +114,7 @@ function mailOf(fields: Fields, readCa: (file: string) => string, refuse: Refuse
   const tls = choiceOf({ tls: usual, ...fields }, 'tls', ['starttls', 'tls', 'none'], refuse)
   const hasLogin = 'user' in fields || 'password' in fields
   if (hasLogin && tls === 'none' && !staysHere(host))
-    refuse('tls: none would send the password in clear to another machine: use starttls or tls')
+    refuse('tls: none would send the password unencrypted to another machine: use starttls or tls')
   const to = [fields['to']].flat()
   if (to.length === 0 || to.length > RECIPIENTS_MAX || !to.every(isMailbox))
     return refuse(`to: expected an address such as ops@example.org, or a list of up to ${RECIPIENTS_MAX}`)
@@ -136,7 +136,7 @@ function mailOf(fields: Fields, readCa: (file: string) => string, refuse: Refuse
 
 function textOf(fields: Fields, field: string, refuse: Refuse): string {
   const value = fields[field]
-  return typeof value === 'string' && value !== '' ? value : refuse(`${field} is missing, or is not text`)
+  return typeof value === 'string' && value !== '' ? value : refuse(`${field} is missing or is not a string`)
 }
 
 function choiceOf<const Choice>(fields: Fields, field: string, choices: readonly Choice[], refuse: Refuse) {

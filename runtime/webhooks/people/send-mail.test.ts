@@ -49,11 +49,11 @@ testWithOpenssl(
       send(port, { ca, to: ['nobody@x.invalid', 'ops@x.invalid'] }),
     ])
     t.deepEqual(answers, [
-      { isTaken: false, said: 'it offers no STARTTLS (500), so nothing was sent' },
+      { isTaken: false, said: 'it does not support STARTTLS (500), so nothing was sent' },
       { isTaken: false, said: 'its certificate is not trusted for this host: see caFile' },
-      { isTaken: false, said: 'it refused the user or the password (535)' },
-      { isTaken: false, said: 'it refused the recipients (550)' },
-      { isTaken: true, said: 'it took the mail, but refused 1 of the 2 recipients' },
+      { isTaken: false, said: 'it rejected the user name or password (535)' },
+      { isTaken: false, said: 'it rejected the recipients (550)' },
+      { isTaken: true, said: 'it accepted the email, but rejected 1 of 2 recipients' },
     ])
     t.deepEqual([...plain.logins, ...untrusted.logins], [])
   },

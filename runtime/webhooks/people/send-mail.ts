@@ -51,10 +51,10 @@ export async function sendMail(way: MailWay, mail: Mail, signal: AbortSignal): P
       connection.connect(then(() => (login === undefined ? send() : connection.login(login, then(send)))))
     })
     connection.quit()
-    const but = refused === 0 ? '' : `, but refused ${refused} of the ${to.length} recipients`
-    return { isTaken: true, said: `it took the mail${but}` }
+    const but = refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients`
+    return { isTaken: true, said: `it accepted the email${but}` }
   } catch (thrown) {
-    return { isTaken: false, said: signal.aborted ? 'it did not answer in time' : why(thrown as MailFault) }
+    return { isTaken: false, said: signal.aborted ? 'it did not respond in time' : why(thrown as MailFault) }
   } finally {
     connection.close()
   }
@@ -88,12 +88,13 @@ function compose({ from, to }: MailWay, { id, follows, subject, text, atMs }: Ma
 
 function why({ code, command, responseCode, message }: MailFault): string {
   const answered = responseCode === undefined ? '' : ` (${responseCode})`
-  if (command === 'STARTTLS') return `it offers no STARTTLS${answered}, so nothing was sent`
-  if (code === 'EAUTH') return `it refused the user or the password${answered}`
+  if (command === 'STARTTLS') return `it does not support STARTTLS${answered}, so nothing was sent`
+  if (code === 'EAUTH') return `it rejected the user name or password${answered}`
   if (code === 'EENVELOPE')
-    return `it refused the ${command === 'MAIL FROM' ? 'sender' : 'recipients'}${answered}`
-  if (responseCode !== undefined) return `it refused the mail${answered}`
+    return `it rejected the ${command === 'MAIL FROM' ? 'sender' : 'recipients'}${answered}`
+  if (responseCode !== undefined) return `it rejected the email${answered}`
   if (/certificate/i.test(message)) return 'its certificate is not trusted for this host: see caFile'
-  if (code === 'ETLS' || /ssl|tls/i.test(message)) return 'TLS failed: check that tls fits the port'
-  return `it did not answer (${/\bE[A-Z_]{4,}\b/.exec(message)?.[0] ?? code ?? 'no reason'})`
+  if (code === 'ETLS' || /ssl|tls/i.test(message))
+    return 'TLS failed: check that the tls setting matches the port'
+  return `it did not respond (${/\bE[A-Z_]{4,}\b/.exec(message)?.[0] ?? code ?? 'unknown error'})`
 }

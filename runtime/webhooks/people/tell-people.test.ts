@@ -108,7 +108,7 @@ test('alerts that come together are one message, told once also by a new leader,
   t.is(world.slack().length, 1, 'one of them is still raised')
   world.findings = []
   await second.pass(20)
-  t.regex(world.slack()[1] ?? '', /^\[prod\] Over: .*It is over: it is calm\.$/s)
+  t.regex(world.slack()[1] ?? '', /^\[prod\] Resolved: .*Resolved: it is calm\.$/s)
   const [trigger, resolve, ...more] = world.bodies('pager')
   t.like(trigger, {
     routing_key: KEY,
@@ -128,7 +128,7 @@ test('dead receivers hold up no other, Retry-After is heeded, and what came and 
     await pass(30)
   }
   const stands = world.slack().map(text => /\] (\w+)/.exec(text)?.[1])
-  t.deepEqual(stands, ['Warning', 'Over', 'Warning', 'Over'])
+  t.deepEqual(stands, ['Warning', 'Resolved', 'Warning', 'Resolved'])
   t.is(world.attempts.filter(to => to === 'pager').length, 1)
   world.answers.clear()
   await pass(120)
@@ -163,13 +163,13 @@ test('a receiver that a reload narrows or removes is not told that a raised aler
   const actions = () => world.bodies('pager').map(({ event_action }) => event_action)
   t.deepEqual(actions(), ['trigger'])
   t.is(world.warnings.length, 1)
-  t.regex(world.warnings[0] ?? '', /^receiver slack is not in the file any more/)
+  t.regex(world.warnings[0] ?? '', /^receiver slack was removed from the file/)
   world.findings = []
   await pass(20)
   t.deepEqual(actions(), ['trigger', 'resolve'])
   world.receivers = RECEIVERS
   await pass(4)
-  t.regex(world.slack()[1] ?? '', /Over: /)
+  t.regex(world.slack()[1] ?? '', /\] Resolved: /)
 })
 
 test('a test resolves a trigger that was not answered', async t => {
@@ -204,7 +204,7 @@ test('forty nodes that go offline together are one message, and a later one is a
   await pass(120)
   t.deepEqual(
     told().map(text => /\] (\w+).*\n(\w+)/.exec(text)?.slice(1).join(' ')),
-    ['Warning 40', 'Over 40', 'Warning a'],
+    ['Warning 40', 'Resolved 40', 'Warning 1'],
   )
 })
 
@@ -241,7 +241,7 @@ test('a test tells what each receiver answered, leaves no incident open, and is 
   t.deepEqual(world.attempts, [])
   t.like(await started.testAlerts(ADMIN), [
     { receiver: 'slack', taken: true },
-    { receiver: 'teams', taken: false, answer: 'it answered 404' },
+    { receiver: 'teams', taken: false, answer: 'it returned 404' },
     { receiver: 'pager', taken: true },
     { receiver: 'night', taken: true },
     { type: 'webhook', taken: true },

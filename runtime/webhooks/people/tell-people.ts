@@ -41,7 +41,7 @@ export function tellPeople({ leader, receivers, clock, logger }: TellPeopleOptio
       if (checked !== receivers()) warnOfRemoved(leader.view, (checked = receivers()), logger)
       await Promise.all(changesFor(leader.view, receivers(), clock.wallMs()).map(record))
     } catch (err) {
-      if (!isStopped) logger.warn({ err }, 'an alert for people was not recorded; it is tried again')
+      if (!isStopped) logger.warn({ err }, 'cannot record an alert notification; retrying')
     }
     if (!isStopped) cancel = clock.startTimer(BULLETIN_EVERY_MS, () => void look())
   }
@@ -58,7 +58,7 @@ function warnOfRemoved(view: StateView, receivers: readonly Receiver[], logger: 
     if (open.length > 0 && !receivers.some(one => one.name === name))
       logger.warn(
         { receiver: name, open: open.length },
-        `receiver ${name} is not in the file any more, and will not hear that its alerts are over: resolve them by hand, or put it back`,
+        `receiver ${name} was removed from the file and will not be notified when its alerts resolve: resolve them manually, or restore the receiver`,
       )
 }
 

@@ -11,7 +11,7 @@ import (
 func pathSegment(style string, explode bool, name string, value any, options runtime.StyleParamOptions) (string, error) {
 	segment, err := runtime.StyleParamWithOptions(style, explode, name, value, options)
 	if err == nil && (segment == "" || segment == "." || segment == "..") {
-		err = fmt.Errorf("%s cannot be %q in an address", name, segment)
+		err = fmt.Errorf("%s cannot be %q in a URL", name, segment)
 	}
 	return segment, err
 }

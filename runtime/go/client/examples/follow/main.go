@@ -32,7 +32,7 @@ func main() {
 		case err != nil:
 			log.Fatal(err)
 		case notice.Reset != nil:
-			fmt.Println(notice.ID, "reset: events are missing here")
+			fmt.Println(notice.ID, "reset: some events were missed")
 		default:
 			fmt.Println(notice.ID, notice.Event.Type, notice.Event.Address)
 		}
